@@ -12,25 +12,25 @@ pub struct Applied {
     pub term: u64,
     /// The leader that proposed it, as the log names it.
     pub node: u64,
-    /// The realm's clock at it, in microseconds since the epoch.
+    /// The realm's clock at the entry, in microseconds since the epoch.
     pub timestamp_us: u64,
-    /// Chain over the entries up to it.
+    /// Hash chain over the entries up to this one.
     pub entry_chain: Hash,
-    /// Chain over the results up to it.
+    /// Hash chain over the results up to this entry's.
     pub result_chain: Hash,
-    /// The membership at it, opaque bytes of the log.
+    /// The membership at the entry, in the log's opaque encoding.
     pub membership: Arc<[u8]>,
 }
 
 /// Length of an encoded position without its membership.
 const FIXED_BYTES: usize = 4 * 8 + 2 * 32;
 
-/// A membership lists nodes with their addresses; this is thousands of them.
+/// Enough for a membership of thousands of nodes with their addresses.
 const MEMBERSHIP_BYTES_MAX: usize = limits::VALUE_BYTES_MAX;
 
 impl Applied {
-    /// Where a realm begins: index 0, and both chains start from the realm's id, so that no chain
-    /// of one realm is one of another.
+    /// The position of a new realm, at index 0. Both chains start from the realm's id, so two realms never share a
+    /// chain.
     pub fn at_genesis(genesis: &[u8]) -> Self {
         let start = Hash(realm_id(genesis).0);
         Self {
@@ -44,7 +44,7 @@ impl Applied {
         }
     }
 
-    /// What a checkpoint says of a state of this hash, at this position.
+    /// The checkpoint values of a state with `state_hash` at this position.
     pub fn checkpoint(&self, state_hash: Hash) -> CheckpointValues {
         CheckpointValues {
             index: self.index,

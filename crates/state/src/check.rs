@@ -12,14 +12,14 @@ use althing_protocol::Hash;
 use redb::{ReadTransaction, ReadableTable};
 use std::path::Path;
 
-/// What an undamaged store holds on disk.
+/// A summary of an undamaged store on disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
-    /// Where it stands.
+    /// The durable position.
     pub applied: Applied,
-    /// Its state hash, added up from every pair.
+    /// The state hash, recomputed from every pair.
     pub state_hash: Hash,
-    /// Pairs in it.
+    /// Pairs in the state.
     pub pairs: u64,
     /// Results kept.
     pub results: u64,
@@ -27,14 +27,12 @@ pub struct Report {
     pub checkpoints: u64,
 }
 
-/// Checks a store that nothing has open: redb's checksum of every page, then all that
-/// [`Store::check`] does.
+/// Checks a closed store: verifies redb's checksum of every page, then runs [`Store::check`].
 ///
-/// Opening a file and checking it may complete what a crash cut short; a byte that flipped in a
-/// page in use is an error.
+/// Opening and checking the file may complete its recovery from a crash. A flipped byte in a used page is an error.
 ///
 /// # Errors
-/// What is damaged, or why the store does not open.
+/// When the store is damaged or does not open.
 pub fn check_file(path: &Path, options: &Options) -> Result<Report, StateError> {
     let clean = guarded(|| Ok(open_file(path, options)?.check_integrity()?))?;
     if !clean {
@@ -48,7 +46,7 @@ impl Store {
     /// Costs one row read and one lattice hash a pair; the store can be used meanwhile.
     ///
     /// # Errors
-    /// What is damaged.
+    /// When a row or the state hash is damaged, or the disk fails.
     pub fn check(&self) -> Result<Report, StateError> {
         let disk = self.shared.base().disk;
         let mut sum = StateSum::empty();

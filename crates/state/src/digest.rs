@@ -43,7 +43,7 @@ impl StateSum {
         self.0.mix_out(&element(key, value));
     }
 
-    /// One change of a key: what it was, what it is. An unchanged value costs nothing.
+    /// Replaces the value of a key in the sum. An unchanged value needs no hashing.
     pub(crate) fn change(&mut self, key: &Key, old: Option<&[u8]>, new: Option<&[u8]>) {
         if old == new {
             return;
@@ -107,7 +107,7 @@ fn length(bytes: &[u8]) -> [u8; 4] {
 mod tests {
     use super::*;
 
-    /// The digests are part of what nodes compare: these values never change.
+    /// Nodes compare these digests, so the values must never change.
     #[test]
     fn golden() {
         let mut sum = StateSum::empty();

@@ -32,8 +32,7 @@ struct Tables {
     remembered: RwLock<BTreeMap<Key, Option<Value>>>,
 }
 
-/// The state as of one flush. While it lives, redb keeps its pages, so it can be told to
-/// [expire](Disk::expire).
+/// The state as of one flush. redb cannot reuse its pages until it is dropped or [expires](Disk::expire).
 pub(crate) struct Disk {
     /// Counts flushes since the store was opened.
     pub(crate) generation: u64,
@@ -46,7 +45,7 @@ pub(crate) struct Disk {
 }
 
 impl Disk {
-    /// What the last commit holds.
+    /// Opens the state of the last commit.
     pub(crate) fn open(db: &Arc<Engine>, generation: u64) -> Result<Self, StateError> {
         guarded(|| Self::open_unguarded(db, generation))
     }

@@ -6,8 +6,8 @@ use std::ops::{Deref, DerefMut};
 
 /// A database that does not panic when it closes.
 ///
-/// Closing commits what the next start needs to skip a repair, which reads pages that may be
-/// damaged; without it, the next start repairs.
+/// Closing commits data that lets the next start skip a repair. That commit reads pages which may be damaged. If it
+/// fails, the next start repairs the file.
 pub(crate) struct Engine(Option<Database>);
 
 impl Engine {

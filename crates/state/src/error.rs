@@ -1,4 +1,4 @@
-//! What can go wrong with a node's own state.
+//! Errors of a node's own state.
 
 use std::{
     io,
@@ -50,7 +50,7 @@ pub enum StateError {
     Io {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The operating system's error.
         source: io::Error,
     },
     /// The storage engine failed.
@@ -67,13 +67,13 @@ impl StateError {
 
 /// Calls into the storage engine where it reads pages that may be damaged.
 ///
-/// Unless it is repairing, redb does not verify a page's checksum, and panics when the page makes no
-/// sense. Whatever the panic left behind in the engine is not used: an error here stops the realm.
+/// redb verifies a page's checksum only during a repair, and panics on a malformed page. This function turns the panic
+/// into an error. The error stops the realm, so the engine is not used after a panic.
 pub(crate) fn guarded<T>(f: impl FnOnce() -> Result<T, StateError>) -> Result<T, StateError> {
     guarded_as(f)
 }
 
-/// [`guarded`], for what fails in more ways.
+/// [`guarded`] for another error type.
 pub(crate) fn guarded_as<T, E: From<StateError>>(f: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     catch_unwind(AssertUnwindSafe(f)).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str);

@@ -3,8 +3,8 @@
 use crate::{Applied, StateError};
 use althing_protocol::Hash;
 
-/// Both chains after an entry. Nodes that agree on it agree on every entry and every result up to
-/// there; nodes that do not never will again.
+/// Both chains after an entry. Nodes with equal fingerprints agree on every entry and every result up to there. Once
+/// their fingerprints differ, all later ones differ too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fingerprint {
     /// Chain over entries.
@@ -13,7 +13,7 @@ pub struct Fingerprint {
     pub result_chain: Hash,
 }
 
-/// Bytes that it takes before a result.
+/// The size of a fingerprint at the start of a result's row.
 const BYTES: usize = 2 * 32;
 
 impl Fingerprint {
@@ -22,7 +22,7 @@ impl Fingerprint {
         [&applied.entry_chain.0, &applied.result_chain.0, result].concat()
     }
 
-    /// Takes a row apart.
+    /// Splits a row into the chains and the encoded result.
     pub(crate) fn split(index: u64, row: &[u8]) -> Result<(Self, &[u8]), StateError> {
         let short = || StateError::Corrupt(format!("result {index} is too short"));
         let (chains, result) = row.split_at_checked(BYTES).ok_or_else(short)?;

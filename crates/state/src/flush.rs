@@ -17,9 +17,9 @@ use std::{
     sync::{Arc, atomic::Ordering},
 };
 
-/// When the tip has enough to flush. At twice any of these, applying waits for the flusher.
+/// The thresholds at which the tip is due for a flush. At twice any of these, applying waits for the flusher.
 ///
-/// Time is the realm's affair: it freezes after a few seconds without a flush as well.
+/// There is no time limit here. The realm itself freezes the tip after a few seconds without a flush.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FlushPolicy {
     /// Keys written.
@@ -36,7 +36,7 @@ impl Default for FlushPolicy {
     }
 }
 
-/// What is not handed to the flusher yet.
+/// The amount of changes not yet handed to the flusher.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Load {
     pub(crate) entries: usize,
@@ -61,23 +61,22 @@ impl FlushPolicy {
     }
 }
 
-/// What a flush made durable.
+/// The result of a flush.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Flushed {
-    /// The boundary.
+    /// The position that is now durable.
     pub applied: Applied,
-    /// The state hash at it.
+    /// The state hash at that position.
     pub state_hash: Hash,
     /// Keys written or deleted.
     pub writes: usize,
 }
 
-/// Writes what the [`Tip`](crate::Tip) froze. Only one exists at a time; it belongs on a thread
-/// of its own.
+/// Writes the changes that the [`Tip`](crate::Tip) froze. Only one exists at a time. Run it on its own thread.
 pub struct Flusher {
     shared: Arc<Shared>,
-    /// Frozen parts on disk already. They are dropped here, which takes 10 to 20 ms each, and not
-    /// where the last view happens to go.
+    /// Frozen parts that are already on disk. Dropping one takes 10 to 20 ms, so the flusher does it, and not the
+    /// thread that drops the last view.
     retired: Vec<Arc<Frozen>>,
 }
 
@@ -90,12 +89,11 @@ impl Flusher {
     /// Writes the frozen part, if there is one, as one sorted transaction, and publishes a view
     /// that reads it from disk. When this returns, it is durable.
     ///
-    /// The memory of a flushed part comes back with the first call after the tip has published
-    /// again: a realm that falls idle publishes and flushes once more.
+    /// The first call after the tip's next publication frees the memory of a flushed part. So a realm that falls idle
+    /// publishes and flushes once more.
     ///
     /// # Errors
-    /// When the disk fails. What is durable is then unknown until the store is opened again: the
-    /// realm must stop.
+    /// When the disk fails. The durable state is then unknown until the store is opened again, so the realm must stop.
     pub fn flush(&mut self) -> Result<Option<Flushed>, StateError> {
         self.reap();
         let Base { disk, frozen: Some(frozen) } = self.shared.base() else {
@@ -157,14 +155,14 @@ impl Flusher {
 }
 
 impl Store {
-    /// Changes the state on disk, although no entry did: for a realm that begins anew behind this state.
-    /// Returns the new state hash.
+    /// Changes the state on disk without an entry, for a realm that begins anew from this state. Returns the new state
+    /// hash.
     ///
     /// # Errors
     /// When the disk fails.
     ///
     /// # Panics
-    /// While somebody applies entries.
+    /// While the store has a tip, or the flusher has work.
     pub fn amend(&self, writes: Writes) -> Result<Hash, StateError> {
         let mut tip = self.tip();
         tip.merge(writes);
@@ -172,7 +170,7 @@ impl Store {
     }
 }
 
-/// Writes pairs in key order, each replaced value taken out of the sum as its successor goes in.
+/// Writes pairs in key order, and updates the sum for each change.
 pub(crate) fn write_state(
     txn: &WriteTransaction,
     frozen: &Frozen,

@@ -1,32 +1,31 @@
-//! Where a scope has found nothing but deleted keys.
+//! Key ranges in which a scope has found only deleted keys.
 //!
-//! A scan steps over every deleted key that is still in memory, which costs time and, for who asked,
-//! no more than a scan that finds something at once. So a scope remembers the long stretches that it
-//! stepped over, and jumps over them the next time: however often they are scanned, they are walked
-//! once. What it knows holds only for what it sees: its view, which never changes, and its own writes,
-//! which split a stretch where they fall.
+//! A scan steps over every deleted key that is still in memory. That takes time, but the caller is charged no more than
+//! for a scan that finds a key at once. So a scope remembers the long ranges that it stepped over, and later scans jump
+//! over them. The ranges are valid only for that scope. Its view never changes, and each of its own writes splits the
+//! range around the key.
 
 use crate::Order;
 use std::{collections::BTreeMap, ops::Bound};
 
-/// Deleted keys in a row that are worth remembering.
+/// The shortest run of deleted keys that is remembered.
 pub(crate) const STEPS_MIN: usize = 16;
-/// Stretches remembered; beyond that it begins anew.
+/// The most ranges remembered. At this limit all are forgotten.
 const GAPS_MAX: usize = 4_096;
 
-/// Stretches of whole keys without a live one: from a key on, up to another, which do not overlap.
+/// Disjoint ranges of stored keys without a live key, from an inclusive start to an exclusive end.
 #[derive(Debug, Default)]
 pub(crate) struct Gaps(BTreeMap<Vec<u8>, Vec<u8>>);
 
 impl Gaps {
-    /// The stretch that holds `key`.
+    /// The range that contains `key`.
     pub(crate) fn around(&self, key: &[u8]) -> Option<(&[u8], &[u8])> {
         let below = (Bound::Unbounded, Bound::Included(key));
         let (start, end) = self.0.range::<[u8], _>(below).next_back()?;
         (key < end.as_slice()).then_some((start, end))
     }
 
-    /// There is nothing from `start` on, up to `end`.
+    /// Records that `start..end` has no live key.
     pub(crate) fn add(&mut self, mut start: Vec<u8>, mut end: Vec<u8>) {
         if start >= end {
             return;
@@ -34,7 +33,7 @@ impl Gaps {
         if self.0.len() >= GAPS_MAX {
             self.0.clear();
         }
-        // Those that touch it become one with it.
+        // Merge the ranges that overlap or touch the new one.
         let up_to_end = (Bound::Unbounded, Bound::Included(end.as_slice()));
         let touching = self.0.range::<[u8], _>(up_to_end).rev();
         let touching = touching.take_while(|(_, their_end)| **their_end >= start);
@@ -46,7 +45,7 @@ impl Gaps {
         self.0.insert(start, end);
     }
 
-    /// There may be something at `key`.
+    /// Takes `key` out of its range, because the key may be live now.
     pub(crate) fn split(&mut self, key: &[u8]) {
         let Some((start, end)) = self.around(key) else { return };
         let (start, end) = (start.to_vec(), end.to_vec());
@@ -82,7 +81,7 @@ impl Run {
         self.steps += 1;
     }
 
-    /// It ended before the live key `last`.
+    /// Ends the run before the live key `last`, and records it if it is long enough.
     pub(crate) fn end_at(self, last: &[u8], order: Order, gaps: &mut Gaps) {
         if self.steps < STEPS_MIN {
             return;
@@ -93,7 +92,7 @@ impl Run {
         }
     }
 
-    /// It went on to the end of the scan: up to, or down to, the bound `end`.
+    /// Ends the run at the scan's final bound `end`, and records it if it is long enough.
     pub(crate) fn end_with(self, end: Bound<&[u8]>, order: Order, gaps: &mut Gaps) {
         if self.steps < STEPS_MIN {
             return;

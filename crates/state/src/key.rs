@@ -3,11 +3,11 @@
 use smallvec::SmallVec;
 use std::{borrow::Borrow, fmt};
 
-/// A keyspace's name, in bytes: a program's id, and a suffix for what belongs to the program.
+/// The longest name of a keyspace, in bytes. A name is a program's id with an optional suffix.
 pub const KEYSPACE_BYTES_MAX: usize = 128;
 
-/// Most keys are shorter than this and need no allocation, those of sessions and their decided
-/// instructions among them, which every entry writes.
+/// Keys up to this length need no allocation. That covers most keys, including those of sessions and their decided
+/// instructions, which every entry writes.
 const INLINE_BYTES: usize = 56;
 
 /// `keyspace ‖ 0 ‖ key`, ordered bytewise.
@@ -60,7 +60,7 @@ impl Key {
         &self.0[self.separator() + 1..]
     }
 
-    /// All of it, as it is ordered and stored.
+    /// The keyspace, the zero byte and the key, as they are ordered and stored.
     #[inline]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
@@ -74,7 +74,7 @@ impl Key {
     }
 }
 
-/// The first bytes of a key, for messages: a key can be longer than what is read.
+/// The first bytes of a key, escaped. A whole key can be too long for a message.
 pub(crate) fn shown(bytes: &[u8]) -> String {
     match bytes.split_at_checked(64) {
         Some((start, rest)) if !rest.is_empty() => format!("\"{}...\"", start.escape_ascii()),

@@ -5,22 +5,21 @@
 //!     | into_writes
 //!   Tip          the single writer's head: merges writes, publishes at a batch boundary
 //!     | freeze                        \ publish
-//!   Flusher      frozen writes -> one   View   what readers hold: disk + frozen + fresh, immutable
+//!   Flusher      frozen writes -> one   View   a reader's state: disk + frozen + fresh, immutable
 //!     |          sorted transaction    /
 //!   redb         state, results, checkpoints, meta; position and state hash in the same commit
 //! ```
 //!
-//! The state on disk is a cache of the log: a crash loses what was not flushed, and the log's
-//! entries after [`Applied::index`] are run again. Nothing here reads a clock, draws a random
-//! number, spawns a thread or knows an async runtime.
+//! The state on disk is a cache of the log. A crash loses unflushed changes, and the log's entries after
+//! [`Applied::index`] are run again. Nothing here reads a clock, draws a random number, spawns a thread or knows an
+//! async runtime.
 //!
-//! Keys live in *keyspaces*, one or more per program. All that is in a keyspace is replicated and
-//! hashed; what belongs to one node only lies in other tables (see [`tables`]).
+//! Keys live in *keyspaces*, one or more per program. Every pair in a keyspace is replicated and hashed. Data that is
+//! local to a node lies in other tables (see [`tables`]).
 //!
 //! # Reads that fail
-//! A [`StateError`] is a defect of this node's disk or memory. It stops the realm; it is never an
-//! outcome, since other nodes do not share it. What a caller did wrong is an
-//! [`althing_protocol::Error`] and comes from [`Scope`]'s writes only.
+//! A [`StateError`] is a defect of this node's disk or memory. It stops the realm. It is never an outcome, since other
+//! nodes do not share it. A caller's mistake is an [`althing_protocol::Error`], and comes only from [`Scope`]'s writes.
 
 #[cfg(target_endian = "big")]
 compile_error!("the state hash reads lattice elements as little-endian integers");

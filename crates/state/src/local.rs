@@ -1,5 +1,4 @@
-//! What belongs to one node and is not hashed: the values of checkpoints that it computed itself, and
-//! small blobs.
+//! Data that is local to a node and not hashed: the checkpoint values that it computed, and small blobs.
 
 use crate::{
     CheckpointValues, StateError, Store,
@@ -61,7 +60,7 @@ impl Store {
         })
     }
 
-    /// The entries whose values are kept, in order.
+    /// The indexes of the kept checkpoints, in order.
     ///
     /// # Errors
     /// When the disk fails.

@@ -14,8 +14,8 @@ struct Memory<'a> {
     rest: Box<dyn Iterator<Item = Write<'a>> + 'a>,
 }
 
-/// The keys of all layers in a span, in its order, with their newest values: none for what is deleted
-/// in memory, and may be on disk still.
+/// Yields the keys of all layers in a span, in the span's order, with their newest values. A key that is deleted in
+/// memory yields `None`, even if it is still on disk.
 pub(crate) struct Merge<'a> {
     order: Order,
     /// Newest first.

@@ -16,13 +16,13 @@ pub enum Order {
 /// Keys of one keyspace: those with a prefix, between two ends.
 #[derive(Clone, Copy, Debug)]
 pub struct Range<'a> {
-    /// What they begin with. Empty: all of them.
+    /// The common prefix of the keys. An empty prefix matches all keys.
     pub prefix: &'a [u8],
-    /// Where they begin. It may lie outside of what has the prefix.
+    /// The lower bound. It need not have the prefix.
     pub start: Bound<&'a [u8]>,
-    /// Where they end. It may lie outside of what has the prefix, or before the start.
+    /// The upper bound. It need not have the prefix, and may lie before the start.
     pub end: Bound<&'a [u8]>,
-    /// Which way to go.
+    /// The direction of the scan.
     pub order: Order,
 }
 
@@ -33,7 +33,7 @@ impl<'a> Range<'a> {
         Self { prefix, start, end, order: Order::Ascending }
     }
 
-    /// As whole keys, or `None` when no key can lie in it.
+    /// The range as stored keys of `keyspace`, or `None` when it is empty.
     pub(crate) fn within(&self, keyspace: &str) -> Option<Span> {
         let whole = |key: &[u8]| Key::new(keyspace, key).as_bytes().to_vec();
         let first = whole(self.prefix);
@@ -72,7 +72,7 @@ fn successor(prefix: &[u8]) -> Vec<u8> {
     next
 }
 
-/// A range of whole keys that is not empty, as maps and tables want it.
+/// A non-empty range of stored keys, for maps and tables.
 #[derive(Clone, Debug)]
 pub(crate) struct Span {
     low: Bound<Vec<u8>>,
@@ -86,7 +86,7 @@ impl Span {
         Self { low: Bound::Unbounded, high: Bound::Unbounded, order: Order::Ascending }
     }
 
-    /// Goes on beyond a stretch that holds nothing. False when nothing is left.
+    /// Moves the span past a range without live keys. Returns false when nothing is left.
     pub(crate) fn jump(&mut self, (start, end): (&[u8], &[u8])) -> bool {
         match self.order {
             Order::Ascending => self.low = Bound::Included(end.to_vec()),
@@ -95,7 +95,7 @@ impl Span {
         holds_some(&self.low, &self.high)
     }
 
-    /// The bound that it goes towards.
+    /// The bound at which the scan ends.
     pub(crate) fn end(&self) -> Bound<&[u8]> {
         match self.order {
             Order::Ascending => self.bounds().1,

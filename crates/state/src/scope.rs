@@ -1,4 +1,4 @@
-//! One instruction's window on the state.
+//! The reads and writes of one instruction.
 
 use crate::{
     Applied, Key, Page, Range, StateError, Value, View, Writes, gaps::Gaps, key::shown,
@@ -12,14 +12,14 @@ const ASIDE_BYTES_MAX: usize = 64 << 20;
 
 /// A view with an instruction's own writes over it. Reads see the writes first.
 ///
-/// It is owned, so it can travel into a guest's store and back. Dropping it undoes everything;
-/// [`into_writes`](Self::into_writes) gives what to merge into the [`Tip`](crate::Tip).
+/// It borrows nothing, so it can move into a guest's store and back. Dropping it undoes everything.
+/// [`into_writes`](Self::into_writes) returns the writes to merge into the [`Tip`](crate::Tip).
 pub struct Scope {
     view: View,
     writes: Writes,
-    /// One for each open savepoint, innermost last: what the keys written since had before.
+    /// One map for each open savepoint, innermost last. It has the previous write of each key written since.
     undo: Vec<BTreeMap<Key, Option<Option<Value>>>>,
-    /// Learned by scans.
+    /// The ranges of deleted keys that scans have found.
     gaps: RefCell<Gaps>,
     bytes_max: usize,
     /// Each old value that was set aside, with the sum of the bytes up to it.
@@ -53,8 +53,8 @@ impl Scope {
         Self { view, writes: Writes::new(), undo, gaps: RefCell::default(), bytes_max, aside }
     }
 
-    /// Lets all of it be `bytes` longer than [`limits::SCOPE_WRITES_BYTES_MAX`] from now on: for what
-    /// is noted in any case, also when the writes that it is about are as long as they may be.
+    /// Sets the limit of the writes to `bytes` above [`limits::SCOPE_WRITES_BYTES_MAX`]. This makes room for
+    /// bookkeeping that must be written even if the instruction's own writes have reached the limit.
     pub fn allow_more(&mut self, bytes: usize) {
         self.bytes_max = limits::SCOPE_WRITES_BYTES_MAX + bytes;
     }
@@ -70,7 +70,7 @@ impl Scope {
         }
     }
 
-    /// The same value; see [`View::get_often`].
+    /// Like [`get`](Self::get), with a cache; see [`View::get_often`].
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -115,7 +115,7 @@ impl Scope {
     /// Writes `value` to `key`.
     ///
     /// # Errors
-    /// `invalid` when key or value is longer than what is stored may be; `exhausted` when the scope's writes are.
+    /// `invalid` when the key or the value is too long; `exhausted` when the scope's writes exceed their limit.
     pub fn put(&mut self, key: Key, value: impl Into<Value>) -> Result<(), Error> {
         self.write(key, Some(value.into()))
     }
@@ -123,7 +123,7 @@ impl Scope {
     /// Deletes `key`, if it is there.
     ///
     /// # Errors
-    /// `invalid` when the key is too long; `exhausted` when the scope's writes are.
+    /// `invalid` when the key is too long; `exhausted` when the scope's writes exceed their limit.
     pub fn delete(&mut self, key: Key) -> Result<(), Error> {
         self.write(key, None)
     }
@@ -173,7 +173,7 @@ impl Scope {
         Savepoint { depth: self.undo.len(), aside: self.aside.len() }
     }
 
-    /// Undoes all since `savepoint`.
+    /// Undoes all writes since `savepoint`.
     ///
     /// # Panics
     /// When a savepoint taken later is still open.
@@ -188,7 +188,7 @@ impl Scope {
         }
     }
 
-    /// Keeps all since `savepoint`.
+    /// Keeps all writes since `savepoint`.
     ///
     /// # Panics
     /// When a savepoint taken later is still open.
@@ -201,7 +201,7 @@ impl Scope {
         }
     }
 
-    /// What changed since the innermost savepoint, by key.
+    /// The changes since the innermost savepoint, in key order.
     ///
     /// # Errors
     /// When this node's disk fails.

@@ -14,10 +14,9 @@
 //! Two snapshots of the same state at the same entry hold the same header and pairs; compressed
 //! bytes depend on the library's version and are not compared.
 //!
-//! A reader believes nothing: lengths are bounded by the limits before anything is allocated,
-//! keys must ascend, the check must match, and the state hash is added up from the pairs. It says
-//! that the *stream* is whole. That the state hash is the realm's own is for the caller to compare
-//! with a checkpoint it trusts.
+//! The reader trusts no input. It checks lengths against the limits before it allocates, requires ascending keys,
+//! verifies the check, and recomputes the state hash from the pairs. That proves only that the *stream* is intact. The
+//! caller must compare the state hash with a checkpoint that it trusts.
 
 mod plain;
 
@@ -63,7 +62,7 @@ pub enum SnapshotError {
     /// The stream ends too early.
     #[error("snapshot: truncated; transfer it again")]
     Truncated,
-    /// The stream is not what was written.
+    /// The stream is malformed, or fails its check.
     #[error("snapshot: damaged: {0}; transfer it again")]
     Damaged(String),
     /// The pairs are not those the header promises.
@@ -76,7 +75,7 @@ pub enum SnapshotError {
         /// Hash in the header.
         claimed: Hash,
     },
-    /// It is of another realm.
+    /// The snapshot belongs to another realm.
     #[error("snapshot: of realm {found}, not of realm {expected}; use this realm's snapshot")]
     OtherRealm {
         /// The snapshot's realm.
@@ -103,7 +102,7 @@ impl From<io::Error> for SnapshotError {
 
 type Result<T> = std::result::Result<T, SnapshotError>;
 
-/// What a snapshot says about itself.
+/// The header of a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Header {
     /// The number of the semantics in force, which is the format version.
@@ -112,14 +111,14 @@ pub struct Header {
     pub genesis: Vec<u8>,
     /// The last entry in the state.
     pub applied: Applied,
-    /// The state hash at it.
+    /// The state hash at that entry.
     pub state_hash: Hash,
     /// Pairs in the state.
     pub pairs: u64,
 }
 
-/// Writes the state of `view`. It reads the whole of it; see [`View::state_hash`] for what it
-/// costs more when a part of the state is not on disk yet.
+/// Writes a snapshot of `view`, which reads every pair. See [`View::state_hash`] for the extra cost of unflushed
+/// changes.
 ///
 /// # Errors
 /// When the disk or `out` fails, or the store closed the view meanwhile.
@@ -167,17 +166,16 @@ fn write_end(mut out: Hashing<impl Write>) -> Result<()> {
 /// Reads the header alone, without checking the rest.
 ///
 /// # Errors
-/// When it is not a snapshot, or of a newer format, or too short.
+/// When the input is not a snapshot, has a newer format, or is too short.
 pub fn read_header(input: impl Read) -> Result<Header> {
     Header::read(&mut Hashing::new(BufReader::new(input)))
 }
 
-/// Makes a store at `path` of the snapshot in `input`: the whole of it, or nothing. A store that
-/// is there is replaced in one step; views of it stay valid. With `genesis`, a snapshot of another
-/// realm is refused.
+/// Atomically creates a store at `path` from the snapshot in `input`. An existing store is replaced, and its views stay
+/// valid. With `genesis`, a snapshot of another realm is refused.
 ///
 /// # Errors
-/// What is wrong with the snapshot, or with the disk.
+/// When the snapshot is invalid, or the disk fails.
 pub fn restore(
     path: &Path,
     input: impl Read,
@@ -191,11 +189,11 @@ pub fn restore(
     })
 }
 
-/// Reads the whole of a snapshot and keeps nothing: all that [`restore`] and
-/// [`Tip::replace`](crate::Tip::replace) would refuse is refused.
+/// Verifies a whole snapshot without storing it. Refuses the same snapshots as [`restore`] and
+/// [`Tip::replace`](crate::Tip::replace).
 ///
 /// # Errors
-/// What is wrong with the snapshot.
+/// When the snapshot is invalid, or cannot be read.
 pub fn check(input: impl Read, genesis: Option<&[u8]>) -> Result<Header> {
     let Unpacking { header, input } = Unpacking::begin(input, genesis)?;
     let mut sum = StateSum::empty();
@@ -239,12 +237,12 @@ impl<R: Read> Unpacking<R> {
         Ok(Self { header, input })
     }
 
-    /// Fills a store with all its pairs, which must be what the header promises.
+    /// Fills a store with all pairs, and verifies them against the header.
     pub(crate) fn fill(self, filler: &mut tables::Filler<'_>) -> Result<()> {
         self.fill_with(filler, |_| true)
     }
 
-    /// Fills a store with those of its pairs that are to be kept. All must be what the header promises.
+    /// Stores the pairs that `keeps` selects, and the number of the semantics. Verifies all pairs against the header.
     pub(crate) fn fill_with(
         self,
         filler: &mut tables::Filler<'_>,
@@ -262,7 +260,7 @@ impl<R: Read> Unpacking<R> {
     }
 }
 
-/// Reads the frame and all after it.
+/// Reads the zstd frame, and the check after it.
 fn read_pairs<R: BufRead>(
     input: Hashing<R>,
     header: &Header,
@@ -384,8 +382,7 @@ fn read_array<const N: usize>(input: &mut impl Read) -> Result<[u8; N]> {
     Ok(bytes)
 }
 
-/// zstd reports bytes that are not its own as an error of kind `Other`; the stream's own errors
-/// have a kind of their own.
+/// zstd reports malformed data with the kind `Other`. Errors of the underlying stream keep their own kind.
 fn in_frame(error: io::Error) -> SnapshotError {
     match error.kind() {
         io::ErrorKind::Other | io::ErrorKind::InvalidData => {
@@ -437,7 +434,7 @@ impl<R: BufRead> BufRead for Hashing<R> {
     }
 
     fn consume(&mut self, amount: usize) {
-        // The same bytes again: a buffer that is filled is given back without reading.
+        // The buffer is already filled, so `fill_buf` returns the same bytes without reading.
         if let Ok(bytes) = self.inner.fill_buf() {
             self.hasher.update(&bytes[..amount]);
         }

@@ -1,4 +1,4 @@
-//! An open store: what apply thread, flusher and readers share.
+//! An open store, shared by the apply thread, the flusher and the readers.
 
 use crate::{
     Applied, FlushPolicy, Flusher, StateError, Tip, View, Writes,
@@ -47,23 +47,22 @@ pub struct Store {
 pub(crate) struct Shared {
     pub(crate) published: ArcSwap<Layers>,
     pub(crate) policy: FlushPolicy,
-    /// Results below it are dropped with the next flush.
+    /// The next flush drops the results below this index.
     pub(crate) results_floor: AtomicU64,
     /// The same for dropped values.
     pub(crate) dropped_floor: AtomicU64,
     /// Held whenever a view is published, by the tip or by the flusher.
     base: Mutex<Base>,
-    /// Every generation that something may still hold.
+    /// Every generation that a view may still hold.
     disks: Mutex<Vec<Weak<Disk>>>,
     tip_taken: AtomicBool,
     flusher_taken: AtomicBool,
-    /// Last, so that it closes after what reads from it.
+    /// The last field, so that the database closes after its readers.
     pub(crate) db: Arc<Engine>,
 }
 
 impl Store {
-    /// Creates a store at `path` with the realm's genesis and the pairs it starts with: the whole
-    /// of it, or nothing.
+    /// Atomically creates a store at `path`, with the realm's genesis and its initial pairs.
     ///
     /// # Errors
     /// When there is a store already, a pair breaks a limit, or the disk fails.
@@ -131,7 +130,7 @@ impl Store {
         Self::start(db, options)
     }
 
-    /// Makes a file beside `path`, has `fill` write it, and gives it its name when it is durable.
+    /// Creates a staging file beside `path`, lets `fill` write it, and renames it once it is durable.
     pub(crate) fn build<E: From<StateError>>(
         path: &Path,
         options: &Options,
@@ -149,7 +148,7 @@ impl Store {
             Ok(store)
         })();
         if built.is_err() {
-            // The error at hand says more than a leftover that the next attempt removes.
+            // Report the original error. If this removal fails, the next attempt removes the file.
             let _ = fs::remove_file(&staging);
         }
         built
@@ -183,23 +182,23 @@ impl Store {
         View(self.shared.published.load_full())
     }
 
-    /// The single writer's head, at what is published.
+    /// The single writer's head, starting from the published state.
     ///
     /// # Panics
-    /// When there is one already.
+    /// When the store has a tip already.
     pub fn tip(&self) -> Tip {
         Tip::new(Arc::clone(&self.shared))
     }
 
-    /// What writes frozen parts to disk.
+    /// The flusher, which writes frozen parts to disk.
     ///
     /// # Panics
-    /// When there is one already.
+    /// When the store has a flusher already.
     pub fn flusher(&self) -> Flusher {
         Flusher::new(Arc::clone(&self.shared))
     }
 
-    /// Where the state on disk stands: a crash now would replay the log after it.
+    /// The position of the state on disk. After a crash, the log is replayed from there.
     pub fn durable(&self) -> Applied {
         (*self.shared.base().disk.applied).clone()
     }
@@ -209,7 +208,7 @@ impl Store {
         self.shared.base().disk.sum.hash()
     }
 
-    /// Both at one moment.
+    /// The durable position and its state hash, read together.
     pub fn durable_values(&self) -> (Applied, Hash) {
         let disk = self.shared.base().disk;
         ((*disk.applied).clone(), disk.sum.hash())
@@ -233,8 +232,8 @@ impl Store {
         self.shared.results_floor.fetch_max(below, Ordering::Relaxed);
     }
 
-    /// The oldest generation that a view still keeps on disk, and the newest. The file cannot
-    /// reuse what was freed since the oldest.
+    /// The oldest generation that a view still keeps on disk, and the newest. The file cannot reuse pages that were
+    /// freed since the oldest.
     pub fn generations(&self) -> (u64, u64) {
         let newest = self.shared.base().disk.generation;
         let mut disks = self.shared.lock_disks();
@@ -284,7 +283,7 @@ impl Shared {
         disk
     }
 
-    /// Another state is on disk: new views read it, and nothing else.
+    /// Publishes `disk` as the whole state, without any layers in memory.
     pub(crate) fn replaced(&self, disk: Disk) -> Base {
         let disk = self.enlist(disk);
         let mut base = self.lock_base();
@@ -345,11 +344,11 @@ pub(crate) fn open_file(path: &Path, options: &Options) -> Result<Engine, StateE
     })
 }
 
-/// From here on reading shows what is on the disk. After a flush that failed, Linux takes the pages for
-/// clean, and would go on showing what the disk does not have.
+/// Evicts the file from the page cache. After a failed flush, Linux marks the pages as clean, and would keep serving
+/// bytes that the disk lacks.
 fn forget_cached(path: &Path) -> io::Result<()> {
     let file = fs::File::open(path)?;
-    // Pages that are still to be written stay in memory otherwise.
+    // `DontNeed` does not evict dirty pages.
     file.sync_all()?;
     Ok(rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed)?)
 }
@@ -371,7 +370,7 @@ fn staging(path: &Path) -> PathBuf {
     PathBuf::from(name)
 }
 
-/// A crash while a store was being made leaves a part of it behind.
+/// Removes the staging file that a crash during creation left behind.
 fn remove_leftover(staging: &Path) -> Result<(), StateError> {
     match fs::remove_file(staging) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {

@@ -6,7 +6,7 @@
 //!
 //! | table | key | value | holds |
 //! |---|---|---|---|
-//! | `head` | name (string) | see below | what the file is, and where the state in it stands |
+//! | `head` | name (string) | see below | the file's format and realm, and the position of its state |
 //! | `state` | keyspace ‖ 0 ‖ key | value | the replicated pairs: all that the state hash covers |
 //! | `results` | index (u64) | entry chain ‖ result chain ‖ encoded `Result` | outcomes of the entries kept, and the chains after each; local to the node |
 //! | `notes` | index (u64) | any bytes | the realm's note beside a result; local to the node. A file may lack the table, and older programs ignore it |
@@ -30,10 +30,9 @@
 //!   chain (32 bytes each), membership (the rest).
 //! - `sum`: the state's homomorphic sum, 1,024 u16 little-endian. Its hash is the state hash.
 //!
-//! `head`, `state` and `results` change together or not at all: after power loss the file holds
-//! the state of one boundary with its position, chains, sum and results. A state that a snapshot
-//! replaces goes in the one transaction in which the other comes, its results and checkpoints with
-//! it: the pages of the old one are free for later writes once no view reads them any more.
+//! `head`, `state` and `results` change together or not at all. After power loss the file holds the state of one
+//! boundary with its position, chains, sum and results. Installing a snapshot removes the old state, results and
+//! checkpoints in the same transaction. Their pages can be reused once no view reads them.
 
 use crate::{Applied, Key, StateError, decode_semantics, digest::StateSum, key::shown, local};
 use althing_protocol::{SEMANTICS, SEMANTICS_FIRST};
@@ -94,7 +93,7 @@ pub(crate) fn write<T, E: From<StateError>>(
     Ok(done)
 }
 
-/// Writes where the state stands, and the format version that its pairs call for.
+/// Writes the position, the sum, and the format version that the pairs call for.
 pub(crate) fn write_position(
     txn: &WriteTransaction,
     applied: &Applied,
@@ -145,9 +144,8 @@ pub(crate) fn initialise<E: From<StateError>>(
     })
 }
 
-/// Puts another state in the place of this one in one transaction: nothing changes if `fill`
-/// fails. Results and checkpoints of the old state go with it; the values at `applied` become a
-/// checkpoint. Blobs of the node stay, and those of `meta` are written.
+/// Replaces the state in one transaction, so nothing changes if `fill` fails. The old results and checkpoints are
+/// removed, and the values at `applied` become a checkpoint. The node's blobs stay, and those of `meta` are written.
 pub(crate) fn replace<E: From<StateError>>(
     db: &Database,
     applied: &Applied,
@@ -179,7 +177,7 @@ fn fill_state<E: From<StateError>>(
     Ok(filler.sum)
 }
 
-/// Drops what belongs to the state that is there.
+/// Drops the pairs, results, notes and checkpoints.
 fn clear(txn: &WriteTransaction) -> Result<(), StateError> {
     txn.delete_table(STATE)?;
     txn.delete_table(RESULTS)?;
@@ -214,14 +212,14 @@ pub(crate) fn open_optional(
     }
 }
 
-/// What `head` says.
+/// The decoded rows of the table `head`.
 pub(crate) struct Head {
     pub(crate) genesis: Vec<u8>,
     pub(crate) applied: Applied,
     pub(crate) sum: StateSum,
 }
 
-/// Reads `head`, refusing what is not ours or newer than we are.
+/// Reads `head`. Refuses a file of another program, or of a newer format.
 pub(crate) fn read_head(txn: &ReadTransaction) -> Result<Head, StateError> {
     let not_ours = |what: &str| StateError::NotOurs(what.to_owned());
     let table = match txn.open_table(HEAD) {

@@ -1,4 +1,4 @@
-//! The head of the state: what the one apply thread changes.
+//! The head of the state, which only the apply thread changes.
 
 use crate::{
     Applied, Fingerprint, Key, StateError, View, Writes,
@@ -36,7 +36,7 @@ pub struct Tip {
 }
 
 impl Tip {
-    /// Continues from what is published.
+    /// Continues from the published state.
     pub(crate) fn new(shared: Arc<Shared>) -> Self {
         shared.take_tip();
         let published = shared.published.load_full();
@@ -54,7 +54,7 @@ impl Tip {
         Self { shared, base, fresh, results, applied, load, recorded, dropped: None, unplaced }
     }
 
-    /// The head itself, published or not.
+    /// A view of the head, including unpublished changes.
     pub fn view(&self) -> View {
         View(Arc::new(self.layers()))
     }
@@ -73,7 +73,7 @@ impl Tip {
         &self.applied
     }
 
-    /// Adds what an instruction wrote.
+    /// Adds the writes of an instruction.
     pub fn merge(&mut self, writes: Writes) {
         self.unplaced |= !writes.is_empty();
         for (key, value) in writes {
@@ -96,7 +96,7 @@ impl Tip {
         self.record_noted(index, result, None);
     }
 
-    /// The same, with a note that stays as long as the result. No hash and no chain covers the note.
+    /// Like [`record`](Self::record), with a note that stays as long as the result. No hash or chain covers the note.
     ///
     /// # Panics
     /// As [`record`](Self::record).
@@ -118,7 +118,7 @@ impl Tip {
         self.load.instructions += more;
     }
 
-    /// Ends an entry: all that was merged and recorded belongs to it and those before.
+    /// Ends an entry. The position `applied` covers all writes and results so far.
     ///
     /// # Panics
     /// When the position goes back, or is not that of the entry whose result was recorded.
@@ -164,7 +164,7 @@ impl Tip {
         self.shared.policy.is_due(&self.load) && !self.shared.is_flushing()
     }
 
-    /// Whether so much waits behind the flusher that no more may be applied before it is done.
+    /// Whether the backlog is so large that applying must wait for the running flush.
     pub fn must_wait(&self) -> bool {
         self.shared.policy.is_over(&self.load) && self.shared.is_flushing()
     }
@@ -190,7 +190,7 @@ impl Tip {
         freezes
     }
 
-    /// Writes what was merged to disk, at the position that the state has already.
+    /// Writes the merged changes to disk, without changing the position.
     pub(crate) fn amend(mut self) -> Result<Hash, StateError> {
         let shared = Arc::clone(&self.shared);
         let disk = shared.base().disk;
@@ -211,17 +211,16 @@ impl Tip {
         Ok(sum.hash())
     }
 
-    /// Puts the state of a snapshot of this realm in the place of this one: durably, in one step,
-    /// wherever a crash falls. What was not flushed goes with the old state, and so do its results
-    /// and checkpoints; the values at the snapshot's position are the first checkpoint of the new
-    /// one. Blobs of the node stay, and those of `meta` are written in the same step.
+    /// Replaces the state with a snapshot of this realm, durably and atomically. Unflushed changes, results and
+    /// checkpoints of the old state are dropped. The values at the snapshot's position become the first checkpoint. The
+    /// node's blobs stay, and those of `meta` are written in the same transaction.
     ///
-    /// Views taken before stay what they are until they [expire](crate::Store::expire_views). The
-    /// snapshot is read as a stream. On disk both states need room at once.
+    /// Earlier views keep the old state until they [expire](crate::Store::expire_views). The snapshot is read as a
+    /// stream. The disk needs room for both states at once.
     ///
     /// # Errors
-    /// What is wrong with the snapshot: then everything is as before. When the disk fails, what is
-    /// durable is unknown until the store is opened again: the realm must stop.
+    /// When the snapshot is invalid; nothing changes then. When the disk fails, the durable state is unknown until the
+    /// store is opened again, so the realm must stop.
     ///
     /// # Panics
     /// In the middle of an entry, or while the flusher has work.
@@ -233,7 +232,7 @@ impl Tip {
         self.replace_with(input, meta, |_| true)
     }
 
-    /// The same, with only some keys of the snapshot. The number of the semantics is always kept.
+    /// Like [`replace`](Self::replace), with only the keys that `keeps` selects, and the number of the semantics.
     ///
     /// # Errors
     /// As [`replace`](Self::replace).

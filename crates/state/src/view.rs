@@ -1,4 +1,4 @@
-//! What readers hold: the state at one moment.
+//! Immutable views of the state, for readers.
 
 use crate::{
     Applied, Fingerprint, Key, Range, StateError, Value, Writes,
@@ -29,14 +29,14 @@ impl Kept {
     }
 }
 
-/// What the flusher is writing: complete up to one entry, and no longer changing.
+/// The changes that the flusher is writing. They are complete up to one entry, and immutable.
 pub(crate) struct Frozen {
     pub(crate) writes: Layer,
     pub(crate) results: Results,
     pub(crate) applied: Arc<Applied>,
 }
 
-/// The lower layers of every view: the disk, and what is on its way there.
+/// The lower layers of every view: the disk, and the frozen part.
 #[derive(Clone)]
 pub(crate) struct Base {
     pub(crate) disk: Arc<Disk>,
@@ -52,7 +52,7 @@ pub(crate) struct Layers {
 }
 
 impl Layers {
-    /// What is on disk, without anything over it.
+    /// The layers of `base`, without fresh writes.
     pub(crate) fn of(base: Base) -> Self {
         let applied = Arc::clone(&base.disk.applied);
         Self { base, fresh: Layer::new(), results: Results::new(), applied }
@@ -61,8 +61,8 @@ impl Layers {
 
 /// The whole state after one entry. It never changes, and cloning it is cheap.
 ///
-/// While it lives, the file keeps what was in it then and grows: hold it for one query, or let
-/// the realm limit its life with [`Store::expire_views`](crate::Store::expire_views).
+/// While a view lives, the file cannot reuse its pages, and grows. Hold it for one query, or let the realm limit its
+/// life with [`Store::expire_views`](crate::Store::expire_views).
 #[derive(Clone)]
 pub struct View(pub(crate) Arc<Layers>);
 
@@ -84,8 +84,8 @@ impl View {
         self.in_memory(key).map_or_else(|| self.0.base.disk.get(key), Ok)
     }
 
-    /// The same value, for one of the few keys that nearly every entry reads and few entries write. Between
-    /// two flushes, only the first read of such a key searches the file.
+    /// Like [`get`](Self::get), for the few keys that nearly every entry reads and few entries write. Between two
+    /// flushes, only the first read of such a key searches the file.
     ///
     /// # Errors
     /// As [`get`](Self::get).
@@ -134,7 +134,7 @@ impl View {
         self.page(None, range.within(keyspace), limit_pairs, limit_bytes)
     }
 
-    /// A page, seen through a scope's own writes, with what it knows of stretches without keys.
+    /// Reads a page. `overlay` has a scope's own writes, and the ranges of deleted keys that it knows.
     pub(crate) fn page(
         &self,
         overlay: Option<(&Writes, &RefCell<Gaps>)>,
@@ -240,7 +240,7 @@ impl View {
         }
     }
 
-    /// The first entry from `index` on that has [dropped values](crate::Tip::record_dropped), and these.
+    /// The first index from `index` on that has [dropped values](crate::Tip::record_dropped), with those values.
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
@@ -267,7 +267,7 @@ impl View {
         if index > applied.index {
             return Ok(None);
         }
-        // An entry without a result, the consensus engine's own, moves no chain on.
+        // The consensus engine's own entries have no result, and advance neither chain.
         let frozen = || base.frozen.as_ref().and_then(|frozen| frozen.results.get_prev(&index));
         match results.get_prev(&index).or_else(frozen) {
             Some((at, kept)) => Ok(Some(Fingerprint::split(*at, &kept.row)?.0)),
@@ -277,9 +277,9 @@ impl View {
 
     /// The state hash at [`applied`](Self::applied).
     ///
-    /// It starts from the sum of what is on disk and costs, for each key written since, one read of
-    /// its old value and two lattice hashes of about 1.4 us: with 100,000 keys, near half a second.
-    /// Call it away from the apply thread. A flush computes the same for its boundary.
+    /// It starts from the sum on disk. Each key written since costs one read of its old value and two lattice hashes of
+    /// about 1.4 us, so 100,000 keys take nearly half a second. Do not call it on the apply thread. A flush computes
+    /// the same hash for its boundary.
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
@@ -303,7 +303,7 @@ impl View {
         Ok((sum, pairs))
     }
 
-    /// Counts the flushes before this view: views of one generation share what they hold on disk.
+    /// The number of flushes before this view. Views of one generation share a read transaction.
     pub fn generation(&self) -> u64 {
         self.0.base.disk.generation
     }

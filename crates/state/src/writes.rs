@@ -1,4 +1,4 @@
-//! What one instruction, or many, changed.
+//! The writes of one or more instructions.
 
 use crate::{Key, digest};
 use althing_protocol::Hash;
@@ -12,14 +12,14 @@ pub type Value = Arc<[u8]>;
 
 /// Keys with their new values, in order; `None` is a deletion.
 ///
-/// It has no limits of its own: a [`Scope`](crate::Scope) checks what guests write.
+/// It has no limits of its own: a [`Scope`](crate::Scope) checks the writes of guests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Writes {
     map: BTreeMap<Key, Option<Value>>,
     bytes: usize,
 }
 
-/// What a write counts for: its key, and its value if it has one.
+/// The size of a write in bytes: its key, and its value if it has one.
 pub(crate) fn weight(key: &Key, value: Option<&Value>) -> usize {
     key.as_bytes().len() + value.map_or(0, |v| v.len())
 }
@@ -94,7 +94,7 @@ impl Writes {
         &self.map
     }
 
-    /// What goes into the chain of results: the same for the same writes, however they came about.
+    /// The hash that goes into the chain of results. It depends only on the final write to each key.
     ///
     /// BLAKE3 in its key derivation mode, context `althing writes v1`, over each write in key
     /// order: length of the key (4 bytes, little-endian) and the key; then `0` for a deletion, or

@@ -1,5 +1,4 @@
-//! The disk is full in a flush, or while a snapshot takes the place of the state: that fails, and what
-//! was durable before is there.
+//! A full disk makes a flush or a snapshot's installation fail, and the earlier durable state survives.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::disk::Disk;

@@ -6,7 +6,7 @@ use althing_protocol::Hash;
 use althing_state::{CheckpointValues, Options, Report, StateError, Store, Writes, check_file};
 use std::{fs, path::Path};
 
-/// A closed store of a few hundred pairs, its state, and what a check says about it.
+/// Makes a closed store of a few hundred pairs. Returns its model and the report of a check.
 fn make(path: &Path) -> (Model, Report) {
     let mut writes = Writes::new();
     let mut model = Model::new();
@@ -76,7 +76,7 @@ fn a_flipped_result_or_blob_is_not_served() {
     assert_eq!(store.result(40).unwrap(), Some(crate::common::result(40)));
 }
 
-/// Reads everything. None if that fails, which it may; but what is read must be right.
+/// Reads every pair. A read may fail, which gives `None`, but it must never return a wrong value.
 fn read_all(path: &Path, model: &Model) -> Option<()> {
     let store = Store::open(path).ok()?;
     for (key, value) in model {

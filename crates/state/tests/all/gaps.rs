@@ -1,4 +1,4 @@
-//! What a scope remembers of stretches without keys never changes what a scan gives.
+//! The ranges of deleted keys that a scope remembers never change the result of a scan.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{InMemoryBackend, Key, Options, Order, Range, Savepoint, Scope, Store};
@@ -10,7 +10,7 @@ const KEYS: u16 = 400;
 #[derive(Clone, Debug)]
 enum Step {
     Put(u16),
-    /// Deletes so many keys from one on.
+    /// The first key to delete, and the number of keys.
     Delete(u16, u16),
     Savepoint,
     Rollback,
@@ -40,7 +40,7 @@ fn key(n: u16) -> Vec<u8> {
     n.to_be_bytes().to_vec()
 }
 
-/// A state of all keys, those of every third on disk, the rest in memory; some of them deleted there.
+/// A scope with every third key on disk and the others in memory. The keys in `100..160` are deleted in memory.
 fn scope() -> (Scope, BTreeMap<Vec<u8>, Vec<u8>>) {
     let options = Options::default();
     let writes = Default::default();
@@ -129,8 +129,8 @@ proptest! {
     }
 }
 
-/// Each of these scans walks over all deleted keys when nothing is remembered: thousands of millions
-/// of steps, which no test would see the end of.
+/// Without remembered ranges, each scan would walk all deleted keys. That is billions of steps, and the test would not
+/// finish.
 #[test]
 fn a_stretch_of_deleted_keys_is_walked_once() {
     const DELETED: u32 = 60_000;
@@ -149,7 +149,7 @@ fn a_stretch_of_deleted_keys_is_walked_once() {
     for n in 0..20_000_u32 {
         assert_eq!(first_two(&scope, Order::Ascending), 2);
         assert_eq!(first_two(&scope, Order::Descending), 2);
-        // To write in the middle, and to undo it, makes nothing forgotten but that key.
+        // A write in the middle of a range, even an undone one, takes only that key out of the range.
         let savepoint = scope.savepoint();
         scope.put(named(1 + n % DELETED), vec![2]).unwrap();
         match n % 2 {

@@ -1,4 +1,4 @@
-//! Readers see whole batches, one writer sees its own, and views live as long as they are let.
+//! Readers see whole batches, the writer sees its own writes, and views live until they expire.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{FlushPolicy, InMemoryBackend, Options, Scope, StateError, Store};

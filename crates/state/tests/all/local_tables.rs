@@ -1,4 +1,4 @@
-//! What is kept beside the state: results until they are pruned, checkpoints, blobs.
+//! The local tables: results until they are pruned, checkpoints, blobs.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::disk::Disk;

@@ -1,4 +1,4 @@
-//! Any sequence of entries, publishes, freezes, flushes and restarts is a plain map.
+//! The store behaves like a plain map under any sequence of entries, publishes, freezes, flushes and restarts.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, disk::Disk};
@@ -32,11 +32,11 @@ struct Scan {
     prefix: Vec<u8>,
     limit_pairs: usize,
     limit_bytes: usize,
-    /// What the scope that scans has written.
+    /// The writes of the scope that scans.
     own: Vec<Write>,
 }
 
-/// Few and short, so that they meet; with the bytes at the edges of order.
+/// Keys are few and short, so that they collide. They include the lowest and the highest byte.
 fn a_key() -> impl Strategy<Value = Vec<u8>> {
     vec(prop_oneof![Just(0), Just(b'a'), Just(b'b'), Just(255)], 0..4)
 }
@@ -170,7 +170,7 @@ impl Pair {
         }
     }
 
-    /// What is not durable is gone.
+    /// Reopens the store, which loses all unflushed changes.
     fn restart(&mut self) {
         self.kept.clear();
         self.open = None;

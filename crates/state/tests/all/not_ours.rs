@@ -1,4 +1,4 @@
-//! What is at the path is missing, there already, in use, or not a store of ours.
+//! The file is missing, exists already, is in use, or is not an Althing store.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{Options, StateError, Store, check_file};

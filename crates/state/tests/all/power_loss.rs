@@ -1,5 +1,5 @@
-//! The power goes at any moment: the store is at a boundary that was flushed, or being flushed, or
-//! at the snapshot that was taking its place.
+//! After power loss at any moment, the store is at the last flush, the interrupted flush, or the snapshot that was
+//! being installed.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, Numbers, disk::Disk};
@@ -10,7 +10,7 @@ use althing_state::{
 
 const KEYSPACES: [&str; 2] = ["a", "a.b"];
 
-/// A boundary: how far, and what the state is there.
+/// An index, and the state at that index.
 type Boundary = (u64, Model);
 
 fn initial() -> (Writes, Model) {
@@ -137,7 +137,7 @@ fn snapshot() -> (Vec<u8>, Model) {
     (bytes, model)
 }
 
-/// A store at entry 5 whose state a snapshot replaces, on a disk whose power lasts for so many operations.
+/// Installs a snapshot in a store at entry 5. The disk loses power after `power` operations.
 fn replace(disk: &Disk, snapshot: &[u8], power: u64, numbers: &mut Numbers) -> (bool, Model) {
     let options = Options { cache_bytes: 1 << 16, ..Options::default() };
     let (writes, mut model) = initial();

@@ -10,7 +10,7 @@ use althing_state::{
 
 const KEYSPACES: [&str; 2] = ["a", "a.b"];
 
-/// A snapshot of a store that has applied `entries`, and what it holds.
+/// A snapshot of a store that has applied `entries`, and its model.
 fn snapshot(seed: u64, entries: u64) -> (Vec<u8>, Model) {
     let mut numbers = Numbers(seed);
     let store = crate::common::memory(Writes::new());
@@ -44,7 +44,7 @@ fn begun(seed: u64) -> (Store, Tip, Model) {
     (store, tip, model)
 }
 
-/// The store stands where the snapshot does, and has nothing of what was before.
+/// Asserts that the store is at the snapshot's position, and has nothing of the old state.
 fn assert_replaced(store: &Store, header: &Header, model: &Model) {
     assert_eq!(store.durable(), header.applied);
     assert_eq!(store.view().applied(), &header.applied);

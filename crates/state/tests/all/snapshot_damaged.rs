@@ -1,4 +1,4 @@
-//! A snapshot that is cut, changed, too new or a lie is refused by name, and leaves nothing.
+//! A truncated, changed, too new or forged snapshot is refused with the reason, and leaves no file.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_protocol::{Hash, limits};
@@ -20,7 +20,7 @@ fn small() -> Vec<u8> {
     bytes
 }
 
-/// Parts of a snapshot, to put together wrongly.
+/// Builds a snapshot with a valid check from any header and pairs.
 fn forged(header: &[u8], pairs: &[u8]) -> Vec<u8> {
     let mut bytes = header.to_vec();
     bytes.extend_from_slice(&zstd::encode_all(pairs, 3).unwrap());
@@ -62,7 +62,7 @@ fn a_flipped_bit_anywhere_is_found() {
     for at in 0..whole.len() {
         let mut bytes = whole.clone();
         bytes[at] ^= 1 << (at % 8);
-        // What says how the rest is to be read may be refused for what it says now.
+        // A flip in the magic, the version or the genesis may give that field's own error.
         match (at, refused(folder.path(), &bytes)) {
             (0..8, SnapshotError::NotSnapshot) => {}
             (8..12, SnapshotError::NewerFormat { .. } | SnapshotError::Damaged(_)) => {}

@@ -1,4 +1,4 @@
-//! A disk in memory that forgets what was not synced.
+//! A disk in memory that can lose unsynced writes.
 
 use super::Numbers;
 use althing_state::StorageBackend;
@@ -18,9 +18,9 @@ enum Change {
 
 #[derive(Debug, Default)]
 struct State {
-    /// What a sync has confirmed.
+    /// The contents at the last sync.
     stable: Vec<u8>,
-    /// What reads see.
+    /// The contents that reads see.
     current: Vec<u8>,
     /// Changes since the last sync.
     pending: Vec<Change>,
@@ -56,12 +56,12 @@ impl Disk {
         self.0.lock().unwrap().operations
     }
 
-    /// What reads see now.
+    /// The contents that reads see now.
     pub fn image(&self) -> Vec<u8> {
         self.0.lock().unwrap().current.clone()
     }
 
-    /// What is found after power loss: all that was synced, and any part of the rest.
+    /// The contents after power loss: all synced changes, and a random part of the others.
     pub fn image_after_power_loss(&self, numbers: &mut Numbers) -> Vec<u8> {
         let state = self.0.lock().unwrap();
         let mut image = state.stable.clone();

@@ -1,4 +1,4 @@
-//! What the tests share: a disk that can lose power, and entries made of numbers.
+//! Test helpers: a disk that can lose power, and generated entries.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
 pub mod disk;

@@ -196,7 +196,7 @@ fn left_out(stream: &Stream) -> Option<String> {
     match stream {
         Stream::File(path) => Some(format!("the file {path} is damaged in the backup; write it again")),
         Stream::Keys => Some(
-            "the realm keys are damaged in the backup, so no capsule opens on a new machine; run `althing keys \
+            "the realm keys are damaged in the backup, so no capsule opens on a new machine; run `althing realm-keys \
              import`, or restore another backup"
                 .into(),
         ),

@@ -13,6 +13,7 @@ use crate::{
     context::{Context, Globals},
     diagnostics::Format,
     exit::{self, Outcome, Stop},
+    help,
     mistake::explained,
     synonyms,
 };
@@ -111,6 +112,9 @@ enum Command {
     Rollback(lifecycle::Rollback),
     Disable(lifecycle::Disable),
     Enable(lifecycle::Enable),
+    #[command(subcommand)]
+    Program(lifecycle::Command),
+    #[command(hide = true)]
     Remove(lifecycle::Remove),
     Sign(sign::Sign),
     Programs(programs::Programs),
@@ -121,6 +125,7 @@ enum Command {
     Query(program::Query),
     #[command(subcommand)]
     Actor(actor::Command),
+    #[command(hide = true)]
     Logs(program::Logs),
     #[command(subcommand)]
     Log(log::Command),
@@ -141,6 +146,8 @@ enum Command {
     Join(join::Args),
     Observe(observe::Args),
     Members(members::Members),
+    #[command(subcommand)]
+    Member(members::Command),
     Promote(members::Promote),
     Demote(members::Demote),
     TransferLeader(leave::TransferLeader),
@@ -156,8 +163,8 @@ enum Command {
     Key(key::Command),
     #[command(subcommand)]
     Outbox(outbox::Command),
-    #[command(subcommand)]
-    Keys(keys::Command),
+    #[command(subcommand, alias = "keys")]
+    RealmKeys(keys::Command),
     #[command(subcommand)]
     Ops(ops::Command),
     Ingest(ingest::Args),
@@ -241,6 +248,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Rollback(args) => lifecycle::rollback(&context, args).await,
         Command::Disable(args) => lifecycle::disable(&context, args).await,
         Command::Enable(args) => lifecycle::enable(&context, args).await,
+        Command::Program(command) => lifecycle::run(&context, command).await,
         Command::Remove(args) => lifecycle::remove(&context, args).await,
         Command::Sign(args) => sign::run(&context, &args),
         Command::Programs(args) => programs::programs(&context, args).await,
@@ -266,6 +274,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Join(args) => join::run(&context, args).await,
         Command::Observe(args) => observe::run(&context, args).await,
         Command::Members(args) => members::members(&context, args).await,
+        Command::Member(members::Command::Remove(args)) => members::remove(&context, &args).await,
         Command::Promote(args) => members::promote(&context, args).await,
         Command::Demote(args) => members::demote(&context, args).await,
         Command::TransferLeader(args) => leave::transfer_leader(&context, args).await,
@@ -278,7 +287,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Recover(args) => recover::run(&context, args).await,
         Command::Key(command) => key::run(&context, command).await,
         Command::Outbox(command) => outbox::run(&context, command).await,
-        Command::Keys(command) => keys::run(&context, command).await,
+        Command::RealmKeys(command) => keys::run(&context, command).await,
         Command::Ops(command) => ops::run(&context, command).await,
         Command::Transform(args) => transform::run(&context, &args).await,
         Command::Ingest(args) => ingest::run(&context, args).await,
@@ -297,6 +306,13 @@ pub(crate) fn command() -> clap::Command {
 /// Help and version go to stdout; a mistake goes to stderr, as JSON when JSON was asked for.
 fn refuse(error: clap::Error) -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let error = match error.kind() {
+        // Only a call for help pays for the groups.
+        ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
+            help::grouped(command()).try_get_matches().err().unwrap_or(error)
+        }
+        _ => error,
+    };
     let error = &explained(error, command(), &arguments);
     let json = std::env::args_os().any(|argument| argument == "--json");
     let told = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);

@@ -7,6 +7,7 @@ mod commands;
 mod context;
 mod diagnostics;
 mod exit;
+mod help;
 mod ingest;
 mod mistake;
 mod models_program;

@@ -12,8 +12,10 @@ fn lines(command: &Command, path: &str, found: &mut BTreeSet<String>) {
     found.insert(path.to_owned());
     let shown = command.get_arguments().filter(|argument| !argument.is_hide_set());
     found.extend(shown.map(|argument| format!("{path} {}", line(argument))));
-    for below in command.get_subcommands().filter(|below| !below.is_hide_set()) {
-        lines(below, &format!("{path} {}", below.get_name()), found);
+    for below in command.get_subcommands() {
+        for name in below.get_all_aliases().chain([below.get_name()]) {
+            lines(below, &format!("{path} {name}"), found);
+        }
     }
 }
 

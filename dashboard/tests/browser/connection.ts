@@ -71,7 +71,7 @@ export function connection(world: World): void {
       const needs = page.getByRole("list", { name: "What needs you" });
       await needs.getByText("is away").first().waitFor({ timeout: 30_000 });
       await needs.getByRole("button", { name: "What to do" }).first().click();
-      await needs.getByText("althing remove 3").waitFor();
+      await needs.getByText("althing member remove 3").waitFor();
       await page.setViewportSize(SIZES.phone);
       const lines = await page.getByRole("cell", { name: "away" }).evaluate((cell) => {
         const text = document.createRange();

@@ -64,9 +64,9 @@ pub struct Report {
     pub is_other_disk: bool,
     /// The number of realm keys that this node has.
     pub keys: u64,
-    /// Whether the realm has keys that no member can open. `althing keys import` brings them back.
+    /// Whether the realm has keys that no member can open. `althing realm-keys import` brings them back.
     pub needs_import: bool,
-    /// Whether a former member has the newest realm key. `althing keys rotate` makes another one.
+    /// Whether a former member has the newest realm key. `althing realm-keys rotate` makes another one.
     pub needs_rotation: bool,
 }
 

@@ -196,5 +196,5 @@ impl Supplier {
 }
 
 fn keyless() -> Error {
-    Error::conflict("realm key: no member has it; run `althing keys import FILE`")
+    Error::conflict("realm key: no member has it; run `althing realm-keys import FILE`")
 }

@@ -58,13 +58,13 @@ impl Keyring {
 
     fn lacking(&self, wrapped: &Wrapped) -> Error {
         if self.members().is_ok_and(|members| members.iter().any(|key| wrapped.is_for(key))) {
-            let waits = "realm keys: this node waits for them; start a member that has them, or `althing remove` \
+            let waits = "realm keys: this node waits for them; start a member that has them, or `althing member remove` \
                          the members that are gone for good";
             return Error::unavailable(waits).retry_after_ms(500);
         }
         Error::conflict(
-            "realm keys: no member has them, so no capsule can be read; run `althing keys import FILE` with the \
-             file of `althing keys export`",
+            "realm keys: no member has them, so no capsule can be read; run `althing realm-keys import FILE` with the \
+             file of `althing realm-keys export`",
         )
     }
 

@@ -186,6 +186,6 @@ fn failed(_: ring::error::Unspecified) -> Error {
 
 fn lost(id: &str) -> Error {
     Error::conflict(format!(
-        "realm key {id}: is newer than the keys that were imported; run `althing keys import` with a later export"
+        "realm key {id}: is newer than the keys that were imported; run `althing realm-keys import` with a later export"
     ))
 }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 The keys are files in your configuration directory. Only you can read them. For the keys that
-encrypt capsules, see `althing keys`. Only `recovery`, `rotate` and `revoke` need a node.
+encrypt capsules, see `althing realm-keys`. Only `recovery`, `rotate` and `revoke` need a node.
 
 Examples:
   althing key new camera

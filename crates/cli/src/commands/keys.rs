@@ -1,4 +1,4 @@
-//! `althing keys`: the realm keys, which encrypt capsules.
+//! `althing realm-keys`: the realm keys, which encrypt capsules.
 
 use crate::{
     context::{Context, Remote},
@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 const EXPORT_BYTES_MAX: usize = 1 << 20;
 const EXPORT_IS_DUE: &str = "The next backup will have the new key. If you keep an export of the keys, a new export is \
-                             due: althing keys export FILE";
+                             due: althing realm-keys export FILE";
 
 /// Manage the realm keys, which encrypt capsules; for your signing keys, see `key`
 #[derive(Debug, clap::Subcommand)]
@@ -24,9 +24,9 @@ Each member has the realm keys. After `snapshot restore` on another machine, onl
 the capsules. Keep the export away from the machines and from the backup.
 
 Examples:
-  althing keys export /media/stick/house.keys
-  althing keys rotate
-  althing keys import /media/stick/house.keys")]
+  althing realm-keys export /media/stick/house.keys
+  althing realm-keys rotate
+  althing realm-keys import /media/stick/house.keys")]
 pub(crate) enum Command {
     /// Make a new key for later puts, which former members do not get; no data is rewritten
     Rotate,
@@ -37,7 +37,7 @@ pub(crate) enum Command {
     },
     /// Give exported keys to the members, after a restore on another machine
     Import {
-        /// The file of `althing keys export`; - for stdin
+        /// The file of `althing realm-keys export`; - for stdin
         file: String,
     },
 }
@@ -94,7 +94,7 @@ pub(super) async fn rotate_after_removal(remote: &Remote) -> (bool, Option<Strin
         Ok(Some(index)) => (true, Some(changed("rotated", index, rekey(remote).await))),
         Ok(None) => (false, None),
         Err(error) => {
-            let remedy = "If the realm has capsules, its owner must run: althing keys rotate";
+            let remedy = "If the realm has capsules, its owner must run: althing realm-keys rotate";
             (false, Some(format!("realm keys: not rotated ({})\n{remedy}", error.message)))
         }
     }
@@ -120,7 +120,7 @@ fn read(file: &str) -> Result<Export> {
     // The parser's message could repeat a key.
     serde_json::from_str(&source.read_text(EXPORT_BYTES_MAX)?).map_err(|error| {
         Error::invalid(format!(
-            "{file}: is no export of realm keys (line {}, column {}); use a file of `althing keys export`",
+            "{file}: is no export of realm keys (line {}, column {}); use a file of `althing realm-keys export`",
             error.line(),
             error.column()
         ))

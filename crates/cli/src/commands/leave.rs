@@ -13,9 +13,9 @@ without this node, the node does not leave.
 
 Then the node stops, and its data directory is of no more use. The machine can come back as a new
 member: it needs a new invitation and an empty data directory. If a machine is lost, run
-`althing remove MEMBER` on another one.
+`althing member remove MEMBER` on another one.
 
-The machine still knows the realm keys. If the realm has capsules, run `althing keys rotate` on a
+The machine still knows the realm keys. If the realm has capsules, run `althing realm-keys rotate` on a
 remaining member afterwards.
 
 Examples:
@@ -79,7 +79,9 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
         Some(index) => format!("member {id}: left, by entry {index}; the node stops"),
         None => format!("member {id}: left; the node stops"),
     })?;
-    context.out.say("If the realm has capsules, run on a remaining member: althing keys rotate")
+    context
+        .out
+        .say("If the realm has capsules, run on a remaining member: althing realm-keys rotate")
 }
 
 pub(crate) async fn transfer_leader(context: &Context, args: TransferLeader) -> Outcome {

@@ -5,6 +5,7 @@ use super::{
     deploy::{State, named, running, version_json},
     members,
     migration::{Activation, follow},
+    program,
     programs::{find, find_counted, keys, state, upgrades},
 };
 use crate::{
@@ -58,35 +59,50 @@ pub(crate) struct Enable {
     program: String,
 }
 
-/// Delete a disabled program with all its keys and versions, or end a node's membership
+/// Read the log of a program, or delete a program
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    Logs(program::Logs),
+    Remove(RemoveProgram),
+}
+
+/// Delete a disabled program with all its keys and versions
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A program: only a snapshot brings it back. Grants that the program holds are deleted too. Grants
-that let others use the program stay.
-
-A member: its node gets no more entries, and its key can never join again. The machine can come back
-as a new member: it needs a new invitation and an empty data directory. The command also rotates the
-realm keys, so that the machine lacks the key of later capsules.
+Only a snapshot brings the program back. Grants that the program holds are deleted too. Grants that
+let others use the program stay.
 
 Examples:
   althing snapshot save before-removal
   althing disable counter
-  althing remove counter --dry-run
-  althing remove counter
-  althing remove 3")]
+  althing program remove counter --dry-run
+  althing program remove counter")]
+pub(crate) struct RemoveProgram {
+    /// The program
+    program: String,
+    /// Do not ask
+    #[arg(long)]
+    yes: bool,
+    /// Only say what would be deleted
+    #[arg(long)]
+    dry_run: bool,
+}
+
+/// The older name of `program remove` and of `member remove`
+#[derive(Debug, clap::Args)]
 pub(crate) struct Remove {
     /// A program, or the number of a member as `althing members` shows it
     #[arg(value_name = "PROGRAM|MEMBER")]
     what: String,
     /// Do not ask
     #[arg(long)]
-    pub(super) yes: bool,
+    yes: bool,
     /// Only say what would be deleted
     #[arg(long)]
-    pub(super) dry_run: bool,
+    dry_run: bool,
     /// With a member: revoke the grants of its keys too
     #[arg(long)]
-    pub(super) grants: bool,
+    grants: bool,
 }
 
 /// The result of a rollback.
@@ -179,16 +195,26 @@ async fn switch(context: &Context, program: &str, operation: &str, does: &str) -
     context.out.show(&output, || format!("{program}: {does} from entry {}", output.index))
 }
 
-/// A program's id begins with a letter, so a number is a member.
-pub(crate) async fn remove(context: &Context, args: Remove) -> Outcome {
-    match args.what.parse() {
-        Ok(id) => members::remove(context, id, &args).await,
-        Err(_) => remove_program(context, args).await,
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    match command {
+        Command::Logs(args) => program::logs(context, args).await,
+        Command::Remove(args) => remove_program(context, args).await,
     }
 }
 
-async fn remove_program(context: &Context, args: Remove) -> Outcome {
-    let name = &args.what;
+/// A program's id begins with a letter, so a number is a member.
+pub(crate) async fn remove(context: &Context, args: Remove) -> Outcome {
+    let Remove { what, yes, dry_run, grants } = args;
+    match what.parse() {
+        Ok(member) => {
+            members::remove(context, &members::Remove { member, yes, dry_run, grants }).await
+        }
+        Err(_) => remove_program(context, RemoveProgram { program: what, yes, dry_run }).await,
+    }
+}
+
+async fn remove_program(context: &Context, args: RemoveProgram) -> Outcome {
+    let name = &args.program;
     let remote = context.remote().await?;
     let counted = find_counted(&remote, name).await?;
     let program = &counted.program;

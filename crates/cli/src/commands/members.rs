@@ -1,8 +1,6 @@
 //! `althing members`, `promote`, `demote`, and `remove` of a member.
 
-use super::{
-    capsule::hand_over, confirm, grant, keys::rotate_after_removal, lifecycle::Remove, names::Names,
-};
+use super::{capsule::hand_over, confirm, grant, keys::rotate_after_removal, names::Names};
 use crate::{
     answer::Answer,
     context::{Context, Remote},
@@ -20,6 +18,35 @@ pub(crate) struct Members {
     /// Include former members
     #[arg(long)]
     removed: bool,
+}
+
+/// End the membership of a machine
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    Remove(Remove),
+}
+
+/// End the membership of a machine
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Its node gets no more entries, and its key can never join again. The machine can come back as a new
+member: it needs a new invitation and an empty data directory. The command also rotates the realm
+keys, so that the machine lacks the key of later capsules.
+
+Example:
+  althing member remove 3")]
+pub(crate) struct Remove {
+    /// Number of the member, as `althing members` shows it
+    pub(super) member: u64,
+    /// Do not ask
+    #[arg(long)]
+    pub(super) yes: bool,
+    /// Only say what would change
+    #[arg(long)]
+    pub(super) dry_run: bool,
+    /// Revoke the grants of its keys too
+    #[arg(long)]
+    pub(super) grants: bool,
 }
 
 /// Make a member a voter, or change its priority
@@ -172,7 +199,8 @@ async fn change(
     })
 }
 
-pub(super) async fn remove(context: &Context, id: u64, args: &Remove) -> Outcome {
+pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
+    let id = args.member;
     let remote = context.remote().await?;
     let list = list(&remote, false).await?;
     let members = &list.members;

@@ -71,8 +71,8 @@ A node keeps the last 1,000 lines of each program, until the node stops. For a p
 these are the lines of all its actors together.
 
 Examples:
-  althing logs counter --follow
-  althing logs bank/alice")]
+  althing program logs counter --follow
+  althing program logs bank/alice")]
 pub(crate) struct Logs {
     /// A program, or the id of an actor
     #[arg(value_name = "PROGRAM|ACTOR")]

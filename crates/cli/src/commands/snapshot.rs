@@ -28,7 +28,7 @@ everything there. Other callers need new tokens and grants. Programs are disable
 and enable them, so keep their .wasm files with the snapshot.
 
 A snapshot holds the records of capsules, but not their chunks. For a new machine, also keep a copy
-of DATA/capsules and a file of `althing keys export`.
+of DATA/capsules and a file of `althing realm-keys export`.
 
 Examples:
   althing snapshot save before-upgrade
@@ -86,7 +86,7 @@ async fn save(context: &Context, args: Save) -> Outcome {
         format!(
             "{saved}\n\nThe file holds no programs. Keep their .wasm files with it.\n\
              The file holds no chunks of capsules. Keep a copy of DATA/capsules and a file of \
-             `althing keys export`."
+             `althing realm-keys export`."
         )
     })
 }
@@ -164,7 +164,7 @@ fn about_capsules(restored: &Restored, data: &Path) -> String {
              1. Copy the content of the old machine's DATA/capsules into {}\n  \
              2. Start the node: {}\n  \
              3. althing grant local 'sys/put|delete' --prefix {RESERVED} --exclusive\n  \
-             4. althing keys import FILE",
+             4. althing realm-keys import FILE",
             data.join("capsules").display(),
             althing_client::start_command(data),
         );

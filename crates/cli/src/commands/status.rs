@@ -183,7 +183,7 @@ mod tests {
     fn what_needs_a_person_comes_with_its_command() {
         let need = json!({
             "title": "at\u{202e}tic is away", "reason": "It has not answered since 16:58 UTC.",
-            "remedy": "Start the machine.", "command": "althing remove 3", "id": "away-3",
+            "remedy": "Start the machine.", "command": "althing member remove 3", "id": "away-3",
         });
         let told = json!({
             "sentence": "One thing needs you.", "rest": "2 of 3 machines agree.", "needs": [need],
@@ -194,7 +194,7 @@ mod tests {
             house(&serde_json::from_value(told).unwrap()),
             "One thing needs you. 2 of 3 machines agree.\n\
              - at\\u{202e}tic is away. It has not answered since 16:58 UTC. Start the machine. \
-             Try: althing remove 3"
+             Try: althing member remove 3"
         );
     }
 }

@@ -25,7 +25,7 @@ fn an_export_opens_the_capsules_on_another_machine() {
     fs::rename(old.user.path("data/capsules"), user.path("data/capsules")).unwrap();
     fs::write(user.path("FILE"), from_windows(&export)).unwrap();
     let new = House::of(user, &[]);
-    new.ends("capsule get /letter", 5, "althing keys import");
+    new.ends("capsule get /letter", 5, "althing realm-keys import");
     for (_, step) in told.lines().filter_map(|line| line.split_once(". althing ")) {
         new.says(&step.replace('\'', ""));
     }

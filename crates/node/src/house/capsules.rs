@@ -106,7 +106,7 @@ pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
             "No capsule can be read",
             "No machine has the realm keys.",
             "Import the keys that you exported.",
-            "althing keys import FILE",
+            "althing realm-keys import FILE",
         )
     });
     let damaged = (report.damaged > 0).then(|| {
@@ -152,7 +152,7 @@ pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
             "A former member knows the realm keys",
             "New capsules are encrypted with a key that has left with the machine.",
             "Make a new key. No data is written anew.",
-            "althing keys rotate",
+            "althing realm-keys rotate",
         )
     });
     let cut = report.trash_cut_us.map(|cut_us| Need {

@@ -109,7 +109,7 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Need> {
         reason.push_str(" If one more machine fails, nothing can be written.");
     }
     let (remedy, command) = match quorum.is_there() {
-        true => ("end its membership.", Some(format!("althing remove {}", member.shown.id))),
+        true => ("end its membership.", Some(format!("althing member remove {}", member.shown.id))),
         // A removal is a write.
         false => ("first make writes possible again.", None),
     };

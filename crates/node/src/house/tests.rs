@@ -101,7 +101,7 @@ fn a_house_that_is_well_needs_nobody() {
 #[test]
 fn a_machine_that_is_away_has_a_time_and_a_consequence() {
     let remedy =
-        "Start the machine. If it is gone for good, end its membership. [althing remove 3]";
+        "Start the machine. If it is gone for good, end its membership. [althing member remove 3]";
     assert_eq!(
         told(|facts| silence(facts, 3, 2 * MINUTE_US), 3),
         [

@@ -114,7 +114,7 @@ fn check_lost(
     if there * 2 > voters.len() {
         return Err(Error::conflict(format!(
             "the realm needs no recovery: with this machine, {there} of {} voters are there; start this \
-             node with `althing up`, and end the membership of a lost machine with `althing remove`",
+             node with `althing up`, and end the membership of a lost machine with `althing member remove`",
             voters.len()
         )));
     }

@@ -112,7 +112,7 @@ fn lost(error: Error, member: Option<u64>) -> Error {
     };
     Error::conflict(format!(
         "this node cannot come back as {who}: {}. The record of its votes and acknowledgements is lost. \
-         On another member, run `althing remove {id}`, then `althing invite`. Here, run the `althing \
+         On another member, run `althing member remove {id}`, then `althing invite`. Here, run the `althing \
          join` command that `invite` prints, with an empty data directory",
         error.message
     ))

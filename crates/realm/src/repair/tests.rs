@@ -200,7 +200,7 @@ async fn a_node_without_its_log_joins_anew() {
         fs::remove_dir_all(options.dir.join(path)).unwrap();
         let refused = repair(&options, &[], false).await.unwrap_err();
         assert_eq!(refused.kind, Kind::Conflict);
-        for words in [what, "`althing remove 3`", "`althing join`"] {
+        for words in [what, "`althing member remove 3`", "`althing join`"] {
             assert!(refused.message.contains(words), "{words}: {refused}");
         }
     }

@@ -57,8 +57,14 @@ fn needs(report: &Report) -> Vec<String> {
             report.full,
             "A disk is too full for puts. Make room, or run `althing capsule empty-trash` and `althing capsule gc`.",
         ),
-        (report.needs_import, "No member has the realm keys. Run `althing keys import FILE`."),
-        (report.needs_rotation, "A former member has the realm keys. Run `althing keys rotate`."),
+        (
+            report.needs_import,
+            "No member has the realm keys. Run `althing realm-keys import FILE`.",
+        ),
+        (
+            report.needs_rotation,
+            "A former member has the realm keys. Run `althing realm-keys rotate`.",
+        ),
     ];
     all.into_iter().filter(|(holds, _)| *holds).map(|(_, text)| text.to_owned()).collect()
 }

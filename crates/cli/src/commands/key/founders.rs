@@ -60,7 +60,7 @@ impl Founders {
             return Ok(());
         };
         let (owner, command) = match named.is.as_str() {
-            "member" => ("a machine", "althing remove"),
+            "member" => ("a machine", "althing member remove"),
             "extension" => ("an extension", "althing extension remove"),
             _ => ("a token", "althing token revoke"),
         };

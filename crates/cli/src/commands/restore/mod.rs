@@ -34,7 +34,7 @@ All other tokens, and the old keys, keep their rights. If a stranger may have th
   althing key revoke KEY
   althing token list
   althing token revoke NAME      for each token but `local`, which is this machine's
-  althing keys rotate";
+  althing realm-keys rotate";
 
 /// Bring a realm or single files back from a backup
 #[derive(Debug, clap::Args)]

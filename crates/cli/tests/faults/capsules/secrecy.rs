@@ -105,8 +105,8 @@ async fn another_machine_reads_only_as_far_as_the_imported_keys_go() {
     fs::rename(old.data().join("capsules"), new.data().join("capsules")).unwrap();
     new.start().await;
     let http = new.http();
-    http.get("/early").refused(409, "althing keys import");
-    http.put("/new", b"new").refused(409, "althing keys import");
+    http.get("/early").refused(409, "althing realm-keys import");
+    http.put("/new", b"new").refused(409, "althing realm-keys import");
     assert!(http.needs("keys-missing"));
 
     new.user.says(&["grant", "local", "sys/put|delete", "--prefix", "/.althing"]);

@@ -8,7 +8,7 @@ use althing_ocr::{
     model::EMBEDDINGS,
 };
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{Desk, Freshness};
+use althing_realm::{Freshness, PeerService};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
@@ -47,7 +47,7 @@ impl Embeddings {
             cache: Mutex::new(Cache::new(CACHE_BYTES_MAX)),
             keeper: Keeper::new(runner, &EMBEDDINGS),
         });
-        runner.capsules.realm().open_desk(RUNNERS.topic, Arc::<Self>::downgrade(&this));
+        runner.capsules.realm().offer_service(RUNNERS.topic, Arc::<Self>::downgrade(&this));
         this
     }
 
@@ -107,7 +107,7 @@ impl Embeddings {
     }
 }
 
-impl Desk for Embeddings {
+impl PeerService for Embeddings {
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
         Box::pin(async move {
             if question.is_empty() {

@@ -46,7 +46,7 @@ pub struct Ai {
 }
 
 impl Ai {
-    /// Opens the desks at which other members ask this node.
+    /// Opens the peer services at which other members ask this node.
     ///
     /// # Errors
     /// The errors of [`Settings::check`].

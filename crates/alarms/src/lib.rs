@@ -4,26 +4,26 @@
 //!   action:alarm.set ──── rule ────> actor .althing/alarms/NAME <── due ── a timer of the realm
 //!                                      ^        │          ^
 //!   on the leader:       trouble, back │        │ notices  │ tried
-//!   /readings/... ──> watch ──> lookout         └──> courier ──> webhook, MQTT
+//!   /readings/... ──> watch ──> evaluator       └──> sender ──> webhook, MQTT
 //! ```
 //!
 //! The actor (`guests/alarm`) holds all that must outlive a node: the rule, the wait, and the notices. Only nodes may
 //! send to it. So the operations check the caller's grants, and the node signs.
 //!
-//! `lookout` decides which changes the actor hears of, and knows no realm. `actors` reads and tells the actors.
-//! `needs` has the alarms on needs, which share the operations and the couriers.
+//! `evaluator` decides which changes the actor hears of, and knows no realm. `actors` reads and tells the actors.
+//! `needs` has the alarms on needs, which share the operations and the senders.
 
 mod access;
 mod actors;
-mod courier;
 #[path = "../../../guests/alarm/src/data.rs"]
 #[allow(unreachable_pub, dead_code, reason = "the guest exports and uses all of it")]
 mod data;
+mod evaluator;
 mod input;
-mod lookout;
 mod needs;
 mod operations;
 mod receivers;
+mod sender;
 mod shown;
 #[cfg(test)]
 mod tests;
@@ -83,7 +83,7 @@ impl Alarms {
     /// From now on, tells the leader the needs of `source`. The reference is weak, because the source lists the alarms.
     pub fn report_needs(self: &Arc<Self>, source: Weak<dyn NeedSource>) {
         self.source.get_or_init(|| source);
-        self.actors.realm.open_desk(needs::watch::TOPIC, Arc::<Self>::downgrade(self));
+        self.actors.realm.offer_service(needs::watch::TOPIC, Arc::<Self>::downgrade(self));
     }
 
     /// Stops at once. The future ends when no task holds the realm any more.

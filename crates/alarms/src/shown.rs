@@ -2,7 +2,7 @@
 
 use crate::actors::Roster;
 use crate::data::{Delivery, Fate, Notice, Rule, State};
-use crate::{courier, receivers, words};
+use crate::{receivers, sender, words};
 use althing_protocol::Error;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -165,7 +165,7 @@ impl Hindrance {
 
 /// Whether the actor has no rule to watch and no notice to send.
 pub(crate) fn is_finished(state: &State) -> bool {
-    (state.removed || state.rule.is_none()) && courier::owed(state).next().is_none()
+    (state.removed || state.rule.is_none()) && sender::owed(state).next().is_none()
 }
 
 impl AlarmShown {
@@ -179,7 +179,7 @@ impl AlarmShown {
             (None, Some(trouble)) => (AlarmState::Waiting, Some(trouble)),
             (None, None) => (AlarmState::Quiet, None),
         };
-        let failing = courier::owed(state).filter(|(_, _, owed)| owed.reason.is_some());
+        let failing = sender::owed(state).filter(|(_, _, owed)| owed.reason.is_some());
         Some(Self {
             state: now,
             trouble: trouble.map(|trouble| words::cause(condition, trouble.cause)),

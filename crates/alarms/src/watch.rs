@@ -1,9 +1,9 @@
-//! While this node leads: tells the actors the changes of their series, sets their timers, and starts couriers.
+//! While this node leads: tells the actors the changes of their series, sets their timers, and starts senders.
 
 use crate::actors::Roster;
 use crate::data::State;
-use crate::lookout::{Lookout, Now};
-use crate::{Alarms, courier::Couriers};
+use crate::evaluator::{Now, RuleEvaluator};
+use crate::{Alarms, sender::NoticeSenders};
 use althing_protocol::{Error, Kind, Result};
 use althing_readings::Reading;
 use althing_realm::{Freshness, blocking};
@@ -19,60 +19,60 @@ const CONFIRM: Duration = Duration::from_secs(5);
 const OVERDUE_MS: u64 = 30_000;
 
 pub(crate) async fn run(alarms: Arc<Alarms>) {
-    let mut couriers = Couriers::default();
+    let mut senders = NoticeSenders::default();
     let watch = async {
-        let mut shift = Shift::new();
+        let mut watch_state = WatchState::new();
         loop {
             let looked = match alarms.actors.realm.leads() {
-                true => shift.look(&alarms, &mut couriers).await,
+                true => watch_state.look(&alarms, &mut senders).await,
                 false => {
-                    couriers.dismiss().await;
+                    senders.dismiss().await;
                     Err(Error::unavailable("node: does not lead"))
                 }
             };
             // A realm that takes no writes takes no readings either. Their silence says nothing.
             if looked.is_err() {
-                shift = Shift::new();
+                watch_state = WatchState::new();
             }
             sleep(LOOK).await;
         }
     };
     alarms.stopping.run_until_cancelled(watch).await;
-    couriers.dismiss().await;
+    senders.dismiss().await;
 }
 
 /// The memory of one unbroken time of watching.
-struct Shift {
+struct WatchState {
     began: Instant,
-    lookouts: BTreeMap<String, Lookout>,
+    evaluators: BTreeMap<String, RuleEvaluator>,
     /// For each waiting alarm: the time that its timer has, and when this node set the timer.
     timers: BTreeMap<String, (u64, u64)>,
 }
 
-impl Shift {
+impl WatchState {
     fn new() -> Self {
-        Self { began: Instant::now(), lookouts: BTreeMap::new(), timers: BTreeMap::new() }
+        Self { began: Instant::now(), evaluators: BTreeMap::new(), timers: BTreeMap::new() }
     }
 
-    async fn look(&mut self, alarms: &Arc<Alarms>, couriers: &mut Couriers) -> Result<()> {
+    async fn look(&mut self, alarms: &Arc<Alarms>, senders: &mut NoticeSenders) -> Result<()> {
         let actors = &alarms.actors;
         let roster = actors.roster(Freshness::Local).await?;
-        self.lookouts.retain(|name, _| roster.state(name).is_some_and(|state| !state.removed));
+        self.evaluators.retain(|name, _| roster.state(name).is_some_and(|state| !state.removed));
         if roster.alarms.is_empty() || actors.hindrance(&roster).is_some() {
-            couriers.dismiss().await;
+            senders.dismiss().await;
             return Ok(());
         }
-        couriers.dispatch(alarms, &roster);
+        senders.dispatch(alarms, &roster);
         let readings = readings(alarms, &roster).await?;
         let now =
             Now { watched_ms: self.began.elapsed().as_millis() as u64, log_ms: actors.now_ms()? };
         let mut news = Vec::new();
         for (name, state) in roster.states() {
             let Some(rule) = &state.rule else { continue };
-            let new = || Lookout::new(rule.condition.clone());
-            let lookout = self.lookouts.entry(name.clone()).or_insert_with(new);
+            let new = || RuleEvaluator::new(rule.condition.clone());
+            let evaluator = self.evaluators.entry(name.clone()).or_insert_with(new);
             news.extend(
-                lookout.look(state, readings.get(name), now).map(|message| (name, message)),
+                evaluator.look(state, readings.get(name), now).map(|message| (name, message)),
             );
         }
         if !news.is_empty() {

@@ -78,14 +78,14 @@ impl Capsules {
     pub fn start(realm: &Arc<Realm>, node: SecretKey, options: Options) -> Result<Arc<Self>> {
         let tasks = Tasks::default();
         let store = Arc::new(Store::open(Arc::clone(realm), tasks.clone(), &options)?);
-        let spare = store.shelf.disk.spare_keys();
+        let spare = store.local_chunks.disk.spare_keys();
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
             keyring: Arc::new(Keyring::new(Arc::clone(realm), node.clone(), spare)),
             catalog: Catalog::default(),
             care: care::Care::new(&options),
             chains: Chains::new(options.chains_max),
-            cache: Arc::new(Cache::new(Arc::clone(&store.shelf.disk), options.cache_bytes)),
+            cache: Arc::new(Cache::new(Arc::clone(&store.local_chunks.disk), options.cache_bytes)),
             decisions: Decisions::default(),
             uploads: Uploads::default(),
             pending: Pending::default(),

@@ -24,7 +24,7 @@ pub(crate) const EXTENSIONS: [&str; 3] = ["photos", "receipts", "vault"];
 pub(crate) const TASKS: [&str; 1] = ["photo-thumbnails"];
 
 /// Shipped packages of one kind, which a command installs by their names.
-pub(crate) struct Shelf {
+pub(crate) struct ShippedPackages {
     pub kind: &'static str,
     /// The folder of this kind in a checkout, and in a bundle.
     pub folder: &'static str,
@@ -32,7 +32,7 @@ pub(crate) struct Shelf {
     pub open: fn(&str, &Path) -> Result<Project>,
 }
 
-impl Shelf {
+impl ShippedPackages {
     pub(crate) const EXTENSIONS: Self =
         Self { kind: "extension", folder: "extensions", names: &EXTENSIONS, open: open_extension };
     pub(crate) const TASKS: Self =
@@ -161,7 +161,9 @@ mod tests {
             assert_eq!(project.name(), package.name);
             assert_eq!(project.manifest().package, package.manifest);
         }
-        for Shelf { names, open, .. } in [Shelf::EXTENSIONS, Shelf::TASKS, Shelf::PLACEMENT] {
+        for ShippedPackages { names, open, .. } in
+            [ShippedPackages::EXTENSIONS, ShippedPackages::TASKS, ShippedPackages::PLACEMENT]
+        {
             for name in names {
                 assert_eq!(open(name, dir.path()).unwrap().name(), *name);
             }

@@ -6,7 +6,7 @@ use crate::{
     limits,
     plan::Rank,
     plugin::Order,
-    roster::{Call, Roster, Seat},
+    roster::{Call, Roster, RunningPlugin},
 };
 use althing_readings::Measurement;
 use std::{
@@ -98,21 +98,32 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
             self.tick(now);
         }
         let gathered = Instant::now() + self.shared.gather();
-        for seat in self.roster.seats.values_mut().filter(|seat| !seat.is_leaving) {
-            if seat.poll.begin(&seat.card, Order::Poll) {
+        for running_plugin in self
+            .roster
+            .running_plugins
+            .values_mut()
+            .filter(|running_plugin| !running_plugin.is_leaving)
+        {
+            if running_plugin.poll.begin(&running_plugin.card, Order::Poll) {
                 self.readings_until.get_or_insert(gathered);
             }
         }
-        if self.is_over(self.readings_until, now, |seat| &mut seat.poll) {
+        if self.is_over(self.readings_until, now, |running_plugin| &mut running_plugin.poll) {
             self.hand_on();
-            for seat in self.roster.seats.values_mut().filter(|seat| !seat.is_leaving) {
-                seat.update.begin(&seat.card, Order::Update);
+            for running_plugin in self
+                .roster
+                .running_plugins
+                .values_mut()
+                .filter(|running_plugin| !running_plugin.is_leaving)
+            {
+                running_plugin.update.begin(&running_plugin.card, Order::Update);
             }
             if std::mem::take(&mut self.is_in_cycle) {
                 self.leds_until.get_or_insert(gathered);
             }
         }
-        if self.leds_until.is_some() && self.is_over(self.leds_until, now, |seat| &mut seat.update)
+        if self.leds_until.is_some()
+            && self.is_over(self.leds_until, now, |running_plugin| &mut running_plugin.update)
         {
             self.leds_until = None;
             // If the thread still writes, it takes the newest colours next.
@@ -126,12 +137,13 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         let common = self.shared.options.interval;
         self.is_in_cycle |= end_of(common, epoch, ticked) <= now;
         self.next_tick = end_of(common, epoch, now);
-        for seat in self.roster.seats.values_mut() {
-            let status = seat.card.status.lock();
+        for running_plugin in self.roster.running_plugins.values_mut() {
+            let status = running_plugin.card.status.lock();
             self.next_tick = self.next_tick.min(end_of(status.interval, epoch, now));
             if end_of(status.interval, epoch, ticked) <= now {
-                seat.poll.is_due |= !seat.poll.is_under_way && seat.rests_until <= now;
-                seat.update.is_due |= status.is_display;
+                running_plugin.poll.is_due |=
+                    !running_plugin.poll.is_under_way && running_plugin.rests_until <= now;
+                running_plugin.update.is_due |= status.is_display;
             }
         }
     }
@@ -141,9 +153,9 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         &mut self,
         until: Option<Instant>,
         now: Instant,
-        call: fn(&mut Seat) -> &mut Call,
+        call: fn(&mut RunningPlugin) -> &mut Call,
     ) -> bool {
-        let mut calls = self.roster.seats.values_mut().map(call);
+        let mut calls = self.roster.running_plugins.values_mut().map(call);
         if until.is_some_and(|until| now < until) {
             return calls.all(|call| !call.is_awaited);
         }
@@ -167,41 +179,41 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
     }
 
     fn take(&mut self, rank: &Rank, news: News) {
-        let Some(seat) = self.roster.seats.get_mut(rank) else { return };
+        let Some(running_plugin) = self.roster.running_plugins.get_mut(rank) else { return };
         match news {
             News::Started => {
-                let status = seat.card.status.lock();
-                seat.poll.is_due = true;
-                seat.update.is_due = status.is_display;
-                seat.rests_until = Instant::now() + status.interval / 2;
+                let status = running_plugin.card.status.lock();
+                running_plugin.poll.is_due = true;
+                running_plugin.update.is_due = status.is_display;
+                running_plugin.rests_until = Instant::now() + status.interval / 2;
             }
-            News::Due => seat.poll.is_due = true,
+            News::Due => running_plugin.poll.is_due = true,
             News::Polled(readings) => {
-                seat.poll.end();
+                running_plugin.poll.end();
                 // The recorder takes one reading of a series at a time.
                 self.hand_on_those_of(&rank.1);
                 self.readings.extend(readings);
             }
-            News::Updated => seat.update.end(),
+            News::Updated => running_plugin.update.end(),
             News::Ended => {
                 // `althing plugins remove` deletes the readings once the plugin has left the list.
                 self.hand_on_those_of(&rank.1);
-                self.roster.seats.remove(rank);
+                self.roster.running_plugins.remove(rank);
             }
         }
     }
 
     /// Lets all plugins save their state and end.
     fn end(mut self, events: &Receiver<Event>) {
-        self.roster.seats.values_mut().for_each(Seat::leave);
+        self.roster.running_plugins.values_mut().for_each(RunningPlugin::leave);
         let until = Instant::now() + limits::STOP_MAX;
-        while !self.roster.seats.is_empty()
+        while !self.roster.running_plugins.is_empty()
             && let Ok(event) = events.recv_timeout(until.saturating_duration_since(Instant::now()))
         {
             let Event::Of(rank, news) = event else { continue };
             self.take(&rank, news);
         }
-        for (_, plugin) in self.roster.seats.keys() {
+        for (_, plugin) in self.roster.running_plugins.keys() {
             tracing::warn!(plugin, "a plugin does not end in time; its newest state is not saved");
         }
         self.hand_on();

@@ -1,7 +1,7 @@
 //! A plugin that runs. Each call waits for the answer, until the plugin's deadline.
 
 use crate::{
-    hands::Hands,
+    instance_host::InstanceHost,
     lights::Colours,
     limits,
     loader::Version,
@@ -35,7 +35,7 @@ pub(crate) type Called<T> = Option<Result<Done<T>, Ended>>;
 /// A plugin that runs.
 pub(crate) struct Instance {
     pub(crate) version: Arc<Version>,
-    guest: Guest<Hands>,
+    guest: Guest<InstanceHost>,
     driver: Option<Driver>,
     display: Option<Display>,
     page: Option<Page>,
@@ -51,8 +51,8 @@ impl Instance {
         if let Some(bytes) = plan.settings.memory_bytes_max {
             bounds.memory_bytes_max = usize::try_from(bytes).unwrap_or(bounds.memory_bytes_max);
         }
-        let hands = Hands::new(Arc::clone(version));
-        let guest = Guest::start(bounds, &reach.name, program, &reach.lines, hands);
+        let instance_host = InstanceHost::new(Arc::clone(version));
+        let guest = Guest::start(bounds, &reach.name, program, &reach.lines, instance_host);
         let linked = program.linked();
         let mut instance = Self {
             version: Arc::clone(version),
@@ -81,11 +81,12 @@ impl Instance {
         let loaded = self.guest.call(limits::START_MAX, move |store, instance| {
             let interpreter = interpreter.load(&mut *store, instance)?;
             let loaded = interpreter.call_load(&mut *store, &source);
-            let hands = &mut store.data_mut().data;
-            if let Err(flood) = count_calls(hands) {
+            let instance_host = &mut store.data_mut().data;
+            if let Err(flood) = count_calls(instance_host) {
                 return Ok(Err(flood));
             }
-            Ok(loaded?.and_then(|program| hands.limit_to(&program.world_name).map(|()| program)))
+            Ok(loaded?
+                .and_then(|program| instance_host.limit_to(&program.world_name).map(|()| program)))
         });
         let program = loaded.map_err(|ended| ended.to_string())??;
         let has = |kind| program.kinds.contains(&kind);
@@ -150,7 +151,7 @@ impl Instance {
         }))
     }
 
-    fn call<R: Send + 'static>(&self, run: impl Run<Hands, R>) -> Result<Done<R>, Ended> {
+    fn call<R: Send + 'static>(&self, run: impl Run<InstanceHost, R>) -> Result<Done<R>, Ended> {
         let begun_us = now_us();
         let done =
             self.guest.call(self.version.plan.settings.call_max(), move |store, instance| {
@@ -190,9 +191,9 @@ impl Instance {
 }
 
 /// Fails if the call that has just ended flooded the board. The next call counts from 0.
-fn count_calls(hands: &mut Hands) -> Result<(), String> {
+fn count_calls(instance_host: &mut InstanceHost) -> Result<(), String> {
     let max = limits::BOARD_CALLS_MAX;
-    match std::mem::take(&mut hands.calls) > max {
+    match std::mem::take(&mut instance_host.calls) > max {
         true => Err(format!("flooded the board with more than {max} requests in one call")),
         false => Ok(()),
     }

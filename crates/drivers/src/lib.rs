@@ -4,7 +4,7 @@
 //! ```text
 //!   folder, settings, plan   the files of plugins and the sections of host.toml; which plugins they ask for
 //!   permissions, permit      permission.toml, and one section of it
-//!   world, hands, reach      the interfaces of `wit/driver`; what a plugin reaches through them; its denials
+//!   world, instance_host, reach  the interfaces of `wit/driver`; what a plugin reaches through them; its denials
 //!   loader, instance         a plugin's file, compiled; a plugin that runs
 //!   plugin                   the thread of one plugin: poll, fail, wait, start anew, hand over to a new version
 //!   roster                   starts and ends those threads as the folder changes
@@ -18,8 +18,8 @@ mod cycle;
 mod drivers;
 mod edge;
 mod folder;
-mod hands;
 mod instance;
+mod instance_host;
 mod latest;
 mod lights;
 mod loader;

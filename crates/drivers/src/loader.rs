@@ -2,7 +2,7 @@
 
 use crate::{
     folder::{self, File},
-    hands::Hands,
+    instance_host::InstanceHost,
     limits::FILE_BYTES_MAX,
     plan::Plan,
     reach::Reach,
@@ -17,7 +17,7 @@ use wasmtime::component::Linker;
 /// A plugin's file as it was loaded. Instances start from it, whatever becomes of the file.
 pub(crate) struct Version {
     pub(crate) plan: Plan,
-    pub(crate) program: Program<Hands>,
+    pub(crate) program: Program<InstanceHost>,
     /// If `program` is the interpreter, the text that the interpreter runs.
     pub(crate) source: Option<String>,
     /// The board with the plugin's own bus.
@@ -28,9 +28,9 @@ pub(crate) struct Version {
 /// Makes versions of plans.
 pub(crate) struct Loader {
     engine: Engine,
-    linker: Linker<State<Hands>>,
+    linker: Linker<State<InstanceHost>>,
     /// The interpreter for Python. The first plugin that needs it compiles it, and the others wait.
-    python: Mutex<Option<(File, Program<Hands>)>>,
+    python: Mutex<Option<(File, Program<InstanceHost>)>>,
 }
 
 impl Loader {
@@ -59,7 +59,7 @@ impl Loader {
         Ok(Version { program: self.python(interpreter)?, plan, source, board, reach })
     }
 
-    fn python(&self, file: &File) -> Result<Program<Hands>, String> {
+    fn python(&self, file: &File) -> Result<Program<InstanceHost>, String> {
         let mut python = self.python.lock();
         if let Some((_, program)) = python.as_ref().filter(|(loaded, _)| loaded == file) {
             return Ok(program.clone());
@@ -67,7 +67,7 @@ impl Loader {
         Ok(python.insert((file.clone(), self.compile(file)?)).1.clone())
     }
 
-    fn compile(&self, file: &File) -> Result<Program<Hands>, String> {
+    fn compile(&self, file: &File) -> Result<Program<InstanceHost>, String> {
         let bytes = folder::read(&file.path, FILE_BYTES_MAX)?;
         self.engine.load(&bytes, &self.linker).map_err(|error| {
             let path = file.path.display();

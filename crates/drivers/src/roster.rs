@@ -15,7 +15,7 @@ use std::{
 };
 
 /// A plugin that has a thread, as the cycle sees it.
-pub(crate) struct Seat {
+pub(crate) struct RunningPlugin {
     pub(crate) card: Arc<Card>,
     /// It was told to end. A plugin of the same name waits, because it needs the saved state.
     pub(crate) is_leaving: bool,
@@ -36,7 +36,7 @@ pub(crate) struct Call {
 
 #[derive(Default)]
 pub(crate) struct Roster {
-    pub(crate) seats: BTreeMap<Rank, Seat>,
+    pub(crate) running_plugins: BTreeMap<Rank, RunningPlugin>,
     /// What the last look found, and what the plugins were told.
     seen: Option<BTreeMap<Rank, Wanted>>,
     taken: BTreeMap<Rank, Wanted>,
@@ -50,7 +50,9 @@ impl Roster {
     /// Looks for plugins and permissions that came, changed or went.
     pub(crate) fn look(&mut self, shared: &Arc<Shared>) {
         if shared.permissions.look() {
-            self.seats.values().for_each(|seat| seat.card.order(Order::Permit));
+            self.running_plugins
+                .values()
+                .for_each(|running_plugin| running_plugin.card.order(Order::Permit));
         }
         let options = &shared.options;
         let mut notices = match plan::look(&options.dir, &options.settings) {
@@ -60,9 +62,15 @@ impl Roster {
         let names: Vec<_> = self.taken.keys().map(|(_, name)| name.as_str()).collect();
         notices.splice(..0, shared.permissions.notices(&names));
         notices.splice(..0, shared.lights.notices());
-        notices.splice(..0, self.seats.values().filter_map(|seat| seat.card.notice()));
+        notices.splice(
+            ..0,
+            self.running_plugins.values().filter_map(|running_plugin| running_plugin.card.notice()),
+        );
         self.notice(notices);
-        let cards = self.seats.iter().map(|(rank, seat)| (rank.clone(), Arc::clone(&seat.card)));
+        let cards = self
+            .running_plugins
+            .iter()
+            .map(|(rank, running_plugin)| (rank.clone(), Arc::clone(&running_plugin.card)));
         *shared.told.lock() =
             Told { cards: cards.collect(), off: self.off.clone(), notices: self.notices.clone() };
     }
@@ -89,18 +97,20 @@ impl Roster {
         wanted: Option<&Wanted>,
     ) -> Result<(), String> {
         let name = &rank.1;
-        match (wanted, self.seats.get_mut(rank)) {
-            (_, Some(seat)) if seat.is_leaving => return Ok(()),
-            (Some(Wanted::On(plan)), Some(seat)) => seat.card.order(Order::Change(plan.clone())),
+        match (wanted, self.running_plugins.get_mut(rank)) {
+            (_, Some(running_plugin)) if running_plugin.is_leaving => return Ok(()),
+            (Some(Wanted::On(plan)), Some(running_plugin)) => {
+                running_plugin.card.order(Order::Change(plan.clone()))
+            }
             (Some(Wanted::On(plan)), None) => {
                 let card = Plugin::spawn(name, shared)
                     .map_err(|error| format!("{name} waits for a thread: {error}"))?;
                 card.order(Order::Change(plan.clone()));
-                self.seats.insert(rank.clone(), Seat::new(card));
+                self.running_plugins.insert(rank.clone(), RunningPlugin::new(card));
             }
-            (Some(Wanted::Off) | None, Some(seat)) => {
+            (Some(Wanted::Off) | None, Some(running_plugin)) => {
                 tracing::info!(plugin = name, "a plugin is unloaded");
-                seat.leave();
+                running_plugin.leave();
             }
             (Some(Wanted::Off) | None, None) => {}
         }
@@ -131,7 +141,7 @@ impl Roster {
     }
 }
 
-impl Seat {
+impl RunningPlugin {
     fn new(card: Arc<Card>) -> Self {
         let (poll, update) = Default::default();
         Self { card, is_leaving: false, poll, update, rests_until: Instant::now() }

@@ -1,7 +1,7 @@
 //! The interfaces of `wit/driver`, over a board.
 
 use crate::{
-    hands::{Answer, Hands},
+    instance_host::{Answer, InstanceHost},
     permit::Access,
 };
 use althing_board as board;
@@ -20,7 +20,7 @@ use althing::driver::{
     uart,
 };
 
-type Of = State<Hands>;
+type Of = State<InstanceHost>;
 
 /// A linker with all interfaces. The world of the interpreter imports each of them.
 ///
@@ -56,55 +56,58 @@ impl i2c::Host for Of {
             i2c::Step::Delay(us) => board::Step::Delay(us),
         };
         let steps: Vec<_> = steps.into_iter().map(step).collect();
-        let hands = Hands::of(self, "i2c")?;
-        let address = hands.address(address)?;
-        hands.measures(&Access::I2c(address))?.i2c(address, &steps).map_err(fault)
+        let instance_host = InstanceHost::of(self, "i2c")?;
+        let address = instance_host.address(address)?;
+        instance_host.measures(&Access::I2c(address))?.i2c(address, &steps).map_err(fault)
     }
 }
 
 impl spi::Host for Of {
     fn transfer(&mut self, data: Vec<u8>) -> Answer<Vec<u8>> {
-        Hands::of(self, "spi")?.measures(&Access::Spi)?.spi(&data).map_err(fault)
+        InstanceHost::of(self, "spi")?.measures(&Access::Spi)?.spi(&data).map_err(fault)
     }
 }
 
 impl uart::Host for Of {
     fn read(&mut self, max_len: u32) -> Answer<Vec<u8>> {
-        Hands::of(self, "uart")?.measures(&Access::Uart)?.uart_read(max_len as usize).map_err(fault)
+        InstanceHost::of(self, "uart")?
+            .measures(&Access::Uart)?
+            .uart_read(max_len as usize)
+            .map_err(fault)
     }
 
     fn write(&mut self, data: Vec<u8>) -> Answer<u32> {
         let taken =
-            Hands::of(self, "uart")?.may(&Access::Uart)?.uart_write(&data).map_err(fault)?;
+            InstanceHost::of(self, "uart")?.may(&Access::Uart)?.uart_write(&data).map_err(fault)?;
         Ok(u32::try_from(taken).unwrap_or(u32::MAX))
     }
 
     fn set_baud(&mut self, rate: u32) -> Answer<()> {
-        Hands::of(self, "uart")?.may(&Access::Uart)?.uart_baud(rate).map_err(fault)
+        InstanceHost::of(self, "uart")?.may(&Access::Uart)?.uart_baud(rate).map_err(fault)
     }
 }
 
 impl gpio::Host for Of {
     fn read(&mut self, pin: u8) -> Answer<bool> {
-        let (hands, pin) = Hands::at_pin(self, pin)?;
-        hands.measures(&Access::Gpio(pin))?.gpio_read(pin).map_err(fault)
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        instance_host.measures(&Access::Gpio(pin))?.gpio_read(pin).map_err(fault)
     }
 
     fn write(&mut self, pin: u8, high: bool) -> Answer<()> {
-        let (hands, pin) = Hands::at_pin(self, pin)?;
-        hands.may(&Access::Gpio(pin))?.gpio_write(pin, high).map_err(fault)
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        instance_host.may(&Access::Gpio(pin))?.gpio_write(pin, high).map_err(fault)
     }
 
     fn edges(&mut self, pin: u8, low_us: u32, window_us: u32) -> Answer<Vec<gpio::Edge>> {
-        let (hands, pin) = Hands::at_pin(self, pin)?;
-        let edges = hands.measures(&Access::Gpio(pin))?.gpio_edges(pin, low_us, window_us);
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        let edges = instance_host.measures(&Access::Gpio(pin))?.gpio_edges(pin, low_us, window_us);
         let edge = |edge: board::Edge| gpio::Edge { high: edge.high, at_us: edge.at_us };
         edges.map(|edges| edges.into_iter().map(edge).collect()).map_err(fault)
     }
 
     fn dht22(&mut self, pin: u8) -> Answer<Option<gpio::Climate>> {
-        let (hands, pin) = Hands::at_pin(self, pin)?;
-        let climate = hands.measures(&Access::Gpio(pin))?.dht22(pin).map_err(fault)?;
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        let climate = instance_host.measures(&Access::Gpio(pin))?.dht22(pin).map_err(fault)?;
         Ok(climate.map(|board::Climate { celsius, humidity_percent }| gpio::Climate {
             celsius,
             humidity_percent,
@@ -112,74 +115,77 @@ impl gpio::Host for Of {
     }
 
     fn pwm(&mut self, pin: u8, frequency_hz: u32, duty: f64) -> Answer<()> {
-        let (hands, pin) = Hands::at_pin(self, pin)?;
-        hands.may(&Access::Gpio(pin))?.gpio_pwm(pin, frequency_hz, duty).map_err(fault)
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        instance_host.may(&Access::Gpio(pin))?.gpio_pwm(pin, frequency_hz, duty).map_err(fault)
     }
 }
 
 impl leds::Host for Of {
     fn set(&mut self, index: u8, shown: Colour) -> Answer<()> {
-        Hands::of(self, "leds")?.light(index.into(), colour(shown))
+        InstanceHost::of(self, "leds")?.light(index.into(), colour(shown))
     }
 
     fn all(&mut self, shown: Colour) -> Answer<()> {
-        Hands::of(self, "leds")?.light_all(colour(shown))
+        InstanceHost::of(self, "leds")?.light_all(colour(shown))
     }
 
     fn two(&mut self, first: Colour, second: Colour) -> Answer<()> {
-        let hands = Hands::of(self, "leds")?;
-        hands.light(0, colour(first))?;
-        hands.light(1, colour(second))
+        let instance_host = InstanceHost::of(self, "leds")?;
+        instance_host.light(0, colour(first))?;
+        instance_host.light(1, colour(second))
     }
 
     fn clear(&mut self) -> Answer<()> {
-        Hands::of(self, "leds")?.light_all(board::Colour::default())
+        InstanceHost::of(self, "leds")?.light_all(board::Colour::default())
     }
 }
 
 impl system::Host for Of {
     fn cpu_temperature(&mut self) -> Answer<f64> {
-        let temperature =
-            Hands::of(self, "system")?.may(&Access::System)?.cpu_temperature().map_err(fault);
+        let temperature = InstanceHost::of(self, "system")?
+            .may(&Access::System)?
+            .cpu_temperature()
+            .map_err(fault);
         self.data.is_simulated |= self.data.version.board.is_cpu_simulated();
         temperature
     }
 
     fn load(&mut self) -> Answer<f64> {
-        Hands::of(self, "system")?.may(&Access::System)?.load().map_err(fault)
+        InstanceHost::of(self, "system")?.may(&Access::System)?.load().map_err(fault)
     }
 
     fn memory(&mut self) -> Answer<system::MemoryUse> {
-        let memory = Hands::of(self, "system")?.may(&Access::System)?.memory().map_err(fault)?;
+        let memory =
+            InstanceHost::of(self, "system")?.may(&Access::System)?.memory().map_err(fault)?;
         let board::Memory { total_bytes, available_bytes } = memory;
         Ok(system::MemoryUse { total_bytes, available_bytes })
     }
 
     fn uptime(&mut self) -> Answer<u64> {
-        Hands::of(self, "system")?.may(&Access::System)?.uptime().map_err(fault)
+        InstanceHost::of(self, "system")?.may(&Access::System)?.uptime().map_err(fault)
     }
 }
 
 impl buzzer::Host for Of {
     fn beep(&mut self, frequency_hz: u32, duration_ms: u32) -> Answer<()> {
-        let board = Hands::of(self, "buzzer")?.may(&Access::Buzzer)?;
+        let board = InstanceHost::of(self, "buzzer")?.may(&Access::Buzzer)?;
         board.beep(frequency_hz, duration_ms).map_err(fault)
     }
 }
 
 impl fan::Host for Of {
     fn set(&mut self, speed: f64) -> Answer<()> {
-        let hands = Hands::of(self, "fan")?;
-        hands.may(&Access::Fan)?;
-        hands.version.reach.shared.fan.wish(speed).map_err(fault)
+        let instance_host = InstanceHost::of(self, "fan")?;
+        instance_host.may(&Access::Fan)?;
+        instance_host.version.reach.shared.fan.wish(speed).map_err(fault)
     }
 }
 
 impl sensors::Host for Of {
     fn latest(&mut self) -> Vec<Measured> {
         // The interface has no fault. The owner still sees the denial.
-        let may =
-            Hands::of(self, "sensors").and_then(|hands| hands.may(&Access::Sensors).map(drop));
+        let may = InstanceHost::of(self, "sensors")
+            .and_then(|instance_host| instance_host.may(&Access::Sensors).map(drop));
         may.map(|()| self.data.version.reach.shared.latest.all()).unwrap_or_default()
     }
 }
@@ -199,7 +205,7 @@ impl log::Host for Of {
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
-    use crate::hands::WORLDS;
+    use crate::instance_host::WORLDS;
     use std::collections::BTreeSet;
 
     /// The table has each world as `wit/driver` describes it.

@@ -1,10 +1,10 @@
 //! The handle of the extensions on one node.
 
 use crate::{
-    desk::{TOPIC, Trials},
-    placement::Standing,
+    peer_service::{TOPIC, Trials},
+    placement::PlacementFacts,
     queue::Queues,
-    seat::Seat,
+    shared_state::SharedState,
     supervisor,
 };
 use althing_capsules::Capsules;
@@ -50,8 +50,8 @@ pub struct Extensions {
     pub(crate) cache_dir: PathBuf,
     pub(crate) engine: OnceCell<Arc<Engine>>,
     pub(crate) compiling: Arc<Semaphore>,
-    pub(crate) seats: Mutex<HashMap<String, Arc<Seat>>>,
-    pub(crate) standing: watch::Sender<Standing>,
+    pub(crate) shared_states: Mutex<HashMap<String, Arc<SharedState>>>,
+    pub(crate) standing: watch::Sender<PlacementFacts>,
     pub(crate) queues: Queues,
     pub(crate) trials: Trials,
     /// Ends the pause of each failing extension.
@@ -70,7 +70,7 @@ impl Extensions {
             cache_dir,
             engine: OnceCell::new(),
             compiling: Arc::new(Semaphore::new(COMPILING_MAX)),
-            seats: Mutex::default(),
+            shared_states: Mutex::default(),
             standing: watch::Sender::default(),
             queues: Queues::default(),
             trials: Trials::default(),
@@ -83,7 +83,7 @@ impl Extensions {
     /// From now on, runs the extensions that are placed on `node`.
     pub fn start(self: &Arc<Self>, node: Weak<dyn Node>) {
         self.node.get_or_init(|| node);
-        self.realm().open_desk(TOPIC, Arc::<Self>::downgrade(self));
+        self.realm().offer_service(TOPIC, Arc::<Self>::downgrade(self));
         if !self.realm().observes() {
             self.tasks.spawn(supervisor::run(Arc::clone(self)));
         }

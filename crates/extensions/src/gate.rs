@@ -4,7 +4,7 @@ use crate::{
     Called, Extensions,
     acting::Acting,
     code::Code,
-    seat::Seat,
+    shared_state::SharedState,
     signer::{self, Signer},
 };
 use althing_operations::{Caller, Context, Freshness, text::on_one_line};
@@ -37,7 +37,7 @@ const TARGETS: [&str; 7] = ["entry", "path", "key", "prefix", "actor", "program"
 /// The host's side of one instance. It lives on the guest's thread.
 pub(crate) struct Gate {
     extensions: Arc<Extensions>,
-    seat: Arc<Seat>,
+    shared_state: Arc<SharedState>,
     code: Arc<Code>,
     acting: RefCell<Option<Arc<Acting>>>,
     role: String,
@@ -74,16 +74,16 @@ impl Gate {
     /// Once `ended` is cancelled, no call begins and no call waits.
     pub(crate) fn new(
         extensions: &Arc<Extensions>,
-        seat: &Arc<Seat>,
+        shared_state: &Arc<SharedState>,
         code: &Arc<Code>,
         ended: CancellationToken,
     ) -> Self {
         Self {
             extensions: Arc::clone(extensions),
-            seat: Arc::clone(seat),
+            shared_state: Arc::clone(shared_state),
             code: Arc::clone(code),
             acting: None.into(),
-            role: signer::role(&seat.name),
+            role: signer::role(&shared_state.name),
             written: Arc::default(),
             runtime: Handle::current(),
             ended,
@@ -111,13 +111,20 @@ impl Gate {
         let index = Some(self.written.load(Ordering::Relaxed)).filter(|index| *index > before);
         let error = reply.as_ref().err().map(Error::to_string);
         let time_us = now_us();
-        self.seat.journal.add(Called { time_us, operation, target, index, error, count: 1 });
+        self.shared_state.journal.add(Called {
+            time_us,
+            operation,
+            target,
+            index,
+            error,
+            count: 1,
+        });
         reply
     }
 
     fn admit(&self, realm: Option<&str>, payload: &str) -> Result<Value> {
         // After a long sleep of the node, the guest may wake before the keeper of the lease ends it.
-        if self.code.version.manifest.single && !self.seat.has_lease() {
+        if self.code.version.manifest.single && !self.shared_state.has_lease() {
             return Err(Error::unavailable(
                 "node: no longer has the lease; the next holder goes on",
             ));
@@ -170,7 +177,7 @@ impl Gate {
         if let Some(acting) = self.acting.borrow().clone().filter(is_current) {
             return Ok(acting);
         }
-        let signer = self.extensions.look(Freshness::Local, &self.seat.name, Signer::of);
+        let signer = self.extensions.look(Freshness::Local, &self.shared_state.name, Signer::of);
         let acting = Acting {
             realm: Arc::clone(realm),
             version: Arc::clone(&self.code.version),

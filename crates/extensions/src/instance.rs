@@ -6,7 +6,7 @@ use crate::{
     gate::Gate,
     letter::Letter,
     limits::{DRAIN_MAX, INIT_MAX},
-    seat::Seat,
+    shared_state::SharedState,
 };
 use althing_plugins::{Bounds, Ended, Guest, Level, Run, State};
 use althing_protocol::{Error, Result};
@@ -50,7 +50,7 @@ impl Instance {
     /// Makes an instance, and runs its `init`.
     pub(crate) async fn start(
         extensions: &Arc<Extensions>,
-        seat: &Arc<Seat>,
+        shared_state: &Arc<SharedState>,
         code: Arc<Code>,
     ) -> Result<Self> {
         let memory_bytes_max = code.limits().memory_bytes_max as usize;
@@ -61,8 +61,9 @@ impl Instance {
             cpu_max: Some(Duration::from_millis(code.limits().cpu_ms_max.into())),
         };
         let ended = CancellationToken::new();
-        let gate = Gate::new(extensions, seat, &code, ended.clone());
-        let guest = Guest::start(bounds, "althing-ext", &code.compiled.program, &seat.lines, gate)?;
+        let gate = Gate::new(extensions, shared_state, &code, ended.clone());
+        let guest =
+            Guest::start(bounds, "althing-ext", &code.compiled.program, &shared_state.lines, gate)?;
         let (init, config) = (code.compiled.init, code.config.clone());
         let instance = Self { code, guest, _ends_calls: ended.drop_guard() };
         let (started,): (Result<(), String>,) =
@@ -106,11 +107,11 @@ impl Instance {
     }
 
     /// No code of the guest runs after its `cleanup`.
-    pub(crate) async fn clean_up(self, seat: &Seat) {
+    pub(crate) async fn clean_up(self, shared_state: &SharedState) {
         if let Some(export) = self.code.compiled.cleanup
             && let Err(error) = self.run::<()>("cleanup", DRAIN_MAX, typed(export, ())).await
         {
-            seat.note(Level::Warn, &error.message);
+            shared_state.note(Level::Warn, &error.message);
         }
     }
 

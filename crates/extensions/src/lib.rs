@@ -2,8 +2,8 @@
 //!
 //! ```text
 //!   any node     operations/ ─> record: versions and settings      signer: key and grants
-//!                     │ desk: trials, journals, logs, lags
-//!   each member  supervisor ─> seat ─> tenure ─> runner ─> instance ─> gate ─> the node's operations ─> acting
+//!                     │ peer service: trials, journals, logs, lags
+//!   each member  supervisor ─> shared_state ─> instance_loop ─> runner ─> instance ─> gate ─> the node's operations ─> acting
 //!                  │                   placement,  │ mailbox           `call`, limits, journal          fence, grants
 //!                  │                   lease       │
 //!                  └─> reader ─> letter ─> queue ──┴─> operations/events: subscribers
@@ -15,11 +15,11 @@
 
 mod acting;
 mod code;
-mod desk;
 mod extensions;
 mod fence;
 mod gate;
 mod instance;
+mod instance_loop;
 mod instances;
 mod jobs;
 mod journal;
@@ -27,17 +27,17 @@ mod letter;
 mod mailbox;
 mod manifest;
 mod operations;
+mod peer_service;
 mod permit;
 mod placement;
 mod queue;
 mod reader;
 mod record;
 mod runner;
-mod seat;
+mod shared_state;
 mod shown;
 mod signer;
 mod supervisor;
-mod tenure;
 mod topic;
 
 pub use code::check_is_component;

@@ -5,7 +5,7 @@ use althing_protocol::v1;
 
 /// The facts about this node by which placements decide.
 #[derive(Default)]
-pub(crate) struct Standing {
+pub(crate) struct PlacementFacts {
     pub(crate) leads: bool,
     /// None until the supervisor has read it.
     pub(crate) member: Option<v1::Member>,
@@ -43,7 +43,7 @@ pub(crate) fn suits(placement: &Placement, member: &v1::Member) -> bool {
     }
 }
 
-impl Standing {
+impl PlacementFacts {
     /// None if this node is no place for the extension.
     pub(crate) fn duty(&self, record: &Record) -> Option<Duty> {
         let manifest = &record.active.as_ref()?.manifest;

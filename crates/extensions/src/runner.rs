@@ -9,7 +9,7 @@ use crate::{
     mailbox::Mailbox,
     placement::Duty,
     record::{Progress, Record, Version, encode},
-    seat::Seat,
+    shared_state::SharedState,
 };
 use althing_capsules::Change;
 use althing_neighbours::lease::Lease;
@@ -40,7 +40,7 @@ const CURSOR_LAG_MAX: u64 = 16_384;
 
 pub(crate) struct Runner {
     extensions: Arc<Extensions>,
-    seat: Arc<Seat>,
+    shared_state: Arc<SharedState>,
     duty: Duty,
     lease: Option<Arc<Lease>>,
     code: Option<Arc<Code>>,
@@ -67,16 +67,16 @@ enum Step {
 impl Runner {
     pub(crate) fn new(
         extensions: &Arc<Extensions>,
-        seat: &Arc<Seat>,
+        shared_state: &Arc<SharedState>,
         duty: Duty,
         lease: Option<Arc<Lease>>,
         saved: Progress,
     ) -> Self {
-        let queue = extensions.queues.open(seat.listening.subscribe(), saved.cursor);
-        *seat.queue.lock() = Arc::downgrade(&queue);
+        let queue = extensions.queues.open(shared_state.listening.subscribe(), saved.cursor);
+        *shared_state.queue.lock() = Arc::downgrade(&queue);
         Self {
             extensions: Arc::clone(extensions),
-            seat: Arc::clone(seat),
+            shared_state: Arc::clone(shared_state),
             duty,
             lease,
             code: None,
@@ -94,31 +94,32 @@ impl Runner {
 
     /// Runs the extension until this node is `relieved` of it.
     pub(crate) async fn run(mut self, relieved: impl Future<Output = ()>) {
-        let seat = Arc::clone(&self.seat);
+        let shared_state = Arc::clone(&self.shared_state);
         select! {
             biased;
             () = relieved => {}
-            () = async { while self.turn(&seat).await {} } => {}
+            () = async { while self.turn(&shared_state).await {} } => {}
         }
         self.settle();
-        if self.is_unsaved && seat.record().running().is_some() {
+        if self.is_unsaved && shared_state.record().running().is_some() {
             // Without this write, the last events come again.
             let _ = timeout(SAVE_EVERY, self.save(Duration::ZERO)).await;
         }
         if let Some(instance) = self.instance.take() {
-            instance.clean_up(&seat).await;
+            instance.clean_up(&shared_state).await;
         }
     }
 
     /// One step, and the wait for a reason to take the next one. Tells whether there is a next one.
-    async fn turn(&mut self, seat: &Seat) -> bool {
-        let (record, mut mended) = (seat.record(), self.extensions.mended.subscribe());
-        // The record may have changed since the tenure looked at it.
+    async fn turn(&mut self, shared_state: &SharedState) -> bool {
+        let (record, mut mended) = (shared_state.record(), self.extensions.mended.subscribe());
+        // The record may have changed since the instance loop looked at it.
         if self.extensions.standing.borrow().duty(&record) != Some(self.duty) {
             return false;
         }
-        let replaced =
-            || async { drop(seat.record.subscribe().wait_for(|now| now.run != record.run).await) };
+        let replaced = || async {
+            drop(shared_state.record.subscribe().wait_for(|now| now.run != record.run).await)
+        };
         let drained = async {
             replaced().await;
             sleep(DRAIN_MAX).await;
@@ -126,7 +127,7 @@ impl Runner {
         let stepped = select! {
             stepped = Box::pin(self.step(&record)) => stepped,
             () = drained => {
-                seat.note(Level::Warn, "the old instance was ended; its event comes again");
+                shared_state.note(Level::Warn, "the old instance was ended; its event comes again");
                 Ok(Step::Worked)
             }
         };
@@ -182,7 +183,7 @@ impl Runner {
         self.backoff.reset();
         self.crashes = 0;
         if let Some(old) = std::mem::replace(&mut self.instance, tried) {
-            old.clean_up(&self.seat).await;
+            old.clean_up(&self.shared_state).await;
         }
     }
 
@@ -191,7 +192,8 @@ impl Runner {
             self.code = Some(Code::load(&self.extensions, record, version).await?);
         }
         if let (Some(code), None) = (self.code.clone(), &self.instance) {
-            self.instance = Some(Instance::start(&self.extensions, &self.seat, code).await?);
+            self.instance =
+                Some(Instance::start(&self.extensions, &self.shared_state, code).await?);
         }
         Ok(())
     }
@@ -257,11 +259,11 @@ impl Runner {
     /// Tells the realm of a failure, and gives the pause before the next try.
     async fn fail(&mut self, error: Error) -> Duration {
         if self.progress.trouble.as_ref() != Some(&error.message) {
-            self.seat.note(Level::Error, &error.message);
+            self.shared_state.note(Level::Error, &error.message);
         }
         self.progress.trouble = Some(error.message);
         if let Err(error) = self.save(Duration::ZERO).await {
-            tracing::warn!(extension = self.seat.name, %error, "the progress was not written");
+            tracing::warn!(extension = self.shared_state.name, %error, "the progress was not written");
         }
         self.backoff.pause()
     }
@@ -277,7 +279,7 @@ impl Runner {
         }
         self.saved_at = Instant::now();
         let own = (self.duty == Duty::Each).then_some(self.progress.member);
-        let (key, value) = (Progress::key(&self.seat.name, own), encode(&self.progress));
+        let (key, value) = (Progress::key(&self.shared_state.name, own), encode(&self.progress));
         match &self.lease {
             // The log refuses the word of a former holder.
             Some(lease) => {

@@ -1,13 +1,12 @@
-//! The one follower of the log on a node. It keeps a seat for each extension, and fills all queues.
+//! The one follower of the log on a node. It keeps a shared state for each extension, and fills all queues.
 
 use crate::{
-    Extensions,
+    Extensions, instance_loop,
     letter::is_model,
-    placement::Standing,
+    placement::PlacementFacts,
     reader::Read,
     record::{RECORDS, Record},
-    seat::Seat,
-    tenure,
+    shared_state::SharedState,
 };
 use althing_protocol::{Kind, Result};
 use althing_realm::{ChangedKey, Freshness, GrantTable, View, blocking_with, kv};
@@ -28,7 +27,7 @@ const REST_MAX: Duration = Duration::from_millis(100);
 
 struct Supervisor {
     extensions: Arc<Extensions>,
-    /// The seats know the records as of this entry.
+    /// The shared states know the records as of this entry.
     position: u64,
     grants: Arc<GrantTable>,
     /// The time and the position of the last look at the labels.
@@ -78,8 +77,8 @@ impl Supervisor {
 
     /// A node on which nobody listens does not pay with each entry. The leader is about to start a staged extension.
     fn follows(&self) -> bool {
-        let Extensions { queues, seats, .. } = &*self.extensions;
-        !queues.is_empty() || (self.extensions.realm().leads() && !seats.lock().is_empty())
+        let Extensions { queues, shared_states, .. } = &*self.extensions;
+        !queues.is_empty() || (self.extensions.realm().leads() && !shared_states.lock().is_empty())
     }
 
     async fn wait(&mut self) {
@@ -115,13 +114,13 @@ impl Supervisor {
     async fn read_labels(&mut self) -> Result<()> {
         let is_fresh =
             |(time, position): (Instant, u64)| position == self.position || time.elapsed() < LOOK;
-        if self.labelled.is_some_and(is_fresh) || self.extensions.seats.lock().is_empty() {
+        if self.labelled.is_some_and(is_fresh) || self.extensions.shared_states.lock().is_empty() {
             return Ok(());
         }
         let realm = self.extensions.realm();
         let members = blocking_with(realm, |realm| realm.members()).await?;
         let member = members.into_iter().find(|one| one.id == realm.me());
-        let changes = |now: &mut Standing| replace(&mut now.member, member.clone()) != member;
+        let changes = |now: &mut PlacementFacts| replace(&mut now.member, member.clone()) != member;
         self.extensions.standing.send_if_modified(changes);
         self.labelled = Some((Instant::now(), self.position));
         Ok(())
@@ -145,16 +144,16 @@ impl Extensions {
 
     /// Looks at all records. Gives the new position. Blocks.
     fn scan(self: &Arc<Self>, view: &View) -> Result<u64> {
-        let mut names: BTreeSet<_> = self.seats.lock().keys().cloned().collect();
+        let mut names: BTreeSet<_> = self.shared_states.lock().keys().cloned().collect();
         names.extend(Record::names(view)?);
         names.iter().try_for_each(|name| self.refresh(view, name))?;
         Ok(view.applied().index)
     }
 
-    /// Makes, tells or ends the seat of one extension. Blocks.
+    /// Makes, tells or ends the shared state of one extension. Blocks.
     fn refresh(self: &Arc<Self>, view: &View, name: &str) -> Result<()> {
         let stored = kv::get(view, &format!("{RECORDS}{name}"))?;
-        let known = self.seats.lock().get(name).map(|seat| seat.record());
+        let known = self.shared_states.lock().get(name).map(|shared_state| shared_state.record());
         if stored.as_ref().map(|it| it.modify) == known.as_ref().map(|it| it.revision) {
             return Ok(());
         }
@@ -162,18 +161,19 @@ impl Extensions {
         let record = Record::get(view, name)
             .inspect_err(|error| tracing::warn!(%error, "an extension does not run"))
             .unwrap_or_default();
-        let mut seats = self.seats.lock();
+        let mut shared_states = self.shared_states.lock();
         // Since the last look, the extension may have been removed, and another one installed under its name.
         if record.as_ref().map(|it| it.created) != known.map(|it| it.created) {
-            seats.remove(name).iter().for_each(|seat| seat.ended.cancel());
+            shared_states.remove(name).iter().for_each(|shared_state| shared_state.ended.cancel());
         }
-        match (record, seats.get(name)) {
+        match (record, shared_states.get(name)) {
             (None, _) => {}
-            (Some(record), Some(seat)) => seat.tell(record),
+            (Some(record), Some(shared_state)) => shared_state.tell(record),
             (Some(record), None) => {
-                let seat = Seat::new(name.to_owned(), record, self.stopping.child_token());
-                seats.insert(name.to_owned(), Arc::clone(&seat));
-                self.tasks.spawn(tenure::run(Arc::clone(self), seat));
+                let shared_state =
+                    SharedState::new(name.to_owned(), record, self.stopping.child_token());
+                shared_states.insert(name.to_owned(), Arc::clone(&shared_state));
+                self.tasks.spawn(instance_loop::run(Arc::clone(self), shared_state));
             }
         }
         Ok(())

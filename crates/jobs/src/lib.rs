@@ -1,7 +1,7 @@
 //! The worker: claims jobs, runs them on this machine, and signs their results. Start at [`Worker`].
 //!
 //! ```text
-//!   polls ──> shift ──claims──> attempt ──> command ──> warden ──> the owner's program
+//!   polls ──> loop ───claims──> attempt ──> command ──> warden ──> the owner's program
 //!              │  ^               │  │  └─> task
 //!              │  └────reports────┘  └────> transfer: inputs and outputs
 //!              └─> signer ──> link ──> one of the nodes
@@ -16,16 +16,16 @@ pub mod descendants;
 mod link;
 mod polls;
 mod settings;
-mod shift;
 mod signer;
 mod task;
 pub mod uptime;
 mod worker;
+mod worker_loop;
 mod workspace;
 
 pub use command::{Argument, ArgumentType, Usage, serve_if_helper};
 pub use settings::{CommandSettings, Settings, TaskSettings};
-pub use worker::{Labels, Standing, Worker};
+pub use worker::{Labels, Worker, WorkerState};
 
 use althing_operations::task::spawn_blocking;
 

@@ -1,7 +1,7 @@
 //! A worker before it runs, and the parts that its attempts share.
 
 use crate::{
-    Settings, command::Commands, link::Link, settings::SLOTS_MAX, shift, task::Tasks,
+    Settings, command::Commands, link::Link, settings::SLOTS_MAX, task::Tasks, worker_loop,
     workspace::Workspace,
 };
 use althing_client::Endpoint;
@@ -16,7 +16,7 @@ pub type Labels = BTreeMap<String, String>;
 
 /// Whether a worker takes jobs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum WorkerState {
     /// No node has answered yet.
     Starts,
     /// The realm has accepted the worker's offer.
@@ -25,7 +25,7 @@ pub enum Standing {
     Waits(Error),
 }
 
-impl Standing {
+impl WorkerState {
     /// The standing of a worker whose `key` lacks the role, with the one command that gives all its grants.
     pub fn without_role(key: &PublicKey) -> Self {
         Self::Waits(Error::denied(format!(
@@ -35,7 +35,7 @@ impl Standing {
     }
 }
 
-impl fmt::Display for Standing {
+impl fmt::Display for WorkerState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Starts => f.write_str("starts"),
@@ -53,7 +53,7 @@ pub struct Worker {
     pub(crate) commands: Commands,
     pub(crate) tasks: Tasks,
     pub(crate) machine: watch::Receiver<Labels>,
-    standing: watch::Sender<Standing>,
+    standing: watch::Sender<WorkerState>,
 }
 
 impl Worker {
@@ -80,7 +80,7 @@ impl Worker {
             commands: Commands::find(&settings)?,
             tasks: Tasks::new(dir.join("compiled-tasks")),
             machine: watch::channel(Labels::new()).1,
-            standing: watch::Sender::new(Standing::Starts),
+            standing: watch::Sender::new(WorkerState::Starts),
             settings,
         })
     }
@@ -105,16 +105,16 @@ impl Worker {
     }
 
     /// Shows each change of the worker's standing once. The channel closes when the worker has ended.
-    pub fn standing(&self) -> watch::Receiver<Standing> {
+    pub fn standing(&self) -> watch::Receiver<WorkerState> {
         self.standing.subscribe()
     }
 
     /// Works until `stop`, then gives its jobs back. Outlasts lost nodes and missing grants.
     pub fn run(self, stop: CancellationToken) -> BoxFuture<'static, ()> {
-        Box::pin(shift::run(Arc::new(self), stop))
+        Box::pin(worker_loop::run(Arc::new(self), stop))
     }
 
-    pub(crate) fn stand(&self, now: Standing) {
+    pub(crate) fn stand(&self, now: WorkerState) {
         self.standing.send_if_modified(|shown| std::mem::replace(shown, now) != *shown);
     }
 

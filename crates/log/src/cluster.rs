@@ -42,7 +42,7 @@ pub struct Members {
 
 /// The term, the leader and the members, as this node knows them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct Leadership {
     /// Current term.
     pub term: u64,
     /// The leader, when one is known.
@@ -64,20 +64,20 @@ pub struct Progress {
 
 /// Reports changes of the term, the leader or the members.
 pub struct Watch<R: Replica, T: AsyncRuntime> {
-    seen: Standing,
+    seen: Leadership,
     fault: Fault,
     metrics: WatchReceiverOf<Config<R, T>, RaftServerMetrics<Config<R, T>>>,
 }
 
 impl<R: Replica, T: AsyncRuntime> Watch<R, T> {
     /// Returns the current value, and marks it as seen.
-    pub fn now(&mut self) -> Standing {
+    pub fn now(&mut self) -> Leadership {
         self.seen = standing(&self.metrics.borrow_watched(), &self.fault);
         self.seen.clone()
     }
 
     /// Waits until the value differs from the last one seen. Returns `None` when the log has stopped.
-    pub async fn changed(&mut self) -> Option<Standing> {
+    pub async fn changed(&mut self) -> Option<Leadership> {
         loop {
             let before = self.seen.clone();
             if self.now() != before {
@@ -95,7 +95,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     }
 
     /// The term, the leader and the members. After a fault it names no leader, because the last one known may be stale.
-    pub fn standing(&self) -> Standing {
+    pub fn standing(&self) -> Leadership {
         standing(&self.engine.server_metrics().borrow_watched(), &self.fault)
     }
 
@@ -174,7 +174,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let mut watch = self.watch();
         let done = async {
             let mut now = Some(watch.now());
-            while let Some(Standing { leader, leads, .. }) = now {
+            while let Some(Leadership { leader, leads, .. }) = now {
                 if !leads && leader.is_some_and(|leader| leader != self.config.node) {
                     return leader;
                 }
@@ -283,7 +283,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     }
 
     fn check_leads(&self) -> Result<(), Refusal> {
-        let Standing { leads, leader, .. } = self.standing();
+        let Leadership { leads, leader, .. } = self.standing();
         if leads { Ok(()) } else { Err(Refusal::Elsewhere { leader }) }
     }
 }
@@ -291,10 +291,10 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
 fn standing<A: Send + Sync + 'static, T: AsyncRuntime>(
     seen: &RaftServerMetrics<Types<A, T>>,
     fault: &Fault,
-) -> Standing {
+) -> Leadership {
     let decided = seen.membership_config == seen.committed_membership_config;
     let runs = fault.get().is_none();
-    Standing {
+    Leadership {
         term: seen.vote.leader_id.term,
         leader: seen.current_leader.filter(|_| runs),
         leads: runs && seen.state == ServerState::Leader,

@@ -62,7 +62,7 @@ extern crate self as althing_log;
 #[cfg(test)]
 mod suite;
 
-pub use cluster::{Members, Progress, Standing, Watch};
+pub use cluster::{Leadership, Members, Progress, Watch};
 pub use config::{LogConfig, NODE_MAX};
 pub use copy::LogCopy;
 pub use log::{Item, Log};

@@ -1,6 +1,6 @@
 //! The handle of a running log.
 
-use crate::cluster::Standing;
+use crate::cluster::Leadership;
 use crate::fault::Fault;
 use crate::machine::Machine;
 use crate::metrics::Metrics;
@@ -198,7 +198,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// The current metrics of the log.
     pub fn metrics(&self) -> Metrics {
         let seen = self.raft_metrics();
-        let Standing { leader, leads, .. } = self.standing();
+        let Leadership { leader, leads, .. } = self.standing();
         let flush = self.store.stats().unwrap_or_else(|_| FlushStats::default());
         let kept = self.state().ok().filter(|state| state.last > state.purged);
         Metrics {

@@ -7,7 +7,7 @@ use crate::{
     natives::{self, Natives},
     programs,
     semantics::is_switch,
-    sessions::{self, Seat},
+    sessions::{self, SequenceState},
 };
 use althing_protocol::{Batch, Error, Hash, Need, RealmId, Result, SEMANTICS, v1};
 use althing_sandbox::Image;
@@ -117,9 +117,16 @@ impl Machine {
     ) -> Result<Verdict, Halt> {
         let Asked { batch, highest, sequence, instruction, now_us, .. } = *asked;
         let author = &batch.author;
-        match sessions::seat(state, author, batch.session, highest, sequence, instruction)? {
-            Ok(Seat::Free) => {}
-            Ok(Seat::Decided(outcome)) => return Ok(Verdict::Decided(outcome)),
+        match sessions::sequence_state(
+            state,
+            author,
+            batch.session,
+            highest,
+            sequence,
+            instruction,
+        )? {
+            Ok(SequenceState::Free) => {}
+            Ok(SequenceState::Decided(outcome)) => return Ok(Verdict::Decided(outcome)),
             Err(error) => return Ok(Verdict::Unseated(error)),
         }
         let opens = is_session_open(instruction);

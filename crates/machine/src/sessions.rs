@@ -25,7 +25,7 @@ pub struct Session {
 
 /// The state of a sequence number.
 #[derive(Debug, PartialEq)]
-pub(crate) enum Seat {
+pub(crate) enum SequenceState {
     /// Not decided yet.
     Free,
     /// Decided, with the recorded outcome.
@@ -37,14 +37,14 @@ pub(crate) enum Seat {
 /// # Errors
 /// `conflict` if the number is below the window or was used for another instruction; `invalid` if the number is 0 or
 /// too far ahead.
-pub(crate) fn seat(
+pub(crate) fn sequence_state(
     state: &impl Read,
     author: &PublicKey,
     session: u64,
     highest: u64,
     sequence: u64,
     instruction: &v1::Instruction,
-) -> Result<Result<Seat>, Halt> {
+) -> Result<Result<SequenceState>, Halt> {
     if sequence == 0 {
         return Ok(Err(Error::invalid("sequence 0: the first number of a session is 1")));
     }
@@ -63,19 +63,19 @@ pub(crate) fn seat(
     }
     // Every record raises `highest` to its number, so the usual case needs no read.
     if sequence > highest {
-        return Ok(Ok(Seat::Free));
+        return Ok(Ok(SequenceState::Free));
     }
     let Some(bytes) = state.read(&decided_key(author, session, sequence))? else {
-        return Ok(Ok(Seat::Free));
+        return Ok(Ok(SequenceState::Free));
     };
     let record: v1::Decided = decode_stored("decided instruction", &bytes)?;
     if record.sequence != sequence {
-        return Ok(Ok(Seat::Free));
+        return Ok(Ok(SequenceState::Free));
     }
     if record.digest != digest(instruction) {
         return Ok(Err(decided()));
     }
-    Ok(Ok(Seat::Decided(record.outcome.unwrap_or_default())))
+    Ok(Ok(SequenceState::Decided(record.outcome.unwrap_or_default())))
 }
 
 /// The author's session.

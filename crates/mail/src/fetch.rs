@@ -2,9 +2,9 @@
 
 use crate::{
     imap::{self, DOWNLOAD_BYTES_MAX, Download, LISTED_MAX, Listed, MESSAGE_BYTES_MAX, Session},
-    shelf::{BATCH_MESSAGES_MAX, Batch, Cursor, Shelf},
     source::Source,
     status::Fault,
+    writer::{BATCH_MESSAGES_MAX, Batch, Cursor, MessageWriter},
 };
 use althing_neighbours::Site;
 use althing_operations::Context;
@@ -33,7 +33,7 @@ pub struct Fetched {
 pub(crate) struct Fetcher<'a> {
     source: &'a Source,
     pub(crate) session: Session,
-    shelf: Shelf,
+    writer: MessageWriter,
 }
 
 impl<'a> Fetcher<'a> {
@@ -46,8 +46,9 @@ impl<'a> Fetcher<'a> {
         checked: Option<&[SocketAddr]>,
     ) -> Result<Self, Fault> {
         let session = imap::open(site, source, checked).await?;
-        let shelf = Shelf::open(&site.capsules, context, account, source, &session.user).await?;
-        Ok(Self { source, session, shelf })
+        let writer =
+            MessageWriter::open(&site.capsules, context, account, source, &session.user).await?;
+        Ok(Self { source, session, writer })
     }
 
     /// Stores the new messages of all folders, and stops after it has looked at `limit` of them.
@@ -76,7 +77,7 @@ impl<'a> Fetcher<'a> {
         fetched: &mut Fetched,
     ) -> Result<()> {
         let open = self.session.select(folder, self.source.mark_read).await?;
-        let (mut uid, mut width) = (self.shelf.uid(folder, open.validity), LISTED_MAX as u32);
+        let (mut uid, mut width) = (self.writer.uid(folder, open.validity), LISTED_MAX as u32);
         while uid < open.uid_last {
             let end = uid.saturating_add(width).min(open.uid_last);
             let listed = self.session.list(uid + 1..=end).await?;
@@ -123,7 +124,7 @@ impl<'a> Fetcher<'a> {
                 Download::TooLarge => too_large += 1,
             }
         }
-        let stored = self.shelf.put(Batch { folder, cursor, messages, too_large }).await?;
+        let stored = self.writer.put(Batch { folder, cursor, messages, too_large }).await?;
         fetched.known += (whole.len() - stored.len()) as u64;
         fetched.too_large += too_large;
         fetched.stored.extend(stored);

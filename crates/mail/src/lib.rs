@@ -3,7 +3,7 @@
 //! ```text
 //!   operations ─> once ───┐                    ┌─> imap/     the connection and its commands
 //!                         ├─> fetch ───────────┤
-//!   follow (a lease) ─────┘   one pass         └─> shelf     capsules, marks and cursors in one transaction
+//!   follow (a lease) ─────┘   one pass         └─> writer    capsules, marks and cursors in one transaction
 //!
 //!   /.althing/mail/NAME                an account that a node follows (`source`)
 //!   /.althing/nodes/mail/NAME          the state of the last connection (`status`)
@@ -24,9 +24,9 @@ mod mail;
 mod once;
 mod operations;
 mod parse;
-mod shelf;
 mod source;
 mod status;
+mod writer;
 
 pub use fetch::Fetched;
 pub use imap::MESSAGE_BYTES_MAX;

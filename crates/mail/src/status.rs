@@ -1,8 +1,8 @@
 //! The state of each account. The fetching node writes a report into the realm, so all nodes say the same.
 
 use crate::{
-    shelf::{self, Progress},
     source::{self, ACCOUNTS, ACCOUNTS_MAX, Followed, Source},
+    writer::{self, Progress},
 };
 use althing_capsules::Change;
 use althing_neighbours::{Site, lease, stored};
@@ -206,7 +206,7 @@ fn account(view: &View, name: &str) -> Result<Option<Account>> {
         }
     };
     let (Progress { mails, too_large, last_mail_us, .. }, _) =
-        shelf::progress(view, &account.path, name)?;
+        writer::progress(view, &account.path, name)?;
     (account.mails, account.too_large, account.last_mail_us) = (mails, too_large, last_mail_us);
     Ok(Some(account))
 }

@@ -45,8 +45,8 @@ pub mod devices {
 /// Outputs of `spoke.list` and `command.*`.
 pub mod spokes {
     pub use althing_spokes::{
-        CommandShown, CommandState, Commands, Link, LinkState, Refused, Sent, SpokeShown, Standing,
-        Target,
+        CommandShown, CommandState, Commands, Link, LinkState, Refused, Sent, SpokeList,
+        SpokeList as Standing, SpokeShown, Target,
     };
 }
 

@@ -5,7 +5,7 @@
 
 use crate::{callers, config::Settings, data_dir, labels, names};
 use althing_client::{Endpoint, Token};
-use althing_jobs::{Labels, Standing, Worker};
+use althing_jobs::{Labels, Worker, WorkerState};
 use althing_operations::task::spawn;
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, Kind, PublicKey, Result, SecretKey};
 use althing_realm::Realm;
@@ -86,17 +86,19 @@ impl Working {
     }
 }
 
-async fn tell(mut standing: watch::Receiver<Standing>, key: PublicKey) {
-    let mut told = Standing::Starts;
+async fn tell(mut standing: watch::Receiver<WorkerState>, key: PublicKey) {
+    let mut told = WorkerState::Starts;
     while standing.changed().await.is_ok() {
         let now = match standing.borrow_and_update().clone() {
             // Before its first grant, the realm does not even know this token.
-            Standing::Waits(cause) if cause.kind == Kind::Denied => Standing::without_role(&key),
+            WorkerState::Waits(cause) if cause.kind == Kind::Denied => {
+                WorkerState::without_role(&key)
+            }
             now => now,
         };
         match now {
             _ if now == told => {}
-            Standing::Waits(_) => tracing::warn!("the worker {now}"),
+            WorkerState::Waits(_) => tracing::warn!("the worker {now}"),
             _ => tracing::info!("the worker {now}"),
         }
         told = now;

@@ -1,6 +1,6 @@
 //! Finds a member that runs a model, for a node that does not.
 //!
-//! The empty question asks a desk for its offer, and a member that does not do the work answers `null`. A member
+//! The empty question asks a peer service for its offer, and a member that does not do the work answers `null`. A member
 //! that should do the work and cannot answers `conflict`. So a text or a file goes only to a member that has said that it can use it.
 //! Offers and answers are JSON.
 
@@ -13,12 +13,12 @@ use std::time::Duration;
 
 /// The time that a member has for its offer.
 const OFFER_WAIT: Duration = Duration::from_secs(5);
-/// Binaries that run only lower numbers have no desks.
-const DESKS_SINCE: u32 = 2;
+/// Binaries that run only lower numbers have no peer services.
+const SERVICES_SINCE: u32 = 2;
 
 /// The way to the members that do one kind of work.
 pub struct Others {
-    /// The topic of their desks.
+    /// The topic of their peer services.
     pub topic: &'static str,
     /// The message if no member does the work: the lack, and the remedy.
     pub lack: &'static str,
@@ -40,9 +40,9 @@ impl Others {
         if realm.observes() {
             return Err(Error::conflict(format!("{}; an observer asks no member", self.lack)));
         }
-        if !others.is_empty() && realm.grants()?.0.semantics() < DESKS_SINCE {
+        if !others.is_empty() && realm.grants()?.0.semantics() < SERVICES_SINCE {
             return Err(Error::conflict(format!(
-                "{}; nodes ask each other only after `althing semantics {DESKS_SINCE}`",
+                "{}; nodes ask each other only after `althing semantics {SERVICES_SINCE}`",
                 self.lack
             )));
         }
@@ -74,7 +74,7 @@ impl Others {
     /// The answer of `member`.
     ///
     /// # Errors
-    /// The errors of that member's desk; `unavailable` when no answer comes `within` the time.
+    /// The errors of that member's peer service; `unavailable` when no answer comes `within` the time.
     pub async fn ask<T: DeserializeOwned>(
         &self,
         realm: &Realm,

@@ -14,7 +14,7 @@ use crate::{
 use althing_capsules::{WHOLE, collect};
 use althing_operations::{Context, Need, task::spawn_blocking};
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{Desk, Freshness};
+use althing_realm::{Freshness, PeerService};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
@@ -48,7 +48,7 @@ impl Ocr {
     /// A node calls this once, so that it has one queue and one worker.
     pub fn start(runner: &Arc<Runner>) -> Arc<Self> {
         let ocr = Arc::new(Self { reader: Arc::new(Reader::new(runner)), runner: runner.clone() });
-        runner.capsules.realm().open_desk(READERS.topic, Arc::<Self>::downgrade(&ocr));
+        runner.capsules.realm().offer_service(READERS.topic, Arc::<Self>::downgrade(&ocr));
         ocr
     }
 
@@ -107,7 +107,7 @@ impl Ocr {
     }
 }
 
-impl Desk for Ocr {
+impl PeerService for Ocr {
     fn answer(self: Arc<Self>, message: Bytes) -> BoxFuture<'static, Result<Bytes>> {
         Box::pin(async move {
             let end = message.iter().position(|byte| *byte == 0);

@@ -11,7 +11,7 @@ pub struct Kind(pub u8);
 
 /// The role of a key for this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum PeerRole {
     /// A node of a realm that this node is in.
     Member,
     /// An unknown key, perhaps of a machine with an invitation. It gets few connections, few streams, small calls, and
@@ -26,7 +26,7 @@ pub trait Handler: Send + Sync + 'static {
     ///
     /// # Errors
     /// When the key must not connect, for example after its removal. The peer gets the error.
-    fn standing(&self, key: &PublicKey) -> Result<Standing, Error>;
+    fn standing(&self, key: &PublicKey) -> Result<PeerRole, Error>;
 
     /// Whether `from` may send `kind` to `realm`; asked before a body is read.
     ///
@@ -64,8 +64,8 @@ pub trait Handler: Send + Sync + 'static {
 pub(crate) struct Deaf;
 
 impl Handler for Deaf {
-    fn standing(&self, _: &PublicKey) -> Result<Standing, Error> {
-        Ok(Standing::Stranger)
+    fn standing(&self, _: &PublicKey) -> Result<PeerRole, Error> {
+        Ok(PeerRole::Stranger)
     }
 
     fn admits(&self, _: &PublicKey, _: &RealmId, kind: Kind) -> Result<(), Error> {

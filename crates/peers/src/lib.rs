@@ -35,7 +35,7 @@ mod tls;
 mod traffic;
 mod wire;
 
-pub use handler::{Handler, Kind, Standing};
+pub use handler::{Handler, Kind, PeerRole};
 pub use peers::{Peer, Peers, PeersConfig, call_once};
 pub use pipe::{Pipe, PipeReceiver, PipeSender};
 pub use traffic::PeerStats;

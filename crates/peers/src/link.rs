@@ -4,7 +4,7 @@
 //! [`limits::SILENCE_MAX`] means that the connection is dead. All other streams are calls and pipes.
 
 use crate::{
-    Handler, Peer, Standing,
+    Handler, Peer, PeerRole,
     frame::{Reader, Writer},
     limits,
     pulse::Pulse,
@@ -113,7 +113,7 @@ impl Link {
 
     /// Whether the peer dialled and is not a member.
     pub(crate) fn uninvited(&self, handler: &dyn Handler) -> bool {
-        !self.dialled() && handler.standing(&self.key).ok() != Some(Standing::Member)
+        !self.dialled() && handler.standing(&self.key).ok() != Some(PeerRole::Member)
     }
 
     /// Ends the connection.

@@ -1,7 +1,7 @@
 //! Serving the streams that a peer opens.
 
 use crate::{
-    Handler, Pipe, Standing,
+    Handler, PeerRole, Pipe,
     frame::{FrameError, Reader, Tag},
     header::{Form, HEADER_BYTES, Header},
     limits,
@@ -17,8 +17,8 @@ use tokio::{io::AsyncRead, sync::OwnedSemaphorePermit, time::timeout};
 /// The limit on the peer's open streams, by its current role.
 pub(crate) fn streams_max(handler: &dyn Handler, link: &Link) -> usize {
     match handler.standing(&link.key) {
-        Ok(Standing::Member) => limits::SERVED_STREAMS_MAX,
-        Ok(Standing::Stranger) => limits::STRANGER_STREAMS_MAX,
+        Ok(PeerRole::Member) => limits::SERVED_STREAMS_MAX,
+        Ok(PeerRole::Stranger) => limits::STRANGER_STREAMS_MAX,
         Err(_) => 0,
     }
 }
@@ -26,7 +26,7 @@ pub(crate) fn streams_max(handler: &dyn Handler, link: &Link) -> usize {
 /// The size limit of the peer's call bodies, by its current role.
 fn body_max(handler: &dyn Handler, link: &Link) -> usize {
     match handler.standing(&link.key) {
-        Ok(Standing::Member) => limits::FRAME_BYTES_MAX,
+        Ok(PeerRole::Member) => limits::FRAME_BYTES_MAX,
         _ => limits::STRANGER_CALL_BYTES_MAX,
     }
 }

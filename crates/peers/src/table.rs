@@ -11,7 +11,7 @@
 //! All methods are synchronous and do no I/O. Callers hold the lock for one method.
 
 use crate::{
-    Handler, Peer, PeerStats, Standing, backoff::Backoff, greeting::Verdict, limits, link::Link,
+    Handler, Peer, PeerRole, PeerStats, backoff::Backoff, greeting::Verdict, limits, link::Link,
     source::Source, traffic::Traffic,
 };
 use althing_protocol::{Error, PublicKey};
@@ -190,7 +190,7 @@ impl Table {
                 return Verdict::Yield;
             }
             State::Connected(link)
-                if standing == Standing::Member
+                if standing == PeerRole::Member
                     && link.boot != boot
                     && link.pulse.silence() < limits::RESTART_MIN =>
             {
@@ -209,14 +209,14 @@ impl Table {
         key: &PublicKey,
         source: Source,
         handler: &dyn Handler,
-    ) -> Result<Standing, Error> {
+    ) -> Result<PeerRole, Error> {
         if *key == self.me {
             return Err(twins(key, "the address that was dialled"));
         }
         let standing = handler.standing(key)?;
         let (max, source_max) = match standing {
-            Standing::Member => (limits::MEMBER_CONNECTIONS_MAX, limits::MEMBER_CONNECTIONS_MAX),
-            Standing::Stranger => {
+            PeerRole::Member => (limits::MEMBER_CONNECTIONS_MAX, limits::MEMBER_CONNECTIONS_MAX),
+            PeerRole::Stranger => {
                 (limits::STRANGER_CONNECTIONS_MAX, limits::STRANGER_CONNECTIONS_PER_SOURCE_MAX)
             }
         };

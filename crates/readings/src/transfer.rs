@@ -17,7 +17,7 @@ pub use crate::claim::{claim, plain, spoke_need};
 pub use crate::series::is_name;
 pub use inbox::Inbox;
 pub use outbox::{Outbox, Packed};
-pub use parcel::{PARCEL_BYTES_MAX, Parcel};
+pub use parcel::{PARCEL_BYTES_MAX, ReadingBatch};
 
 use crate::claim as names;
 use althing_protocol::{PublicKey, Result};

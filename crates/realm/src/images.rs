@@ -6,8 +6,8 @@
 mod compile;
 mod descriptions;
 mod fetch;
+mod image_cache;
 mod kept;
-mod shelf;
 
 pub(crate) use fetch::Lane;
 pub(crate) use kept::KeptImages;
@@ -18,9 +18,9 @@ use althing_protocol::{Error, Hash, Result};
 use althing_sandbox::{Engine, Image, limits::THREAD_STACK_BYTES};
 use descriptions::Descriptions;
 use fetch::{Claims, Source};
+use image_cache::{Failure, ImageCache, Job};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use shelf::{Failure, Job, Shelf};
 use std::{
     collections::BTreeSet,
     sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError},
@@ -37,7 +37,7 @@ type Loaded = Result<Result<Arc<Image>>, Halt>;
 pub(crate) struct NodeImages {
     blobs: Arc<Blobs>,
     engine: Engine,
-    shelf: Mutex<Shelf>,
+    image_cache: Mutex<ImageCache>,
     changed: Condvar,
     /// Fetches the images that this node lacks.
     source: OnceLock<Source>,
@@ -80,9 +80,9 @@ pub enum ImageState {
 
 impl NodeImages {
     pub(crate) fn new(blobs: Arc<Blobs>, engine: Engine, kept: KeptImages) -> Self {
-        let (shelf, changed, claims) = (Mutex::default(), Condvar::new(), Arc::default());
+        let (image_cache, changed, claims) = (Mutex::default(), Condvar::new(), Arc::default());
         let (source, apply, descriptions) = (OnceLock::new(), OnceLock::new(), Default::default());
-        Self { blobs, engine, shelf, changed, source, claims, kept, descriptions, apply }
+        Self { blobs, engine, image_cache, changed, source, claims, kept, descriptions, apply }
     }
 
     /// Starts the threads that compile and fetch, and queues the images in `first`.
@@ -90,11 +90,11 @@ impl NodeImages {
     /// # Errors
     /// When a thread cannot be spawned.
     pub(crate) fn start(self: &Arc<Self>, first: BTreeSet<Hash>) -> Result<()> {
-        let mut shelf = self.shelf();
-        shelf.jobs.extend(first.iter().map(|hash| (*hash, Arc::default())));
-        shelf.queue.extend(&first);
-        shelf.first = first;
-        drop(shelf);
+        let mut image_cache = self.image_cache();
+        image_cache.jobs.extend(first.iter().map(|hash| (*hash, Arc::default())));
+        image_cache.queue.extend(&first);
+        image_cache.first = first;
+        drop(image_cache);
         self.blobs.add_owner("images", Arc::<Self>::downgrade(self));
         // Starting an image runs its guest, so the compiler needs the stack of a guest.
         self.spawn("althing-compile", THREAD_STACK_BYTES, Self::compile_all)?;
@@ -122,13 +122,13 @@ impl NodeImages {
 
     /// Names the image that apply waits for, if any.
     pub(crate) fn waits_for(&self) -> Option<String> {
-        self.shelf().waits_for.map(|hash| format!("it waits for image {hash}"))
+        self.image_cache().waits_for.map(|hash| format!("it waits for image {hash}"))
     }
 
     /// The image that apply waits for, if no node that answers has it.
     pub(crate) fn nowhere(&self) -> Option<Hash> {
-        let shelf = self.shelf();
-        shelf.waits_for.filter(|_| shelf.is_nowhere)
+        let image_cache = self.image_cache();
+        image_cache.waits_for.filter(|_| image_cache.is_nowhere)
     }
 
     pub(crate) fn engine(&self) -> &Engine {
@@ -138,24 +138,24 @@ impl NodeImages {
     /// Drops the compiled image from memory.
     #[cfg(test)]
     pub(crate) fn forget(&self, hash: &Hash) {
-        self.shelf().ready.remove(hash);
+        self.image_cache().ready.remove(hash);
     }
 
     /// Stops compiling after the current image, and ends all waits for images.
     pub(crate) fn close(&self) {
-        self.shelf().is_closed = true;
+        self.image_cache().is_closed = true;
         self.changed.notify_all();
     }
 
     /// Images in memory, and those that wait or are compiled.
     pub(crate) fn counts(&self) -> (usize, usize) {
-        let shelf = self.shelf();
-        (shelf.ready.len(), shelf.jobs.len())
+        let image_cache = self.image_cache();
+        (image_cache.ready.len(), image_cache.jobs.len())
     }
 
     /// Images that ran when the realm was opened and are not prepared yet.
     pub(crate) fn unprepared(&self) -> usize {
-        self.shelf().first.len()
+        self.image_cache().first.len()
     }
 
     /// Whether the bytes are here.
@@ -165,16 +165,16 @@ impl NodeImages {
 
     pub(crate) fn status(&self, hash: &Hash) -> ImageStatus {
         let at = |state| ImageStatus { state, functions_done: 0, functions_total: 0, reason: None };
-        let shelf = self.shelf();
-        if shelf.ready.contains_key(hash) {
+        let image_cache = self.image_cache();
+        if image_cache.ready.contains_key(hash) {
             return at(ImageState::Ready);
         }
-        if let Some(job) = shelf.jobs.get(hash) {
+        if let Some(job) = image_cache.jobs.get(hash) {
             let (functions_done, functions_total) = job.progress.functions();
             return ImageStatus { functions_done, functions_total, ..at(ImageState::Compiling) };
         }
-        let failure = shelf.failures.get(hash).cloned();
-        drop(shelf);
+        let failure = image_cache.failures.get(hash).cloned();
+        drop(image_cache);
         let found = if self.is_present(hash) { ImageState::Present } else { ImageState::Absent };
         match failure {
             Some(Failure::Refused(error)) => {
@@ -215,7 +215,7 @@ impl NodeImages {
         if self.find(hash).is_none() {
             self.check_present(hash)?;
         }
-        self.load(hash, false).map_err(|halt| match self.shelf().is_closed {
+        self.load(hash, false).map_err(|halt| match self.image_cache().is_closed {
             true => crate::halt::stopped("it is shutting down"),
             false => crate::halt::internal(halt),
         })?
@@ -232,11 +232,11 @@ impl NodeImages {
 
     /// The image, or its refusal, if it is known.
     fn find(&self, hash: &Hash) -> Option<Result<Arc<Image>>> {
-        let shelf = self.shelf();
-        if let Some(image) = shelf.ready.get(hash) {
+        let image_cache = self.image_cache();
+        if let Some(image) = image_cache.ready.get(hash) {
             return Some(Ok(Arc::clone(image)));
         }
-        match shelf.failures.get(hash) {
+        match image_cache.failures.get(hash) {
             Some(Failure::Refused(error)) => Some(Err(error.clone())),
             _ => None,
         }
@@ -249,22 +249,22 @@ impl NodeImages {
         }
         if let Some(image) = self.engine.cached(hash) {
             let loaded = Ok(Ok(Arc::new(image)));
-            self.shelf().keep(hash, &loaded);
+            self.image_cache().keep(hash, &loaded);
             return loaded;
         }
         let job = self.enqueue(hash, is_urgent).map_err(|error| Halt::new(error.message))?;
-        let mut shelf = self.shelf();
+        let mut image_cache = self.image_cache();
         let loaded = loop {
             if let Some(loaded) = job.outcome() {
                 break loaded;
             }
-            if shelf.is_closed {
+            if image_cache.is_closed {
                 break Err(Halt::new(format!("image {hash}: the realm ends")));
             }
-            shelf = self.changed.wait(shelf).unwrap_or_else(PoisonError::into_inner);
+            image_cache = self.changed.wait(image_cache).unwrap_or_else(PoisonError::into_inner);
         };
         if is_urgent {
-            (shelf.waits_for, shelf.is_nowhere) = (None, false);
+            (image_cache.waits_for, image_cache.is_nowhere) = (None, false);
         }
         loaded
     }
@@ -272,49 +272,51 @@ impl NodeImages {
     /// Finds or queues the job that compiles `hash`. An urgent job outlives a failed fetch: the fetching thread reads
     /// `waits_for` under the same lock before it ends a job.
     fn enqueue(&self, hash: &Hash, is_urgent: bool) -> Result<Arc<Job>> {
-        let mut shelf = self.shelf();
+        let mut image_cache = self.image_cache();
         if is_urgent {
-            shelf.waits_for = Some(*hash);
+            image_cache.waits_for = Some(*hash);
             // If the image is absent, it changes its lane now.
             self.changed.notify_all();
         }
-        if let Some(job) = shelf.jobs.get(hash) {
+        if let Some(job) = image_cache.jobs.get(hash) {
             let job = Arc::clone(job);
-            if is_urgent && let Some(at) = shelf.queue.iter().position(|queued| queued == hash) {
-                shelf.queue.swap(0, at);
+            if is_urgent
+                && let Some(at) = image_cache.queue.iter().position(|queued| queued == hash)
+            {
+                image_cache.queue.swap(0, at);
             }
             return Ok(job);
         }
-        if shelf.queue.len() + shelf.absent.len() >= WAITING_MAX && !is_urgent {
+        if image_cache.queue.len() + image_cache.absent.len() >= WAITING_MAX && !is_urgent {
             return Err(Error::exhausted(format!(
                 "image {hash}: {WAITING_MAX} others wait to be compiled; try again later"
             ))
             .retry_after_ms(1_000));
         }
         let job = Arc::<Job>::default();
-        shelf.jobs.insert(*hash, Arc::clone(&job));
+        image_cache.jobs.insert(*hash, Arc::clone(&job));
         match is_urgent {
-            true => shelf.queue.push_front(*hash),
-            false => shelf.queue.push_back(*hash),
+            true => image_cache.queue.push_front(*hash),
+            false => image_cache.queue.push_back(*hash),
         }
         self.changed.notify_all();
         Ok(job)
     }
 
-    /// Waits until `find` finds work on the shelf. `None` when the realm ends.
-    fn wait_for<T>(&self, find: impl Fn(&mut Shelf) -> Option<T>) -> Option<T> {
-        let mut shelf = self.shelf();
-        while !shelf.is_closed {
-            if let Some(found) = find(&mut shelf) {
+    /// Waits until `find` finds work in the cache. `None` when the realm ends.
+    fn wait_for<T>(&self, find: impl Fn(&mut ImageCache) -> Option<T>) -> Option<T> {
+        let mut image_cache = self.image_cache();
+        while !image_cache.is_closed {
+            if let Some(found) = find(&mut image_cache) {
                 return Some(found);
             }
-            shelf = self.changed.wait(shelf).unwrap_or_else(PoisonError::into_inner);
+            image_cache = self.changed.wait(image_cache).unwrap_or_else(PoisonError::into_inner);
         }
         None
     }
 
-    fn shelf(&self) -> MutexGuard<'_, Shelf> {
-        self.shelf.lock().unwrap_or_else(PoisonError::into_inner)
+    fn image_cache(&self) -> MutexGuard<'_, ImageCache> {
+        self.image_cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -71,7 +71,7 @@ pub use althing_protocol::Need;
 pub use althing_sandbox::{Backend, Reservation};
 pub use althing_state::View;
 pub use backup::{Moment, Rebuild};
-pub use cluster::{Bulk, CatchUp, Desk, Identity, OtherHistory};
+pub use cluster::{Bulk, CatchUp, Identity, OtherHistory, PeerService};
 pub use divergence::{Beginning, ChainsShown, Divergence, ValuesShown};
 pub use door::now_us;
 pub use examine::{AtRest, Examined};

@@ -204,7 +204,7 @@ impl Parts {
             false => vec![
                 task::spawn(cluster::compare(Arc::downgrade(&realm))),
                 task::spawn(cluster::hold_ballots(Arc::clone(core))),
-                task::spawn(cluster::keep_book(Arc::clone(core))),
+                task::spawn(cluster::keep_directory(Arc::clone(core))),
                 task::spawn(cluster::learn_members(Arc::clone(core))),
                 task::spawn(cluster::report(Arc::clone(core))),
                 task::spawn(cluster::reconcile(Arc::clone(core))),

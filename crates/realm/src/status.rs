@@ -1,7 +1,7 @@
 //! The status of a realm, for operators.
 
 use crate::Realm;
-use althing_log::Standing;
+use althing_log::Leadership;
 use althing_protocol::{Result, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -27,7 +27,7 @@ impl crate::realm::Core {
 }
 
 impl crate::realm::Core {
-    fn role(&self, standing: &Standing) -> &'static str {
+    fn role(&self, standing: &Leadership) -> &'static str {
         match &standing.members {
             _ if self.observes() => "observer",
             members if members.voters.contains(&self.cluster.me) => "voter",
@@ -36,7 +36,7 @@ impl crate::realm::Core {
         }
     }
 
-    fn waits_for(&self, standing: &Standing) -> Option<String> {
+    fn waits_for(&self, standing: &Leadership) -> Option<String> {
         if let Some((have, all)) = *self.cluster.received.borrow() {
             return Some(format!("a snapshot, {have} of {all} bytes are here"));
         }

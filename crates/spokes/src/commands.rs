@@ -1,13 +1,13 @@
 //! Commands for the buzzer, the fan and the LEDs of one machine.
 
-mod book;
 mod obey;
 mod operations;
+mod store;
 
-pub(crate) use book::{Book, Taken};
 pub(crate) use obey::{carry_out, serve, sweep};
 pub(crate) use operations::operations;
 pub use operations::{CommandShown, Commands, Sent, Target};
+pub(crate) use store::{CommandStore, Taken};
 
 use althing_protocol::{Error, PublicKey, Result, v1};
 use althing_realm::Realm;

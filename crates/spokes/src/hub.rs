@@ -6,12 +6,14 @@
 mod body;
 mod refusals;
 
-use crate::commands::{Book, Report, Taken};
+use crate::commands::{CommandStore, Report, Taken};
 use crate::letter::{self, Answer, Greeting, Mark, ORDERS_MAX, Opened, Order, Push};
 use crate::{Refused, grant_command, locked};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, PublicKey, Result};
-use althing_readings::transfer::{self, Inbox, PARCEL_BYTES_MAX, Parcel, is_name, spoke_need};
+use althing_readings::transfer::{
+    self, Inbox, PARCEL_BYTES_MAX, ReadingBatch, is_name, spoke_need,
+};
 use althing_realm::{blocking, now_us};
 use body::Body;
 use futures::{Stream, StreamExt};
@@ -37,21 +39,21 @@ const TIDY_EVERY: Duration = Duration::from_secs(60);
 
 /// Takes the pushes of spokes.
 pub struct Hub {
-    book: Book,
+    store: CommandStore,
     heads: Semaphore,
-    seats: Mutex<BTreeMap<String, Seat>>,
+    spoke_states: Mutex<BTreeMap<String, SpokeState>>,
     refusals: Mutex<Refusals>,
 }
 
 /// The memory of one spoke.
-struct Seat {
+struct SpokeState {
     /// The author and the time of the last push.
     last: Option<(PublicKey, u64)>,
     heard_us: Option<u64>,
-    desk: Arc<tokio::sync::Mutex<Desk>>,
+    session: Arc<tokio::sync::Mutex<HubSession>>,
 }
 
-struct Desk {
+struct HubSession {
     inbox: Inbox,
     /// The run of the spoke that was given `handed`.
     run: u64,
@@ -81,14 +83,14 @@ impl Note {
 }
 
 impl Hub {
-    pub(crate) fn new(book: Book) -> Self {
+    pub(crate) fn new(store: CommandStore) -> Self {
         let heads = Semaphore::new(HEADS_MAX);
-        Self { book, heads, seats: Mutex::default(), refusals: Mutex::default() }
+        Self { store, heads, spoke_states: Mutex::default(), refusals: Mutex::default() }
     }
 
     /// The answer to `GET /push`.
     pub fn greeting(&self) -> Greeting {
-        let Book { realm, secret } = &self.book;
+        let CommandStore { realm, secret } = &self.store;
         Greeting { realm: realm.id().to_string(), node: secret.public().to_string() }
     }
 
@@ -108,25 +110,25 @@ impl Hub {
         })?;
         let sealed = body.head(HEAD_WAIT).await?;
         let Opened { realm, author, content: push } = letter::open::<Push>(&sealed)?;
-        if realm != self.book.realm.id() {
+        if realm != self.store.realm.id() {
             return Err(Error::unavailable(
                 "push: is signed for another realm; ask GET /push again",
             ));
         }
         check(&push, now_us())?;
         self.admit(&author, &push.name).await?;
-        let desk = self.seat(&author, &push)?;
+        let session = self.spoke_state(&author, &push)?;
         drop(permit);
-        let mut desk = desk.lock().await;
-        let mark = self.store(&mut desk.inbox, &author, &push, body, patience).await?;
-        let orders = self.orders(&mut desk, &push).await?;
+        let mut session = session.lock().await;
+        let mark = self.store(&mut session.inbox, &author, &push, body, patience).await?;
+        let orders = self.orders(&mut session, &push).await?;
         let answer = Answer { push: letter::hash(&sealed), mark, orders };
-        letter::seal(&self.book.secret, realm, &answer)
+        letter::seal(&self.store.secret, realm, &answer)
     }
 
     /// The name comes before the grant: a refusal must not recommend a grant for another machine's readings.
     async fn admit(&self, spoke: &PublicKey, name: &str) -> Result<()> {
-        let Book { realm, secret } = &self.book;
+        let CommandStore { realm, secret } = &self.store;
         if realm.observes() {
             return Err(Error::conflict(
                 "hub: is an observer, and cannot write; set cluster.hub_url to a member with role = \"hub\"",
@@ -153,33 +155,37 @@ impl Hub {
     }
 
     async fn note(&self, spoke: &PublicKey, name: &str, read: Freshness) -> Result<Option<Note>> {
-        let (realm, spoke, name) = (Arc::clone(&self.book.realm), *spoke, name.to_owned());
+        let (realm, spoke, name) = (Arc::clone(&self.store.realm), *spoke, name.to_owned());
         let view = realm.view(read).await?;
         let note = blocking(move || Inbox::note(&realm, &view, &name, &spoke)).await?;
         Ok(note.map(|note| Note::read(&note)))
     }
 
     /// Uses up the time of `push`, so that each push passes once.
-    fn seat(&self, spoke: &PublicKey, push: &Push) -> Result<Arc<tokio::sync::Mutex<Desk>>> {
-        let mut seats = locked(&self.seats);
-        if seats.len() >= SPOKES_MAX && !seats.contains_key(&push.name) {
+    fn spoke_state(
+        &self,
+        spoke: &PublicKey,
+        push: &Push,
+    ) -> Result<Arc<tokio::sync::Mutex<HubSession>>> {
+        let mut spoke_states = locked(&self.spoke_states);
+        if spoke_states.len() >= SPOKES_MAX && !spoke_states.contains_key(&push.name) {
             return Err(Error::exhausted(format!(
                 "hub: serves {SPOKES_MAX} spokes already; if some are gone, start the hub again"
             )));
         }
-        let seat = seats.entry(push.name.clone()).or_insert_with(|| {
-            let desk = Desk { inbox: self.inbox(&push.name), run: 0, handed: Vec::new() };
-            Seat { last: None, heard_us: None, desk: Arc::new(desk.into()) }
+        let spoke_state = spoke_states.entry(push.name.clone()).or_insert_with(|| {
+            let session = HubSession { inbox: self.inbox(&push.name), run: 0, handed: Vec::new() };
+            SpokeState { last: None, heard_us: None, session: Arc::new(session.into()) }
         });
-        if seat.last.is_some_and(|(key, last_us)| key == *spoke && push.sent_us <= last_us) {
+        if spoke_state.last.is_some_and(|(key, last_us)| key == *spoke && push.sent_us <= last_us) {
             return Err(replayed());
         }
-        (seat.last, seat.heard_us) = (Some((*spoke, push.sent_us)), Some(now_us()));
-        Ok(Arc::clone(&seat.desk))
+        (spoke_state.last, spoke_state.heard_us) = (Some((*spoke, push.sent_us)), Some(now_us()));
+        Ok(Arc::clone(&spoke_state.session))
     }
 
     fn inbox(&self, name: &str) -> Inbox {
-        Inbox::new(Arc::clone(&self.book.realm), self.book.secret.clone(), name.to_owned())
+        Inbox::new(Arc::clone(&self.store.realm), self.store.secret.clone(), name.to_owned())
     }
 
     /// Reads and merges the parcel, if the push has one. Gives the mark that the hub has afterwards.
@@ -208,26 +214,26 @@ impl Hub {
         let Some(delivery) = push.delivery.as_ref().filter(|it| it.from == note.mark) else {
             return Ok(note.mark);
         };
-        let parcel = blocking(move || Parcel::decode(&bytes, now_us())).await?;
+        let parcel = blocking(move || ReadingBatch::decode(&bytes, now_us())).await?;
         inbox.take(parcel, Note::of(push, Some(delivery.to.clone()))).await?;
         Ok(Some(delivery.to.clone()))
     }
 
     /// Records the reports of `push`, then takes the commands that wait for its spoke.
-    async fn orders(&self, desk: &mut Desk, push: &Push) -> Result<Vec<Order>> {
+    async fn orders(&self, session: &mut HubSession, push: &Push) -> Result<Vec<Order>> {
         // A spoke that started again does not know which commands it has carried out.
-        if std::mem::replace(&mut desk.run, push.run) != push.run {
-            desk.handed.clear();
+        if std::mem::replace(&mut session.run, push.run) != push.run {
+            session.handed.clear();
         }
         for report in &push.reports {
-            desk.handed.retain(|taken| taken.id != report.id);
-            self.book.finish(&push.name, report).await?;
+            session.handed.retain(|taken| taken.id != report.id);
+            self.store.finish(&push.name, report).await?;
         }
-        for waiting in self.book.waiting(&push.name).await? {
-            if desk.handed.len() < ORDERS_MAX {
+        for waiting in self.store.waiting(&push.name).await? {
+            if session.handed.len() < ORDERS_MAX {
                 // In an older realm the hub lacks the grant for commands, and readings must arrive anyway.
-                match self.book.take(waiting).await {
-                    Ok(taken) => desk.handed.extend(taken),
+                match self.store.take(waiting).await {
+                    Ok(taken) => session.handed.extend(taken),
                     Err(error) => tracing::debug!(%error, "a command for a spoke waits"),
                 }
             }
@@ -240,17 +246,17 @@ impl Hub {
                 within_ms: left.as_millis() as u64,
             }
         };
-        Ok(desk.handed.iter().map(order).collect())
+        Ok(session.handed.iter().map(order).collect())
     }
 
     /// Closes the hours of all spokes, and deletes their old history; also while a spoke is away.
     pub(crate) async fn keep_histories(self: Arc<Self>) {
-        // For spokes that have not pushed in this run. They take no seat.
+        // For spokes that have not pushed in this run. The hub keeps no state for them.
         let mut absent = BTreeMap::new();
         loop {
             let tidied = async {
                 // If only this machine's clock is ahead, the history is not old.
-                let log_us = self.book.realm.view(Freshness::Local).await?.applied().timestamp_us;
+                let log_us = self.store.realm.view(Freshness::Local).await?.applied().timestamp_us;
                 self.tidy(&mut absent, now_us().min(log_us)).await
             };
             if let Err(error) = tidied.await {
@@ -265,12 +271,14 @@ impl Hub {
         absent: &mut BTreeMap<String, Inbox>,
         now_us: u64,
     ) -> Result<()> {
-        let view = self.book.realm.view(Freshness::Local).await?;
+        let view = self.store.realm.view(Freshness::Local).await?;
         let mut all = Ok(());
         for name in blocking(move || transfer::spoke_names(&view)).await? {
-            let desk = locked(&self.seats).get(&name).map(|seat| Arc::clone(&seat.desk));
-            let tidied = match desk {
-                Some(desk) => desk.lock().await.inbox.tidy(now_us).await,
+            let session = locked(&self.spoke_states)
+                .get(&name)
+                .map(|spoke_state| Arc::clone(&spoke_state.session));
+            let tidied = match session {
+                Some(session) => session.lock().await.inbox.tidy(now_us).await,
                 None => {
                     absent
                         .entry(name)
@@ -289,7 +297,7 @@ impl Hub {
     }
 
     pub(crate) fn heard_us(&self, name: &str) -> Option<u64> {
-        locked(&self.seats).get(name)?.heard_us
+        locked(&self.spoke_states).get(name)?.heard_us
     }
 }
 

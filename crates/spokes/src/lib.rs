@@ -9,27 +9,27 @@
 //! The hub keeps the cursor beside the readings, and each answer tells it. So a spoke writes nothing for a
 //! delivery, and a hub that goes back to a snapshot asks again for the readings that it has lost.
 //!
-//! `letter` has the bytes of pushes and answers. `commands/book` has the keys of commands.
+//! `letter` has the bytes of pushes and answers. `commands/store` has the keys of commands.
 
 mod commands;
 mod hub;
 mod letter;
+mod list;
 mod spoke;
-mod standing;
 
 pub use commands::{
     Command, CommandShown, CommandState, Commands, Obey, Sent, Target, grants, missing_grants,
 };
 pub use hub::Hub;
 pub use letter::{Greeting, PUSH};
+pub use list::{Link, LinkState, Refused, SpokeList, SpokeShown, grant_command};
 pub use spoke::{HubAddress, HubOptions};
-pub use standing::{Link, LinkState, Refused, SpokeShown, Standing, grant_command};
 
 use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{PublicKey, Result, SYS, SecretKey};
 use althing_readings::transfer;
 use althing_realm::{Realm, blocking};
-use commands::Book;
+use commands::CommandStore;
 use parking_lot::{Mutex, MutexGuard};
 use std::sync::Arc;
 use tokio::task::JoinSet;
@@ -70,13 +70,13 @@ impl Spokes {
     /// Starts the tasks that the role and the board need. They run until [`stop`](Self::stop).
     pub fn start(realm: &Arc<Realm>, options: Options) -> Arc<Self> {
         let Options { role, name, secret, obey } = options;
-        let book = Book { realm: Arc::clone(realm), secret: secret.clone() };
+        let store = CommandStore { realm: Arc::clone(realm), secret: secret.clone() };
         let (mut tasks, mut hub, mut link) = (JoinSet::new(), None, None);
         match role {
             Role::Voter => {}
-            Role::Hub => hub = Some(Arc::new(Hub::new(book.clone()))),
+            Role::Hub => hub = Some(Arc::new(Hub::new(store.clone()))),
             Role::Spoke(options) => {
-                let spoke = spoke::Spoke::new(book.clone(), options, &name, obey.clone());
+                let spoke = spoke::Spoke::new(store.clone(), options, &name, obey.clone());
                 link = Some(spoke.link());
                 tasks.spawn(spoke.run());
             }
@@ -86,9 +86,9 @@ impl Spokes {
                 tasks.spawn(Arc::clone(hub).keep_histories());
             }
             if let Some(obey) = obey {
-                tasks.spawn(commands::serve(book.clone(), name, obey));
+                tasks.spawn(commands::serve(store.clone(), name, obey));
             }
-            tasks.spawn(commands::sweep(book));
+            tasks.spawn(commands::sweep(store));
         }
         let (realm, key, tasks) = (Arc::clone(realm), secret.public(), Mutex::new(tasks));
         Arc::new(Self { realm, key, hub, link, tasks })
@@ -119,7 +119,7 @@ impl Spokes {
     ///
     /// # Errors
     /// `unavailable` when the realm has stopped.
-    pub async fn standing(&self, read: Freshness) -> Result<Standing> {
+    pub async fn standing(&self, read: Freshness) -> Result<SpokeList> {
         let (realm, view) = (Arc::clone(&self.realm), self.realm.view(read).await?);
         let holders = blocking(move || transfer::holders(&realm, &view)).await?;
         let shown = |holder: transfer::Holder| {
@@ -128,7 +128,7 @@ impl Spokes {
             let (key, heard_us) = (holder.key.to_string(), heard_us.unwrap_or(noted_us));
             Some(SpokeShown { name: holder.name, key, heard_us })
         };
-        Ok(Standing {
+        Ok(SpokeList {
             key: self.key.to_string(),
             is_hub: self.hub.is_some(),
             hub: self.link(),

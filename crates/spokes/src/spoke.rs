@@ -4,7 +4,7 @@ mod hub;
 
 pub use hub::{HubAddress, HubOptions};
 
-use crate::commands::{self, Book, Obey, Report, Taken};
+use crate::commands::{self, CommandStore, Obey, Report, Taken};
 use crate::letter::{self, Answer, Delivery, HEAD_BYTES_MAX, Mark, ORDERS_MAX, Opened, PUSH, Push};
 use crate::{Link, LinkState, grant_command, locked, time_of_entry};
 use althing_operations::text::on_one_line;
@@ -30,7 +30,7 @@ const ANSWER_WAIT: [Duration; 2] = [Duration::from_secs(20), Duration::from_secs
 const REASON_CHARS_MAX: usize = 600;
 
 pub(crate) struct Spoke {
-    book: Book,
+    store: CommandStore,
     options: HubOptions,
     /// The name of the machine.
     wish: String,
@@ -44,7 +44,12 @@ pub(crate) struct Spoke {
 }
 
 impl Spoke {
-    pub(crate) fn new(book: Book, options: HubOptions, name: &str, obey: Option<Obey>) -> Self {
+    pub(crate) fn new(
+        store: CommandStore,
+        options: HubOptions,
+        name: &str,
+        obey: Option<Obey>,
+    ) -> Self {
         let link = Link {
             url: options.address.to_string(),
             name: plain(name),
@@ -55,7 +60,7 @@ impl Spoke {
         };
         let (link, wish) = (Arc::new(Mutex::new(link)), name.to_owned());
         let (run, reports) = (rand::random(), Vec::new());
-        Self { book, options, wish, obey, link, run, sent_us: 0, reports, retry: RETRY }
+        Self { store, options, wish, obey, link, run, sent_us: 0, reports, retry: RETRY }
     }
 
     pub(crate) fn link(&self) -> Arc<Mutex<Link>> {
@@ -78,7 +83,7 @@ impl Spoke {
         let hub = self.options.greet().await?;
         let mut mark = self.push(&hub, None, &[]).await?;
         let mut outbox = self.outbox(mark.as_ref()).await?;
-        let (mut applied, mut due) = (self.book.realm.applied(), Instant::now() + ASK_EVERY);
+        let (mut applied, mut due) = (self.store.realm.applied(), Instant::now() + ASK_EVERY);
         loop {
             applied.mark_unchanged();
             let (delivery, bytes) = match outbox.next().await? {
@@ -110,7 +115,7 @@ impl Spoke {
 
     /// The readings that a hub with `mark` lacks.
     async fn outbox(&self, mark: Option<&Mark>) -> Result<Outbox> {
-        let Book { realm, secret } = &self.book;
+        let CommandStore { realm, secret } = &self.store;
         let node = althing_readings::node_name(realm, &secret.public(), &self.wish).await?;
         let applied = *realm.applied().borrow();
         let mut after = 0;
@@ -126,7 +131,7 @@ impl Spoke {
     }
 
     async fn delivery(&self, from: Option<Mark>, Packed { bytes, until }: &Packed) -> Delivery {
-        let realm = &self.book.realm;
+        let realm = &self.store.realm;
         let time_us = time_of_entry(realm, *until).await;
         let to = Mark { realm: realm.id().to_string(), index: *until, time_us };
         Delivery { from, to, bytes: bytes.len(), hash: letter::hash(bytes) }
@@ -143,7 +148,7 @@ impl Spoke {
         let wait = ANSWER_WAIT[usize::from(delivery.is_some())];
         let (name, reports) = (plain(&self.wish), self.reports.clone());
         let push = Push { name, sent_us: self.sent_us, run: self.run, reports, delivery };
-        let sealed = letter::seal(&self.book.secret, hub.realm, &push)?;
+        let sealed = letter::seal(&self.store.secret, hub.realm, &push)?;
         let (endpoint, sent) = (self.options.address.endpoint(), Instant::now());
         let asked = async {
             let body = endpoint.post(PUSH, [&sealed, parcel].concat().into()).await?;
@@ -182,7 +187,7 @@ impl Spoke {
             (None, _) => tracing::info!(hub = link.url, "the hub gets the readings that it lacks"),
         }
         // People copy this command, so it never comes from the network.
-        let command = grant_command(&self.book.secret.public(), &link.name);
+        let command = grant_command(&self.store.secret.public(), &link.name);
         link.command = reason.as_ref().is_some_and(|it| it.ends_with(&command)).then_some(command);
         if link.state != state {
             link.since_us = now_us();

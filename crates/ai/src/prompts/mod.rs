@@ -17,7 +17,7 @@ use althing_ocr::{
     elsewhere::{Others, decode, encode},
 };
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{Desk, blocking};
+use althing_realm::{PeerService, blocking};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use schemars::JsonSchema;
@@ -82,7 +82,7 @@ impl Prompts {
             cache: Mutex::new(Cache::new(CACHE_BYTES_MAX)),
             lanes: Default::default(),
         });
-        site.realm.open_desk(PROVIDERS.topic, Arc::<Self>::downgrade(&this));
+        site.realm.offer_service(PROVIDERS.topic, Arc::<Self>::downgrade(&this));
         this
     }
 
@@ -196,7 +196,7 @@ fn gone() -> Error {
     Error::unavailable("the member has no endpoint any more; try again")
 }
 
-impl Desk for Prompts {
+impl PeerService for Prompts {
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
         Box::pin(async move {
             match question.is_empty() {

@@ -1,7 +1,7 @@
 //! Alarms on the needs of the house.
 //!
 //! ```text
-//!   each member: NeedSource ── NeedReport ──> the leader: watch ──> record ──> store ──> courier
+//!   each member: NeedSource ── NeedReport ──> the leader: watch ──> record ──> store ──> sender
 //! ```
 //!
 //! Such an alarm is a key, and no actor. The actor that realms have deployed holds one trouble at a time, and a missing

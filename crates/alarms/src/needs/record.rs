@@ -2,7 +2,7 @@
 
 use super::{NeedReport, ReportedNeed};
 use crate::data::{Delivery, Fate, Notice, Rule};
-use crate::lookout::{Now, doubled_calm_ms};
+use crate::evaluator::{Now, doubled_calm_ms};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

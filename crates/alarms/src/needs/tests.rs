@@ -3,7 +3,7 @@
 
 use super::record::{Absences, EVENTS_MAX, NEEDS_MAX, Record};
 use super::{NeedReport, ReportedNeed};
-use crate::{data::Rule, lookout::Now, tests::rule};
+use crate::{data::Rule, evaluator::Now, tests::rule};
 
 /// Looks once a minute, which is the calm.
 struct Leader {

@@ -1,14 +1,14 @@
-//! While this node leads: asks each member for its needs, notes the changes, and starts couriers.
+//! While this node leads: asks each member for its needs, notes the changes, and starts senders.
 
 use super::record::{Absences, Reports};
 use crate::{
     Alarms,
-    courier::{Couriers, Outbox},
-    lookout::Now,
+    evaluator::Now,
+    sender::{NoticeSenders, Outbox},
 };
 use althing_neighbours::stored;
 use althing_protocol::{Error, Result};
-use althing_realm::{Desk, Freshness};
+use althing_realm::{Freshness, PeerService};
 use futures::future::{BoxFuture, join_all};
 use prost::bytes::Bytes;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -23,29 +23,29 @@ const SETTLE: Duration = Duration::from_secs(4);
 const ANSWER_WAIT: Duration = Duration::from_secs(5);
 
 pub(crate) async fn run(alarms: Arc<Alarms>) {
-    let mut couriers = Couriers::default();
+    let mut senders = NoticeSenders::default();
     let watch = async {
         let (mut began, mut absences) = (None, BTreeMap::new());
         loop {
             if alarms.actors.realm.leads() {
                 let led = began.get_or_insert_with(Instant::now).elapsed();
-                if let Err(error) = look(&alarms, &mut couriers, &mut absences, led).await {
+                if let Err(error) = look(&alarms, &mut senders, &mut absences, led).await {
                     tracing::warn!(%error, "the leader cannot note the needs for an alarm, and tries again");
                 }
             } else {
                 (began, absences) = (None, BTreeMap::new());
-                couriers.dismiss().await;
+                senders.dismiss().await;
             }
             sleep(LOOK).await;
         }
     };
     alarms.stopping.run_until_cancelled(watch).await;
-    couriers.dismiss().await;
+    senders.dismiss().await;
 }
 
 async fn look(
     alarms: &Arc<Alarms>,
-    couriers: &mut Couriers,
+    senders: &mut NoticeSenders,
     absences: &mut BTreeMap<String, Absences>,
     led: Duration,
 ) -> Result<()> {
@@ -68,7 +68,7 @@ async fn look(
         absences.insert(name, gone);
     }
     for (name, record) in alarms.needs.all(Freshness::Local).await? {
-        record.owed().for_each(|(_, owed)| couriers.start(alarms, &name, &owed.to, Outbox::Key));
+        record.owed().for_each(|(_, owed)| senders.start(alarms, &name, &owed.to, Outbox::Key));
     }
     noted
 }
@@ -94,7 +94,7 @@ async fn reports(alarms: &Alarms) -> Result<Reports> {
     Ok(reports)
 }
 
-impl Desk for Alarms {
+impl PeerService for Alarms {
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
         Box::pin(async move {
             let index = serde_json::from_slice(&question).map_err(|_| {

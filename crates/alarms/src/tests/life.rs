@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::data::{Cause, Delivery, FIRINGS_MAX, Fate, Message, Trouble};
-use crate::lookout::REASON_CHARS_MAX;
+use crate::evaluator::REASON_CHARS_MAX;
 
 #[tokio::test]
 async fn an_alarm_waits_comes_once_and_ends_once_whoever_leads() {

@@ -3,8 +3,8 @@
 use super::{
     damaged,
     manifest::Manifest,
+    medium::Medium,
     pack::{self, Key, Piece, Run},
-    shelf::Shelf,
 };
 use althing_protocol::{Error, Hash, PublicKey, Result};
 use ring::aead::LessSafeKey;
@@ -65,7 +65,7 @@ pub(super) fn key(secret: &[u8; 32], recipient: Option<&PublicKey>, run: Run) ->
 /// The packs of one backup, for reading.
 #[derive(Clone, Copy)]
 pub(super) struct Source<'a> {
-    pub(super) shelf: &'a dyn Shelf,
+    pub(super) medium: &'a dyn Medium,
     pub(super) manifest: &'a Manifest,
 }
 
@@ -84,10 +84,10 @@ impl Source<'_> {
 
     /// All bytes in `range` of the pack of `piece`.
     pub(super) fn fetch(self, piece: &Piece, range: Range<u64>) -> Result<Vec<u8>> {
-        pack::fetch(self.shelf, piece.pack, range)?.map_err(|fault| self.fault(piece, fault))
+        pack::fetch(self.medium, piece.pack, range)?.map_err(|fault| self.fault(piece, fault))
     }
 
     pub(super) fn fault(self, piece: &Piece, fault: &str) -> Error {
-        damaged(self.shelf, &self.manifest.backup.id, &[format!("packs/{} {fault}", piece.pack)])
+        damaged(self.medium, &self.manifest.backup.id, &[format!("packs/{} {fault}", piece.pack)])
     }
 }

@@ -3,25 +3,25 @@
 use super::{
     damaged,
     manifest::Manifest,
+    medium::Medium,
     pack::{self, PackId},
-    shelf::Shelf,
 };
 use althing_protocol::{Hash, Result};
 
 /// Reads the packs of `manifest` that are `chosen`. Gives the bytes read.
 pub(super) fn check(
-    shelf: &dyn Shelf,
+    medium: &dyn Medium,
     manifest: &Manifest,
     chosen: impl Fn(PackId) -> bool,
 ) -> Result<u64> {
-    let pack::Listing { sizes: stored, damaged: marked, .. } = pack::list(shelf)?;
+    let pack::Listing { sizes: stored, damaged: marked, .. } = pack::list(medium)?;
     let (mut faults, mut read_bytes) = (Vec::new(), 0);
     for (&id, pack) in manifest.packs.iter().filter(|(id, _)| chosen(**id)) {
         let fault = match stored.get(&id) {
             None => Some("is missing"),
             Some(bytes) if *bytes < pack.bytes => Some("is cut"),
             Some(bytes) if *bytes > pack.bytes => Some("is altered"),
-            Some(bytes) => match pack::fetch(shelf, id, 0..*bytes)? {
+            Some(bytes) => match pack::fetch(medium, id, 0..*bytes)? {
                 Ok(read) => (Hash::of(&read).to_string() != pack.hash).then_some("is altered"),
                 Err(fault) => Some(fault),
             },
@@ -29,18 +29,18 @@ pub(super) fn check(
         read_bytes += pack.bytes;
         let needs_mark = stored.contains_key(&id) && !marked.contains(&id);
         match fault {
-            Some(fault) if needs_mark && pack::mark(shelf, id).is_err() => {
+            Some(fault) if needs_mark && pack::mark(medium, id).is_err() => {
                 faults.push(format!("packs/{id} {fault} (move it away: it cannot be marked)"));
             }
             Some(fault) => faults.push(format!("packs/{id} {fault}")),
             // The cable was at fault, or a good copy has come back. If the mark stays, it costs only space.
-            None if marked.contains(&id) => drop(pack::unmark(shelf, id)),
+            None if marked.contains(&id) => drop(pack::unmark(medium, id)),
             None => {}
         }
     }
     if faults.is_empty() {
         Ok(read_bytes)
     } else {
-        Err(damaged(shelf, &manifest.backup.id, &faults))
+        Err(damaged(medium, &manifest.backup.id, &faults))
     }
 }

@@ -4,8 +4,8 @@ use super::{
     Plan, catalog,
     known::Known,
     manifest::Pack,
+    medium::{Group, Medium},
     pack::{self, PackId, Piece, Run},
-    shelf::{Group, Shelf},
 };
 use althing_protocol::{Error, Kind, Result};
 use ring::aead::{Aad, LessSafeKey};
@@ -39,7 +39,7 @@ pub(super) struct Indexer {
 impl Indexer {
     pub(super) fn store(
         &self,
-        shelf: &dyn Shelf,
+        medium: &dyn Medium,
         id: PackId,
         pack: Pack,
         pieces: &[(Piece, Arc<LessSafeKey>)],
@@ -53,19 +53,19 @@ impl Indexer {
         self.catalog_cipher
             .seal_in_place_append_tag(id.index_nonce(), Aad::empty(), &mut bytes)
             .map_err(pack::refused)?;
-        shelf.put(Group::Packs, &format!("{id}{ENDING}"), bytes)
+        medium.put(Group::Packs, &format!("{id}{ENDING}"), bytes)
     }
 }
 
 /// Learns the packs of unfinished runs. Gives each indexed pack, and whether it may hold capsules.
 pub(super) fn learn(
-    shelf: &dyn Shelf,
+    medium: &dyn Medium,
     plan: &Plan,
     known: &mut Known,
 ) -> Result<Vec<(PackId, bool)>> {
-    let (listing, mut found) = (pack::list(shelf)?, Vec::new());
+    let (listing, mut found) = (pack::list(medium)?, Vec::new());
     for (&id, &bytes) in &listing.indexes {
-        let index = load(shelf, plan, id, bytes)?.filter(|index| {
+        let index = load(medium, plan, id, bytes)?.filter(|index| {
             listing.sizes.get(&id) == Some(&index.pack.bytes) && !listing.damaged.contains(&id)
         });
         found.push((id, index.as_ref().is_some_and(|index| index.capsules)));
@@ -78,9 +78,9 @@ pub(super) fn learn(
 }
 
 /// None if the index is gone, is damaged, or was made for another recovery key.
-fn load(shelf: &dyn Shelf, plan: &Plan, id: PackId, bytes: u64) -> Result<Option<Index>> {
+fn load(medium: &dyn Medium, plan: &Plan, id: PackId, bytes: u64) -> Result<Option<Index>> {
     let mut stored =
-        match shelf.get(Group::Packs, &format!("{id}{ENDING}"), 0..bytes.min(INDEX_BYTES_MAX)) {
+        match medium.get(Group::Packs, &format!("{id}{ENDING}"), 0..bytes.min(INDEX_BYTES_MAX)) {
             Err(error) if error.kind == Kind::NotFound => return Ok(None),
             stored => stored?,
         };
@@ -90,16 +90,16 @@ fn load(shelf: &dyn Shelf, plan: &Plan, id: PackId, bytes: u64) -> Result<Option
 }
 
 /// Removes the indexes of the runs beyond [`RUNS_MAX`]. Says whether there were any.
-pub(super) fn trim(shelf: &dyn Shelf) -> Result<bool> {
+pub(super) fn trim(medium: &dyn Medium) -> Result<bool> {
     let mut runs = BTreeMap::<Run, Vec<PackId>>::new();
-    pack::list(shelf)?.indexes.into_keys().for_each(|id| runs.entry(id.run).or_default().push(id));
+    pack::list(medium)?.indexes.into_keys().for_each(|id| runs.entry(id.run).or_default().push(id));
     let mut runs = Vec::from_iter(runs.into_values());
     runs.sort_by_key(|packs| Reverse(packs.len()));
-    runs.iter().skip(RUNS_MAX).flatten().try_for_each(|id| remove(shelf, *id))?;
+    runs.iter().skip(RUNS_MAX).flatten().try_for_each(|id| remove(medium, *id))?;
     Ok(runs.len() > RUNS_MAX)
 }
 
 /// From now on, only a manifest keeps the pack.
-pub(super) fn remove(shelf: &dyn Shelf, id: PackId) -> Result<()> {
-    shelf.remove(Group::Packs, &format!("{id}{ENDING}"))
+pub(super) fn remove(medium: &dyn Medium, id: PackId) -> Result<()> {
+    medium.remove(Group::Packs, &format!("{id}{ENDING}"))
 }

@@ -4,8 +4,8 @@ use super::{
     Plan,
     catalog::{self, Record, Source},
     manifest::{Manifest, Pack},
+    medium::{Medium, failed},
     pack::{self, PackId, Piece, Run},
-    shelf::{Shelf, failed},
     table::Table,
 };
 use althing_protocol::{Error, Hash, Kind, Result};
@@ -44,8 +44,13 @@ impl Known {
     }
 
     /// Learns the pieces of an earlier backup. If its catalog does not open, the new backup is only larger.
-    pub(super) fn learn(&mut self, shelf: &dyn Shelf, plan: &Plan, base: &Manifest) -> Result<()> {
-        let stored = pack::sound(shelf)?;
+    pub(super) fn learn(
+        &mut self,
+        medium: &dyn Medium,
+        plan: &Plan,
+        base: &Manifest,
+    ) -> Result<()> {
+        let stored = pack::sound(medium)?;
         // A pack that is mostly garbage is not shared again. Its pieces move on, and retention frees it.
         let is_worth = |id: &PackId| {
             let pack = base.packs.get(id).filter(|_| base.keys.contains_key(&id.run));
@@ -55,7 +60,7 @@ impl Known {
         // The version of the stream whose pieces follow, and the start of its list.
         let mut stream = None;
         for block in &base.catalog {
-            let records = match (Source { shelf, manifest: base }).block(&cipher, block) {
+            let records = match (Source { medium, manifest: base }).block(&cipher, block) {
                 Err(error) if error.kind == Kind::Invalid => return Ok(()),
                 records => records?,
             };

@@ -1,8 +1,8 @@
 //! The one object that makes a backup exist: its header, its wrapped keys and the list of its packs.
 
 use super::{
+    medium::{Group, Medium, Object},
     pack::{Key, PackId, Piece, Run},
-    shelf::{Group, Object, Shelf},
 };
 use althing_capsules::{unwrap_key, wrap_key};
 use althing_protocol::{Error, Hash, PublicKey, Result, SecretKey};
@@ -83,10 +83,10 @@ pub(super) struct Pack {
 }
 
 impl Manifest {
-    pub(super) fn load(shelf: &dyn Shelf, object: &Object) -> Result<Self> {
+    pub(super) fn load(medium: &dyn Medium, object: &Object) -> Result<Self> {
         let Object { name, bytes } = object;
         let refused =
-            |why: &str| Error::invalid(format!("backup {name} in {}: {why}", shelf.place()));
+            |why: &str| Error::invalid(format!("backup {name} in {}: {why}", medium.place()));
         let damaged = || {
             refused(&format!(
                 "its manifest backups/{name} is cut or altered; use another backup, and move that file away"
@@ -95,7 +95,7 @@ impl Manifest {
         if *bytes > MANIFEST_BYTES_MAX {
             return Err(damaged());
         }
-        let bytes = shelf.get(Group::Backups, name, 0..*bytes)?;
+        let bytes = medium.get(Group::Backups, name, 0..*bytes)?;
         let (first, json) =
             str::from_utf8(&bytes).ok().and_then(|it| it.split_once('\n')).ok_or_else(damaged)?;
         let (words, hash) = first.split_at_checked(FIRST_WORDS.len()).ok_or_else(damaged)?;
@@ -113,14 +113,14 @@ impl Manifest {
         manifest.filter(is_sound).ok_or_else(damaged)
     }
 
-    pub(super) fn store(&self, shelf: &dyn Shelf) -> Result<()> {
+    pub(super) fn store(&self, medium: &dyn Medium) -> Result<()> {
         let json = serde_json::to_string(self)
             .map_err(|error| Error::internal(format!("manifest: {error}")))?;
         let text = format!("{FIRST_WORDS}{}\n{json}", Hash::of(json.as_bytes()));
         if text.len() as u64 > MANIFEST_BYTES_MAX {
             return Err(Error::exhausted("backup: has too many packs; take it with --no-capsules"));
         }
-        shelf.put(Group::Backups, &self.backup.id, text.into_bytes())
+        medium.put(Group::Backups, &self.backup.id, text.into_bytes())
     }
 
     /// The catalog's key is wrapped for these bytes. So the key does not open under another header or catalog.
@@ -175,20 +175,20 @@ pub(super) fn number_of(id: &str) -> Option<u64> {
 }
 
 /// The manifests, the oldest first.
-pub(super) fn list(shelf: &dyn Shelf) -> Result<Vec<Object>> {
-    let mut objects = shelf.list(Group::Backups)?;
+pub(super) fn list(medium: &dyn Medium) -> Result<Vec<Object>> {
+    let mut objects = medium.list(Group::Backups)?;
     objects.retain(|object| number_of(&object.name).is_some());
     objects.sort_by_cached_key(|object| (number_of(&object.name), object.name.clone()));
     Ok(objects)
 }
 
-pub(super) fn find(shelf: &dyn Shelf, id: Option<&str>) -> Result<Manifest> {
-    let (objects, place) = (list(shelf)?, shelf.place());
+pub(super) fn find(medium: &dyn Medium, id: Option<&str>) -> Result<Manifest> {
+    let (objects, place) = (list(medium)?, medium.place());
     let is_meant = |name: &str| {
         id.is_none_or(|id| name.eq_ignore_ascii_case(id) || number_of(name) == id.parse().ok())
     };
     if let Some(object) = objects.iter().rfind(|object| is_meant(&object.name)) {
-        return Manifest::load(shelf, object);
+        return Manifest::load(medium, object);
     }
     Err(Error::not_found(match (id, objects.first(), objects.last()) {
         (Some(id), Some(oldest), Some(newest)) => format!(

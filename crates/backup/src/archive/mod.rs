@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   streams ─> write ─> pieces, cut by content ─> pack ─┐
-//!                ├───> catalog: names and pieces ───────┼─> shelf/   file, folder, bucket
+//!                ├───> catalog: names and pieces ───────┼─> medium/  file, folder, bucket
 //!                └───> manifest: header, keys, packs ───┘
 //!
 //!   known, table   the pieces of earlier backups        read        pieces ─> streams
@@ -20,12 +20,12 @@ mod check;
 mod index;
 mod known;
 mod manifest;
+mod medium;
 mod pack;
 mod pick;
 mod place;
 mod read;
 mod retention;
-mod shelf;
 mod sweep;
 mod table;
 #[cfg(test)]
@@ -41,7 +41,7 @@ pub use write::{Content, Plan, Writer};
 
 use althing_protocol::{Error, Result, SecretKey};
 use manifest::Manifest;
-use shelf::{Group, Shelf};
+use medium::{Group, Medium};
 use std::{collections::HashSet, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 
@@ -87,7 +87,7 @@ impl Archive {
     /// # Errors
     /// When the place cannot be read.
     pub fn list(&self) -> Result<Vec<String>> {
-        Ok(manifest::list(&*self.shelf()?)?.into_iter().map(|object| object.name).collect())
+        Ok(manifest::list(&*self.medium()?)?.into_iter().map(|object| object.name).collect())
     }
 
     /// The backup with this id or this number. Without `id`, the newest backup.
@@ -95,7 +95,7 @@ impl Archive {
     /// # Errors
     /// `not-found` if there is no such backup, `invalid` if its manifest is damaged.
     pub fn find(&self, id: Option<&str>) -> Result<Backup> {
-        Ok(manifest::find(&*self.shelf()?, id)?.backup)
+        Ok(manifest::find(&*self.medium()?, id)?.backup)
     }
 
     /// Begins a backup.
@@ -110,7 +110,7 @@ impl Archive {
                 self.place
             )));
         }
-        Writer::begin(shelf::for_writing(&self.place, &self.retry, &plan)?, plan)
+        Writer::begin(medium::for_writing(&self.place, &self.retry, &plan)?, plan)
     }
 
     /// Reads each pack of `backup` back, and compares it with its hash. Needs no secret. Gives the bytes read.
@@ -118,8 +118,8 @@ impl Archive {
     /// # Errors
     /// `invalid`, with the names of the packs that are missing, cut or altered. No later backup builds on these.
     pub fn check(&self, backup: &Backup) -> Result<u64> {
-        let shelf = self.shelf()?;
-        check::check(&*shelf, &manifest::find(&*shelf, Some(&backup.id))?, |_| true)
+        let medium = self.medium()?;
+        check::check(&*medium, &manifest::find(&*medium, Some(&backup.id))?, |_| true)
     }
 
     /// As [`check`](Self::check), for a part of the newest backup. Each backup has its own part, so that 30 backups in
@@ -128,11 +128,11 @@ impl Archive {
     /// # Errors
     /// As [`check`](Self::check); `not-found` if there is no backup.
     pub fn check_part(&self) -> Result<u64> {
-        let shelf = self.shelf()?;
-        let newest = manifest::find(&*shelf, None)?;
+        let medium = self.medium()?;
+        let newest = manifest::find(&*medium, None)?;
         let parts = newest.packs.len().div_ceil(PART_PACKS_MIN).clamp(1, PARTS_MAX) as u64;
         let due = manifest::number_of(&newest.backup.id).unwrap_or_default() % parts;
-        check::check(&*shelf, &newest, |id| id.ordinal() % parts == due)
+        check::check(&*medium, &newest, |id| id.ordinal() % parts == due)
     }
 
     /// Whether a pack of the backup `id` is missing, or is known to be damaged. Reads no pack.
@@ -140,8 +140,8 @@ impl Archive {
     /// # Errors
     /// As [`find`](Self::find).
     pub fn is_damaged(&self, id: &str) -> Result<bool> {
-        let shelf = self.shelf()?;
-        Ok(!manifest::find(&*shelf, Some(id))?.has_packs(&pack::sound(&*shelf)?))
+        let medium = self.medium()?;
+        Ok(!manifest::find(&*medium, Some(id))?.has_packs(&pack::sound(&*medium)?))
     }
 
     /// Opens `backup`. An encrypted backup needs the recovery key.
@@ -157,9 +157,9 @@ impl Archive {
     /// # Errors
     /// As [`read`](Self::read).
     pub fn pick(&self, backup: &Backup, key: Option<&SecretKey>) -> Result<Picker> {
-        let shelf = self.shelf()?;
-        let manifest = manifest::find(&*shelf, Some(&backup.id))?;
-        Picker::open(shelf, manifest, key)
+        let medium = self.medium()?;
+        let manifest = manifest::find(&*medium, Some(&backup.id))?;
+        Picker::open(medium, manifest, key)
     }
 
     /// Deletes the scheduled backups that `retention` does not keep, and then the packs that no backup needs.
@@ -168,10 +168,10 @@ impl Archive {
     /// # Errors
     /// `invalid` if a manifest is damaged. Nobody knows which packs that backup needs, so all packs stay.
     pub fn retain(&self, retention: &Retention) -> Result<Vec<String>> {
-        let shelf = self.shelf()?;
-        let (sound, mut all, mut damaged) = (pack::sound(&*shelf)?, Vec::new(), HashSet::new());
-        for object in manifest::list(&*shelf)? {
-            let manifest = Manifest::load(&*shelf, &object)?;
+        let medium = self.medium()?;
+        let (sound, mut all, mut damaged) = (pack::sound(&*medium)?, Vec::new(), HashSet::new());
+        for object in manifest::list(&*medium)? {
+            let manifest = Manifest::load(&*medium, &object)?;
             if !manifest.has_packs(&sound) {
                 damaged.insert(object.name);
             }
@@ -193,21 +193,21 @@ impl Archive {
             spare(&class);
         }
         for id in &expired {
-            shelf.remove(Group::Backups, id)?;
+            medium.remove(Group::Backups, id)?;
         }
-        sweep::sweep(&*shelf)?;
+        sweep::sweep(&*medium)?;
         Ok(expired)
     }
 
-    fn shelf(&self) -> Result<Arc<dyn Shelf>> {
-        shelf::for_reading(&self.place, &self.retry)
+    fn medium(&self) -> Result<Arc<dyn Medium>> {
+        medium::for_reading(&self.place, &self.retry)
     }
 }
 
 /// An error names no more damaged packs.
 const FAULTS_SHOWN_MAX: usize = 10;
 
-fn damaged(shelf: &dyn Shelf, id: &str, faults: &[String]) -> Error {
+fn damaged(medium: &dyn Medium, id: &str, faults: &[String]) -> Error {
     let mut named = faults[..faults.len().min(FAULTS_SHOWN_MAX)].join(", ");
     if faults.len() > FAULTS_SHOWN_MAX {
         named += &format!(", and {} more packs", faults.len() - FAULTS_SHOWN_MAX);
@@ -215,6 +215,6 @@ fn damaged(shelf: &dyn Shelf, id: &str, faults: &[String]) -> Error {
     Error::invalid(format!(
         "backup {id} in {}: is damaged: {named}; if the realm still runs, take a new backup, which stores that data \
          again. Otherwise, `althing restore --partial` brings back all that is whole",
-        shelf.place()
+        medium.place()
     ))
 }

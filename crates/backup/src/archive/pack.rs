@@ -4,7 +4,7 @@ use super::{
     Place,
     index::{self, Indexer},
     manifest::Pack,
-    shelf::{Group, Shelf},
+    medium::{Group, Medium},
 };
 use althing_protocol::{Error, Hash, Kind, Result};
 use data_encoding::BASE64;
@@ -177,7 +177,7 @@ pub(super) fn refused(_: ring::error::Unspecified) -> Error {
     Error::internal("backup: the cipher refused its input")
 }
 
-/// The packs on a shelf.
+/// The packs on a medium.
 pub(super) struct Listing {
     pub(super) sizes: BTreeMap<PackId, u64>,
     /// The packs in which a read has found damage.
@@ -186,8 +186,8 @@ pub(super) struct Listing {
     pub(super) indexes: BTreeMap<PackId, u64>,
 }
 
-pub(super) fn list(shelf: &dyn Shelf) -> Result<Listing> {
-    let objects = shelf.list(Group::Packs)?;
+pub(super) fn list(medium: &dyn Medium) -> Result<Listing> {
+    let objects = medium.list(Group::Packs)?;
     let ending_in = |ending: &str| {
         let id = |name: &str| PackId::try_from(name.strip_suffix(ending)?.to_owned()).ok();
         BTreeMap::from_iter(objects.iter().filter_map(|it| Some((id(&it.name)?, it.bytes))))
@@ -196,38 +196,38 @@ pub(super) fn list(shelf: &dyn Shelf) -> Result<Listing> {
     Ok(Listing { sizes: ending_in(""), damaged, indexes: ending_in(index::ENDING) })
 }
 
-/// The size of each pack on the shelf.
-pub(super) fn sizes(shelf: &dyn Shelf) -> Result<BTreeMap<PackId, u64>> {
-    Ok(list(shelf)?.sizes)
+/// The size of each pack on the medium.
+pub(super) fn sizes(medium: &dyn Medium) -> Result<BTreeMap<PackId, u64>> {
+    Ok(list(medium)?.sizes)
 }
 
 /// As [`sizes`], without the packs that are marked as damaged.
-pub(super) fn sound(shelf: &dyn Shelf) -> Result<BTreeMap<PackId, u64>> {
-    let Listing { mut sizes, damaged, .. } = list(shelf)?;
+pub(super) fn sound(medium: &dyn Medium) -> Result<BTreeMap<PackId, u64>> {
+    let Listing { mut sizes, damaged, .. } = list(medium)?;
     sizes.retain(|id, _| !damaged.contains(id));
     Ok(sizes)
 }
 
 /// Keeps later backups from building on the pack. A file has no later backups. A folder refuses a second mark.
-pub(super) fn mark(shelf: &dyn Shelf, id: PackId) -> Result<()> {
-    match shelf.place() {
+pub(super) fn mark(medium: &dyn Medium, id: PackId) -> Result<()> {
+    match medium.place() {
         Place::File(_) => Ok(()),
-        _ => shelf.put(Group::Packs, &format!("{id}{MARK}"), Vec::new()),
+        _ => medium.put(Group::Packs, &format!("{id}{MARK}"), Vec::new()),
     }
 }
 
-pub(super) fn unmark(shelf: &dyn Shelf, id: PackId) -> Result<()> {
-    shelf.remove(Group::Packs, &format!("{id}{MARK}"))
+pub(super) fn unmark(medium: &dyn Medium, id: PackId) -> Result<()> {
+    medium.remove(Group::Packs, &format!("{id}{MARK}"))
 }
 
 /// The bytes in `range` of a pack, or its fault. A bucket that does not answer is no fault of a pack.
 pub(super) fn fetch(
-    shelf: &dyn Shelf,
+    medium: &dyn Medium,
     id: PackId,
     range: Range<u64>,
 ) -> Result<Result<Vec<u8>, &'static str>> {
-    let is_disk = !matches!(shelf.place(), Place::Bucket { .. });
-    match shelf.get(Group::Packs, &id.to_string(), range.clone()) {
+    let is_disk = !matches!(medium.place(), Place::Bucket { .. });
+    match medium.get(Group::Packs, &id.to_string(), range.clone()) {
         Ok(bytes) if bytes.len() as u64 == range.end - range.start => Ok(Ok(bytes)),
         Ok(_) => Ok(Err("is cut")),
         Err(error) if error.kind == Kind::NotFound => Ok(Err("is missing")),
@@ -238,7 +238,7 @@ pub(super) fn fetch(
 
 /// Fills the packs of one run. Other threads encrypt, hash and write the full packs.
 pub(super) struct Packer {
-    shelf: Arc<dyn Shelf>,
+    medium: Arc<dyn Medium>,
     indexer: Option<Arc<Indexer>>,
     id: PackId,
     bytes: Vec<u8>,
@@ -248,10 +248,10 @@ pub(super) struct Packer {
 }
 
 impl Packer {
-    pub(super) fn new(shelf: Arc<dyn Shelf>, run: Run, indexer: Option<Arc<Indexer>>) -> Self {
+    pub(super) fn new(medium: Arc<dyn Medium>, run: Run, indexer: Option<Arc<Indexer>>) -> Self {
         let (id, under_way, written) =
             (PackId { run, number: 0 }, VecDeque::new(), BTreeMap::new());
-        Self { shelf, indexer, id, bytes: Vec::new(), pieces: Vec::new(), under_way, written }
+        Self { medium, indexer, id, bytes: Vec::new(), pieces: Vec::new(), under_way, written }
     }
 
     /// `body` is the plain bytes, or their compressed form if that is shorter.
@@ -283,7 +283,7 @@ impl Packer {
 
     fn send(&mut self) -> Result<()> {
         self.wait_until(PACKS_UNDER_WAY_MAX - 1)?;
-        let (shelf, indexer, id) = (Arc::clone(&self.shelf), self.indexer.clone(), self.id);
+        let (medium, indexer, id) = (Arc::clone(&self.medium), self.indexer.clone(), self.id);
         let (mut bytes, pieces) = (mem::take(&mut self.bytes), mem::take(&mut self.pieces));
         self.id.number += 1;
         let writing = thread::Builder::new().name("backup-pack".into()).spawn(move || {
@@ -297,9 +297,9 @@ impl Packer {
                 Pack { bytes: bytes.len() as u64, used: 0, hash: Hash::of(&bytes).to_string() };
             // The index comes first, so a sweep that sees the pack also sees the index.
             if let Some(indexer) = indexer {
-                indexer.store(&*shelf, id, pack.clone(), &pieces)?;
+                indexer.store(&*medium, id, pack.clone(), &pieces)?;
             }
-            shelf.put(Group::Packs, &id.to_string(), bytes).map(|()| (id, pack))
+            medium.put(Group::Packs, &id.to_string(), bytes).map(|()| (id, pack))
         });
         self.under_way.push_back(writing.map_err(no_thread)?);
         Ok(())
@@ -330,9 +330,9 @@ impl Packer {
         self.under_way.drain(..).for_each(|writing| drop(writing.join()));
         let mut ids = (0..self.id.number).map(|number| PackId { number, ..self.id });
         match (is_finished, &self.indexer) {
-            (true, Some(_)) => ids.try_for_each(|id| index::remove(&*self.shelf, id)),
+            (true, Some(_)) => ids.try_for_each(|id| index::remove(&*self.medium, id)),
             (false, None) => {
-                ids.try_for_each(|id| self.shelf.remove(Group::Packs, &id.to_string()))
+                ids.try_for_each(|id| self.medium.remove(Group::Packs, &id.to_string()))
             }
             _ => Ok(()),
         }

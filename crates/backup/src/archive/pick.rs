@@ -4,8 +4,8 @@ use super::{
     catalog::{Record, Source},
     damaged,
     manifest::{self, Manifest},
+    medium::Medium,
     pack::{self, PackId, Piece, Run},
-    shelf::Shelf,
 };
 use althing_protocol::{Error, Kind, Result, SecretKey};
 use ring::aead::LessSafeKey;
@@ -16,10 +16,10 @@ use std::{
 
 /// An open backup. It gives only bytes that it has compared with their hash.
 pub struct Picker {
-    shelf: Arc<dyn Shelf>,
+    medium: Arc<dyn Medium>,
     manifest: Manifest,
     ciphers: Ciphers,
-    /// The size of each pack on the shelf.
+    /// The size of each pack on the medium.
     stored: BTreeMap<PackId, u64>,
 }
 
@@ -28,12 +28,12 @@ pub struct Located(Vec<Piece>);
 
 impl Picker {
     pub(super) fn open(
-        shelf: Arc<dyn Shelf>,
+        medium: Arc<dyn Medium>,
         manifest: Manifest,
         key: Option<&SecretKey>,
     ) -> Result<Self> {
-        let (ciphers, stored) = (Ciphers::open(&*shelf, &manifest, key)?, pack::sizes(&*shelf)?);
-        Ok(Self { shelf, manifest, ciphers, stored })
+        let (ciphers, stored) = (Ciphers::open(&*medium, &manifest, key)?, pack::sizes(&*medium)?);
+        Ok(Self { medium, manifest, ciphers, stored })
     }
 
     /// The wanted streams, by their names. Reads the catalog alone, and leaves out the streams of its damaged blocks.
@@ -108,13 +108,13 @@ impl Picker {
         let cipher = self.ciphers.runs.get(&piece.pack.run);
         cipher.and_then(|it| piece.open(it, stored)).ok_or_else(|| {
             // A restore must also work from a place that it cannot write to.
-            drop(pack::mark(&*self.shelf, piece.pack));
+            drop(pack::mark(&*self.medium, piece.pack));
             self.source().fault(piece, "is altered")
         })
     }
 
     fn source(&self) -> Source<'_> {
-        Source { shelf: &*self.shelf, manifest: &self.manifest }
+        Source { medium: &*self.medium, manifest: &self.manifest }
     }
 }
 
@@ -133,10 +133,10 @@ struct Ciphers {
 }
 
 impl Ciphers {
-    fn open(shelf: &dyn Shelf, manifest: &Manifest, key: Option<&SecretKey>) -> Result<Self> {
+    fn open(medium: &dyn Medium, manifest: &Manifest, key: Option<&SecretKey>) -> Result<Self> {
         let id = &manifest.backup.id;
         let refused =
-            |why: String| Error::denied(format!("backup {id} in {}: {why}", shelf.place()));
+            |why: String| Error::denied(format!("backup {id} in {}: {why}", medium.place()));
         let key = match (&manifest.backup.recipient, key) {
             (None, _) => None,
             (Some(wanted), Some(key)) if *wanted == key.public().to_string() => Some(key),
@@ -153,7 +153,7 @@ impl Ciphers {
         };
         let open = |context: &[u8], wrap: &str| match manifest::unwrap(key, context, wrap) {
             Some(key) => pack::cipher(&key),
-            None => Err(damaged(shelf, id, &[format!("backups/{id} is altered")])),
+            None => Err(damaged(medium, id, &[format!("backups/{id} is altered")])),
         };
         let runs =
             manifest.keys.iter().map(|(run, wrap)| Ok((*run, open(&run.0.to_le_bytes(), wrap)?)));

@@ -6,8 +6,8 @@ use super::{
     index::{self, Indexer},
     known::Known,
     manifest::{self, Manifest, Pack},
+    medium::{Group, Medium},
     pack::{self, Key, PIECE_BYTES_MAX, PackId, Packer, Piece, Run},
-    shelf::{Group, Shelf},
     sweep,
 };
 use althing_protocol::{Error, Hash, Kind, PublicKey, Result};
@@ -58,7 +58,7 @@ pub enum Content {
 /// A backup under way. If it is dropped before [`Self::finish`], it removes its packs. In a bucket, the packs stay
 /// for the next backup.
 pub struct Writer {
-    shelf: Arc<dyn Shelf>,
+    medium: Arc<dyn Medium>,
     plan: Plan,
     run: Run,
     backup: Backup,
@@ -92,11 +92,11 @@ enum Stage {
 }
 
 impl Writer {
-    pub(super) fn begin(shelf: Arc<dyn Shelf>, plan: Plan) -> Result<Self> {
-        let resumes = matches!(shelf.place(), Place::Bucket { .. });
+    pub(super) fn begin(medium: Arc<dyn Medium>, plan: Plan) -> Result<Self> {
+        let resumes = matches!(medium.place(), Place::Bucket { .. });
         // The remains of an interrupted backup may be the reason why the disk is full.
-        if (resumes && index::trim(&*shelf)? || !shelf.list(Group::Running)?.is_empty())
-            && let Err(error) = sweep::sweep(&*shelf)
+        if (resumes && index::trim(&*medium)? || !medium.list(Group::Running)?.is_empty())
+            && let Err(error) = sweep::sweep(&*medium)
         {
             tracing::warn!(%error, "the packs of an interrupted backup stay");
         }
@@ -113,7 +113,7 @@ impl Writer {
         let mut writer = Self {
             backup: Backup { header: plan.header.clone(), recipient, ..Backup::default() },
             known: Known::new(&plan.scratch)?,
-            packer: Packer::new(Arc::clone(&shelf), run, indexer.map(Arc::new)),
+            packer: Packer::new(Arc::clone(&medium), run, indexer.map(Arc::new)),
             unfinished: Vec::new(),
             data_cipher: pack::cipher(&data_key)?,
             compressor: Compressor::new(COMPRESSION_LEVEL).map_err(not_compressed)?,
@@ -123,17 +123,17 @@ impl Writer {
             used: BTreeMap::new(),
             marked: Instant::now(),
             stage: Stage::Open,
-            shelf,
+            medium,
             plan,
             run,
             wrapped_key,
             catalog_cipher,
         };
         // The mark comes first: from now on, no sweep deletes a pack of the backups that this one builds on.
-        writer.shelf.mark(&run.to_string())?;
+        writer.medium.mark(&run.to_string())?;
         writer.learn()?;
         if resumes {
-            writer.unfinished = index::learn(&*writer.shelf, &writer.plan, &mut writer.known)?;
+            writer.unfinished = index::learn(&*writer.medium, &writer.plan, &mut writer.known)?;
         }
         Ok(writer)
     }
@@ -141,14 +141,14 @@ impl Writer {
     /// Builds on the newest backup. A backup with capsules also builds on the last one with capsules, and on the last
     /// complete one.
     fn learn(&mut self) -> Result<()> {
-        let (shelf, header) = (&*self.shelf, &self.plan.header);
-        let objects = manifest::list(shelf)?;
+        let (medium, header) = (&*self.medium, &self.plan.header);
+        let objects = manifest::list(medium)?;
         let last = objects.last().and_then(|newest| manifest::number_of(&newest.name));
         self.backup.id =
             manifest::new_id(last.unwrap_or(0).saturating_add(1), header.time_us, self.run);
         let (mut is_newest, mut lacks_capsules) = (true, true);
         for object in objects.iter().rev().take(BASES_SEARCHED_MAX) {
-            let base = match Manifest::load(shelf, object) {
+            let base = match Manifest::load(medium, object) {
                 Err(error) if matches!(error.kind, Kind::Invalid | Kind::NotFound) => continue,
                 base => base?,
             };
@@ -156,13 +156,13 @@ impl Writer {
             if *realm != header.realm {
                 return Err(Error::conflict(format!(
                     "{}: holds the backups of another realm, {realm}; choose another place",
-                    shelf.place()
+                    medium.place()
                 )));
             }
             let is_enough = !header.capsules || *capsules && base.backup.gaps == 0;
             let brings_capsules = *capsules && mem::take(&mut lacks_capsules);
             if mem::take(&mut is_newest) || brings_capsules || is_enough {
-                self.known.learn(shelf, &self.plan, &base)?;
+                self.known.learn(medium, &self.plan, &base)?;
             }
             if is_enough {
                 break;
@@ -275,7 +275,7 @@ impl Writer {
     fn record(&mut self, record: &Record) -> Result<()> {
         if self.marked.elapsed() > MARK_RENEWAL {
             self.marked = Instant::now();
-            self.shelf.mark(&self.run.to_string())?;
+            self.medium.mark(&self.run.to_string())?;
         }
         let bytes = record.to_bytes();
         if self.block.len() + bytes.len() > PIECE_BYTES_MAX {
@@ -305,17 +305,17 @@ impl Writer {
         self.check_is_open()?;
         self.store_block()?;
         let manifest = self.manifest()?;
-        let stored = pack::sizes(&*self.shelf)?;
+        let stored = pack::sizes(&*self.medium)?;
         if let Some((id, _)) =
             manifest.packs.iter().find(|(id, it)| stored.get(id) != Some(&it.bytes))
         {
             return Err(Error::conflict(format!(
                 "backup to {}: packs/{id} was deleted or changed during the backup; take the backup again",
-                self.shelf.place()
+                self.medium.place()
             )));
         }
         self.stage = Stage::Publishing;
-        manifest.store(&*self.shelf)?;
+        manifest.store(&*self.medium)?;
         self.stage = Stage::Done;
         Ok(manifest.backup)
     }
@@ -346,18 +346,18 @@ impl Writer {
     /// If a step fails, a later backup or sweep does the rest.
     fn clean_up(&mut self) -> Result<()> {
         if self.stage == Stage::Publishing {
-            self.shelf.remove(Group::Backups, &self.backup.id)?;
+            self.medium.remove(Group::Backups, &self.backup.id)?;
         }
         self.packer.close(self.stage == Stage::Done)?;
-        self.shelf.remove(Group::Running, &self.run.to_string())?;
+        self.medium.remove(Group::Running, &self.run.to_string())?;
         // Only a backup with all capsules takes the place of a run with capsules.
         let is_complete = self.backup.header.capsules && self.backup.gaps == 0;
         self.unfinished.retain(|(_, has_capsules)| is_complete || !has_capsules);
         if self.stage != Stage::Done || self.unfinished.is_empty() {
             return Ok(());
         }
-        self.unfinished.iter().try_for_each(|(id, _)| index::remove(&*self.shelf, *id))?;
-        sweep::sweep(&*self.shelf)
+        self.unfinished.iter().try_for_each(|(id, _)| index::remove(&*self.medium, *id))?;
+        sweep::sweep(&*self.medium)
     }
 }
 

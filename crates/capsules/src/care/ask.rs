@@ -21,6 +21,7 @@ pub(crate) enum Question {
     /// Read your parts of these capsules, because one of them is missing or damaged.
     Doubt { ids: Vec<Uuid> },
     /// Say which work you have left, as of entry `index` or later.
+    // The name is part of the message between nodes.
     Standing { index: u64 },
     /// Say how your store is, as of entry `index` or later.
     Report { index: u64 },
@@ -49,7 +50,7 @@ impl Capsules {
                     ids.into_iter().for_each(|id| census.doubt(id));
                     json::encode(&())
                 }
-                Question::Standing { index } => json::encode(&self.standing(index).await?),
+                Question::Standing { index } => json::encode(&self.repair_backlog(index).await?),
                 Question::Report { index } => json::encode(&self.report_at(index).await?),
                 Question::Collect => json::encode(&self.collect().await?),
                 Question::Verify { prefix } => json::encode(&self.verify(&prefix, None).await?),

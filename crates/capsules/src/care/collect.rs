@@ -35,7 +35,7 @@ impl Capsules {
         if let Err(error) = self.expire_trash().await {
             tracing::debug!(%error, "gc: the trash stays as it is");
         }
-        let here = self.store.shelf.list().await?;
+        let here = self.store.local_chunks.list().await?;
         let placement = self.fresh_placement().await?;
         let (unused, unrecorded) =
             self.unused(&placement, here.iter().map(|(part, _)| part.name).collect()).await?;
@@ -43,7 +43,7 @@ impl Capsules {
             return Err(Error::unavailable("gc: the members have changed meanwhile; run it again"));
         }
         for (part, _) in here.iter().filter(|(part, _)| unused.contains(&part.name)) {
-            self.store.shelf.remove(*part).await?;
+            self.store.local_chunks.remove(*part).await?;
         }
         // A part may also be surplus because the last capsule that needed it here is gone.
         let recorded =

@@ -101,7 +101,8 @@ impl Capsules {
         let mut due: Vec<_> = links.iter().filter_map(weigh).collect();
         if !reads_back {
             let parts = due.iter().map(|(part, _)| *part).collect();
-            let lacking: HashSet<_> = self.store.shelf.lacking(parts).await?.into_iter().collect();
+            let lacking: HashSet<_> =
+                self.store.local_chunks.lacking(parts).await?.into_iter().collect();
             due.retain(|(part, _)| lacking.contains(part));
         }
         Ok(Survey { due, lost, is_learned })
@@ -182,17 +183,17 @@ impl Capsules {
     /// Rebuilds `part` here. With `reads_back`, a part that is whole stays, and a new part is read from the disk.
     /// None if the chunk is lost.
     pub(super) async fn provide(&self, part: Part, reads_back: bool) -> Result<Option<Provided>> {
-        if reads_back && let Some(bytes) = self.store.shelf.read_back(part).await? {
+        if reads_back && let Some(bytes) = self.store.local_chunks.read_back(part).await? {
             return Ok(Some(Provided { bytes, is_mended: false }));
         }
-        self.store.shelf.check_is_mounted()?;
-        if self.store.shelf.is_full() {
+        self.store.local_chunks.check_is_mounted()?;
+        if self.store.local_chunks.is_full() {
             return Err(Error::exhausted(
                 "disk: is too full for further parts; make room, or lower capsules.reserve_bytes",
             ));
         }
         let Some(written) = self.store.obtain(part).await? else { return Ok(None) };
-        if reads_back && self.store.shelf.read_back(part).await?.is_none() {
+        if reads_back && self.store.local_chunks.read_back(part).await?.is_none() {
             return Err(Error::unavailable(format!("{part}: reads back damaged; check this disk")));
         }
         let bytes = written * part.form.stripe().map_or(1, |stripe| stripe.data.into());

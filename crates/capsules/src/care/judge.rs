@@ -4,7 +4,7 @@ use super::{
     Affected, Census, Drained, Fleet, Health, MemberHealth, Presence, Question, State, Warning,
     census::Shape,
     fleet::spare,
-    standing::{Sample, Standing},
+    repair_backlog::{RepairBacklog, Sample},
 };
 use crate::{Capsules, Layout, limits::PATHS_SHOWN_MAX};
 use althing_protocol::Result;
@@ -19,7 +19,7 @@ use uuid::Uuid;
 /// Warnings that one answer shows.
 const WARNINGS_MAX: usize = 16;
 
-type Standings = BTreeMap<u64, Result<Standing>>;
+type Standings = BTreeMap<u64, Result<RepairBacklog>>;
 
 impl Capsules {
     /// Asks all members.
@@ -77,12 +77,13 @@ pub(super) fn state(fleet: &Fleet, shape: &Shape, has: &impl Fn(u64) -> bool) ->
 
 fn health(census: &Census, standings: &Standings) -> Health {
     let answered = || standings.values().flatten();
-    let sum = |field: fn(&Standing) -> u64| answered().map(field).sum::<u64>();
-    let most = |field: fn(&Standing) -> u64| answered().map(field).max().unwrap_or(0);
+    let sum = |field: fn(&RepairBacklog) -> u64| answered().map(field).sum::<u64>();
+    let most = |field: fn(&RepairBacklog) -> u64| answered().map(field).max().unwrap_or(0);
     let verdicts = Verdicts::new(census, standings);
 
-    let busy = answered().filter(|standing| standing.left_bytes > 0);
-    let seconds: Option<Vec<u64>> = busy.map(|standing| standing.seconds_left).collect();
+    let busy = answered().filter(|repair_backlog| repair_backlog.left_bytes > 0);
+    let seconds: Option<Vec<u64>> =
+        busy.map(|repair_backlog| repair_backlog.seconds_left).collect();
     let mut health = Health {
         capsules: census.count(|_| true),
         bytes: census.bytes,
@@ -110,15 +111,15 @@ fn health(census: &Census, standings: &Standings) -> Health {
     health.state = worst.map_or(State::Whole, |(state, _)| state);
     let queued = health.to_check + health.to_decide + sum(|it| it.to_obtain);
     let work = queued + health.moving + health.surplus;
-    let is_decided =
-        answered().any(|standing| standing.leads) && census.fleet.roster.returning.is_empty();
+    let is_decided = answered().any(|repair_backlog| repair_backlog.leads)
+        && census.fleet.roster.returning.is_empty();
     health.is_settled =
         health.state == State::Whole && work == 0 && (is_decided || census.is_empty());
     health
 }
 
-fn member(fleet: &Fleet, member: u64, standing: &Result<Standing>) -> MemberHealth {
-    let (state, left_bytes, obstacle) = match standing {
+fn member(fleet: &Fleet, member: u64, repair_backlog: &Result<RepairBacklog>) -> MemberHealth {
+    let (state, left_bytes, obstacle) = match repair_backlog {
         Ok(it) if fleet.roster.leaving.contains_key(&member) => {
             (Presence::Leaving, it.left_bytes, it.obstacle.clone())
         }
@@ -145,13 +146,13 @@ impl<'a> Verdicts<'a> {
             census.tally.keys().map(|shape| (&**shape, state(&census.fleet, shape, &answers)));
         let (by_members, unnamed) = Default::default();
         let mut verdicts = Self { census, by_shape: by_shape.collect(), by_members, unnamed };
-        for standing in standings.values().flatten() {
-            verdicts.add(State::BeingRepaired, &standing.repairing);
-            verdicts.add(State::Degraded, &standing.stuck);
-            verdicts.add(State::Lost, &standing.damaged);
+        for repair_backlog in standings.values().flatten() {
+            verdicts.add(State::BeingRepaired, &repair_backlog.repairing);
+            verdicts.add(State::Degraded, &repair_backlog.stuck);
+            verdicts.add(State::Lost, &repair_backlog.damaged);
             // If all members answer again, the next try will tell.
             if standings.values().any(Result::is_err) {
-                verdicts.add(State::Lost, &standing.unreadable);
+                verdicts.add(State::Lost, &repair_backlog.unreadable);
             }
         }
         verdicts
@@ -220,8 +221,9 @@ fn warnings(census: &Census) -> Vec<Warning> {
 fn dependent(census: &Census, standings: &Standings, leaving: u64) -> u64 {
     let answers = |member| standings.get(&member).is_some_and(Result::is_ok);
     let is_done = |member| {
-        let standing = standings.get(&member).and_then(|standing| standing.as_ref().ok());
-        member != leaving && standing.is_some_and(|it| it.to_check + it.to_obtain == 0)
+        let repair_backlog =
+            standings.get(&member).and_then(|repair_backlog| repair_backlog.as_ref().ok());
+        member != leaving && repair_backlog.is_some_and(|it| it.to_check + it.to_obtain == 0)
     };
     let depends = |shape: &Shape| {
         // The default has left the member out already, and its other members may not have the data yet.

@@ -11,7 +11,7 @@
 //!                review    decides again, and begins moves; step: whether data moves now
 //!                settle    records the end of moves
 //!   state        row       the layout in force; census, queue, known: all capsules, and their work
-//!   reports      judge     makes the health of the realm out of each member's standing
+//!   reports      judge     makes the health of the realm out of each member's repair backlog
 //!                report    says how this node's store is
 //! ```
 
@@ -26,13 +26,13 @@ mod judge;
 mod known;
 mod queue;
 mod reads;
+mod repair_backlog;
 mod report;
 mod review;
 mod row;
 mod saved;
 mod settle;
 mod space;
-mod standing;
 mod step;
 mod surplus;
 mod verify;

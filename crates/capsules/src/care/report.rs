@@ -86,7 +86,7 @@ impl Capsules {
             let keys = keys.ok().flatten().map_or(0, |keys| keys.all().len() as u64);
             let needs_rotation = keys > 0 && this.keyring.needs_rotation(view)?;
             let (free_bytes, full) =
-                (this.store.shelf.disk.free_bytes(), this.store.shelf.is_full());
+                (this.store.local_chunks.disk.free_bytes(), this.store.local_chunks.is_full());
             let trash_cut_us = trash::recent_cut_us(view)?;
             let (mounted, index) = (mounted(view)?, this.catalog.index());
             let census = &index.census;

@@ -4,7 +4,7 @@ use crate::{
     Options,
     chunk::{self, Link},
     record::Record,
-    store::{Part, Shelf, failed, found},
+    store::{LocalChunks, Part, failed, found},
 };
 use althing_protocol::{Error, Result};
 use althing_realm::{Realm, blocking};
@@ -50,24 +50,24 @@ pub(super) fn links(dirs: &[PathBuf]) -> Result<HashSet<Link>> {
 /// # Errors
 /// When the snapshot or the store cannot be read.
 pub async fn incomplete(options: &Options, snapshot: &Path, member: u64) -> Result<Vec<String>> {
-    let shelf = Shelf::open(options, &Realm::of_snapshot(snapshot)?, member)?;
+    let local_chunks = LocalChunks::open(options, &Realm::of_snapshot(snapshot)?, member)?;
     let (snapshot, mut paths) = (snapshot.to_owned(), Vec::new());
     for (path, links) in blocking(move || records(&snapshot)).await? {
-        if !has_all(&shelf, links).await? {
+        if !has_all(&local_chunks, links).await? {
             paths.push(path);
         }
     }
     Ok(paths)
 }
 
-async fn has_all(shelf: &Shelf, links: Vec<Link>) -> Result<bool> {
+async fn has_all(local_chunks: &LocalChunks, links: Vec<Link>) -> Result<bool> {
     let (lists, mut leaves): (Vec<_>, Vec<_>) = links.into_iter().partition(|link| link.is_list);
     for list in lists {
-        let stored = shelf.read(Part::copy(list.name)).await?;
+        let stored = local_chunks.read(Part::copy(list.name)).await?;
         let Some(more) = stored.as_deref().and_then(chunk::unpack_list) else { return Ok(false) };
         leaves.extend(more);
     }
     // No member has two shards of one stripe, so only a copy gives a chunk without the other members.
     let copies = leaves.iter().map(|leaf| Part::copy(leaf.name)).collect();
-    Ok(shelf.lacking(copies).await?.is_empty())
+    Ok(local_chunks.lacking(copies).await?.is_empty())
 }

@@ -53,10 +53,10 @@ impl Capsules {
         if !self.care.basis().has_programs() {
             return Ok(());
         }
-        let shelf = &self.store.shelf;
-        let free = shelf.disk.free_bytes().filter(|_| self.options.bucket.is_none());
+        let local_chunks = &self.store.local_chunks;
+        let free = local_chunks.disk.free_bytes().filter(|_| self.options.bucket.is_none());
         let room = |free: u64| free.saturating_sub(self.options.free_bytes_min);
-        let free = free.map(|free| if shelf.is_full() { 0 } else { room(free) });
+        let free = free.map(|free| if local_chunks.is_full() { 0 } else { room(free) });
         let members = self.realm.members()?;
         let own = members.iter().filter(|member| member.id == self.realm.me());
         let label = own.flat_map(|member| &member.labels).find(|label| label.name == LABEL);

@@ -95,9 +95,9 @@ impl Capsules {
         if parts.is_empty() {
             return Ok(Vec::new());
         }
-        self.store.shelf.doom(parts.clone()).await;
+        self.store.local_chunks.doom(parts.clone()).await;
         let outcome = self.pass(&parts, &mut next).await;
-        self.store.shelf.doom(HashSet::new()).await;
+        self.store.local_chunks.doom(HashSet::new()).await;
         let mut left = surplus.parts.lock();
         left.taken = 0;
         let pass = outcome.inspect_err(|_| left.new.extend(parts))?;
@@ -130,7 +130,7 @@ impl Capsules {
             if !free.contains(&part.name) {
                 pass.held.insert(part);
             } else if self.is_proven(&proofs, &mut pass.failed).await
-                && self.store.shelf.remove_doomed(part).await?
+                && self.store.local_chunks.remove_doomed(part).await?
             {
                 self.store.counters.surplus_parts.add(1);
                 pass.freed.push(part);

@@ -83,7 +83,7 @@ impl Folder {
         write_whole(&self.file(id, name), stored)
     }
 
-    /// Gives a file of the shelf a second name here, which costs no space. [`flush`](Self::flush) makes it durable.
+    /// Gives a file of the local store a second name here, which costs no space. [`flush`](Self::flush) makes it durable.
     pub(super) fn link(&self, id: &Hash, name: &Hash, shelved: &Path) -> io::Result<()> {
         fs::create_dir_all(self.of(id))?;
         found(fs::remove_file(self.file(id, name)))?;

@@ -41,8 +41,8 @@ pub struct Supplier {
     outside: Option<Arc<dyn Outside>>,
     /// Weak, because the capsules hold the realm, and the realm holds the supplier.
     capsules: OnceLock<Weak<Capsules>>,
-    /// The disk of the shelf, without its reserve: apply cannot refuse a committed entry.
-    shelf: Disk,
+    /// The disk of the local store, without its reserve: apply cannot refuse a committed entry.
+    local_chunks: Disk,
     folder: Folder,
     known: Known,
     /// The source of the last chunk. It is asked first, so a dead member costs one wait.
@@ -65,7 +65,7 @@ impl Supplier {
             fellows,
             outside,
             capsules: OnceLock::new(),
-            shelf: Disk::new(options.dir.clone(), 0),
+            local_chunks: Disk::new(options.dir.clone(), 0),
             folder: Folder::new(dir),
             source: AtomicU64::default(),
             stock: stock::Stock::default(),

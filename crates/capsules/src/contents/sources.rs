@@ -77,7 +77,7 @@ impl Supplier {
         .await
     }
 
-    /// A whole copy in the folder or on the shelf's disk.
+    /// A whole copy in the folder or on the local store's disk.
     pub(super) async fn stored_here(
         self: &Arc<Self>,
         Wanted { id, stays }: Wanted,
@@ -89,9 +89,9 @@ impl Supplier {
                 return Ok(Some(stored));
             }
             let part = Part::copy(name);
-            let Ok(Some(stored)) = this.shelf.get(part) else { return Ok(None) };
+            let Ok(Some(stored)) = this.local_chunks.get(part) else { return Ok(None) };
             // Some file systems have no hard links.
-            if stays && this.folder.link(&id, &name, &this.shelf.file(part)).is_err() {
+            if stays && this.folder.link(&id, &name, &this.local_chunks.file(part)).is_err() {
                 this.folder.put(&id, &name, &stored)?;
             }
             Ok(Some(stored))
@@ -162,7 +162,8 @@ impl Supplier {
         };
         let own = own.await.ok().flatten();
         blocking_with(self, move |this| {
-            let own = own.or_else(|| this.known.read(&this.shelf.spare_keys()).map(Arc::new));
+            let own =
+                own.or_else(|| this.known.read(&this.local_chunks.spare_keys()).map(Arc::new));
             own.map_or(Ok(()), |keys| this.known.learn(&keys))
         })
         .await

@@ -104,7 +104,7 @@ impl Supplier {
     pub(super) async fn has_soon(self: &Arc<Self>, order: &Order) -> Result<bool> {
         let capsules = self.member()?;
         // The call may write.
-        capsules.store.shelf.disk.check_room(0)?;
+        capsules.store.local_chunks.disk.check_room(0)?;
         let jobs = order.capsules.iter().map(|item| self.job(&capsules, item));
         let jobs = try_join_all(jobs.collect::<Result<Vec<_>>>()?);
         let all = futures::future::try_join(jobs, self.key(&order.key, Hash([0; 32])));
@@ -152,7 +152,7 @@ impl Supplier {
         let wanted = Wanted { id, stays: true };
         let check = |link: Link| async move {
             let _turn = self.stock.turns.acquire().await;
-            capsules.store.shelf.disk.check_room(link.size)?;
+            capsules.store.local_chunks.disk.check_room(link.size)?;
             self.plain(wanted, link).await.map(drop)
         };
         for link in links {

@@ -33,7 +33,7 @@ impl Writing {
         patience: Patience,
     ) -> Result<Self> {
         let key = patience.wait("the realm keys", || supplier.key(&new.key, Hash(new.seed)))?;
-        // An observer has no shelf. If an entry reads the capsule, the observer borrows the chunks.
+        // An observer has no local store. If an entry reads the capsule, the observer borrows the chunks.
         let supplier = (stores && supplier.outside.is_none()).then_some(supplier);
         Ok(Self { supplier, patience, packer: Packer::new(key, new) })
     }
@@ -43,7 +43,7 @@ impl Writing {
         let stored = self.packer.pack()?;
         let Some(supplier) = &self.supplier else { return Ok(()) };
         let copy = [(Part::copy(Hash::of(&stored)), stored.into())];
-        self.patience.wait("room for a capsule", || ready(supplier.shelf.put(&copy)))
+        self.patience.wait("room for a capsule", || ready(supplier.local_chunks.put(&copy)))
     }
 }
 

@@ -39,14 +39,14 @@ impl Store {
         match request {
             PartRequest::Keep(parts) => self.serve_keep(line, parts).await,
             PartRequest::Fetch(part) => {
-                line.send(self.shelf.read(part).await?.unwrap_or_default().into()).await
+                line.send(self.local_chunks.read(part).await?.unwrap_or_default().into()).await
             }
             PartRequest::Forms(names) => {
                 let names = names.iter().map(|name| name.parse()).collect::<Result<_>>()?;
-                line.say(&self.shelf.forms(names).await?).await
+                line.say(&self.local_chunks.forms(names).await?).await
             }
-            PartRequest::Check(part) => line.say(&self.shelf.read_back(part).await?).await,
-            PartRequest::Room => line.say(&self.shelf.room_bytes().await?).await,
+            PartRequest::Check(part) => line.say(&self.local_chunks.read_back(part).await?).await,
+            PartRequest::Room => line.say(&self.local_chunks.room_bytes().await?).await,
         }
     }
 
@@ -107,10 +107,11 @@ impl Store {
 
     /// A part that is here already is read: a put must not count on a damaged file.
     async fn not_whole(&self, parts: Vec<Part>) -> Vec<Part> {
-        let missing = self.shelf.lacking(parts.clone()).await.unwrap_or_default();
+        let missing = self.local_chunks.lacking(parts.clone()).await.unwrap_or_default();
         let mut lacking = Vec::new();
         for part in parts {
-            if missing.contains(&part) || !matches!(self.shelf.read(part).await, Ok(Some(_))) {
+            if missing.contains(&part) || !matches!(self.local_chunks.read(part).await, Ok(Some(_)))
+            {
                 lacking.push(part);
             }
         }
@@ -125,7 +126,7 @@ impl Store {
 
     pub(super) async fn keep(&self, parts: Vec<(Part, Bytes)>) -> Result<()> {
         let sum = parts.iter().map(|(_, bytes)| bytes.len() as u64).sum();
-        self.shelf.put(parts).await.map(|()| self.counters.stored_bytes.add(sum))
+        self.local_chunks.put(parts).await.map(|()| self.counters.stored_bytes.add(sum))
     }
 
     /// The bytes of a part, checked. None if `member` does not have them.
@@ -142,7 +143,7 @@ impl Store {
     /// The forms in which `member` has each of `names`. No part is read.
     pub(crate) async fn forms_at(&self, member: u64, names: &[Hash]) -> Result<Vec<Vec<Form>>> {
         if member == self.realm.me() {
-            return self.shelf.forms(names.to_vec()).await;
+            return self.local_chunks.forms(names.to_vec()).await;
         }
         let mut all = Vec::new();
         for names in names.chunks(ASKED_MAX) {
@@ -161,7 +162,7 @@ impl Store {
     /// Has `member` read `part` back from its medium. Gives the size of a whole part.
     pub(crate) async fn check_at(&self, member: u64, part: Part) -> Result<Option<u64>> {
         if member == self.realm.me() {
-            return self.shelf.read_back(part).await;
+            return self.local_chunks.read_back(part).await;
         }
         self.answer_of(member, PartRequest::Check(part)).await
     }

@@ -7,7 +7,7 @@
 //!   exchange   parts from node to node             rebuild    makes missing parts again
 //!   pulse      the members that answer late        room       the free space of the keepers
 //!   placement  the keepers                         ledger     prints for dedupe, and holds
-//!   shelf      the parts of this node: disk, or bucket
+//!   local_chunks  the parts of this node: disk, or bucket
 //!   workers    the threads that compute for puts   disk_id    a disk that is not mounted
 //! ```
 
@@ -17,6 +17,7 @@ mod disk_id;
 mod exchange;
 mod gather;
 mod ledger;
+mod local_chunks;
 mod part;
 mod placement;
 mod pulse;
@@ -24,7 +25,6 @@ mod read;
 mod rebuild;
 mod room;
 mod shard;
-mod shelf;
 mod spread;
 mod workers;
 mod write;
@@ -34,11 +34,11 @@ pub(crate) use disk::{Disk, failed, found, read_part, write_whole};
 pub use disk_id::{accept_disk, is_other_disk};
 pub(crate) use exchange::PartRequest;
 pub(crate) use ledger::{Hold, Witness};
+pub(crate) use local_chunks::LocalChunks;
 pub(crate) use part::Part;
 pub(crate) use placement::Placement;
 pub use placement::{KEEPS, LABEL, PASSES};
 pub(crate) use read::{lost, within};
-pub(crate) use shelf::Shelf;
 pub use write::Content;
 
 use crate::{
@@ -83,7 +83,7 @@ impl Chunk {
 pub(crate) struct Store {
     realm: Arc<Realm>,
     tasks: Tasks,
-    pub(crate) shelf: Shelf,
+    pub(crate) local_chunks: LocalChunks,
     pub(crate) ledger: Ledger,
     pub(crate) counters: Arc<Counters>,
     puts: Arc<Semaphore>,
@@ -101,8 +101,8 @@ pub(crate) struct Store {
 
 impl Store {
     pub(crate) fn open(realm: Arc<Realm>, tasks: Tasks, options: &Options) -> Result<Self> {
-        let shelf = Shelf::open(options, &realm.id(), realm.me())?;
-        shelf.disk.clear_scratch()?;
+        let local_chunks = LocalChunks::open(options, &realm.id(), realm.me())?;
+        local_chunks.disk.clear_scratch()?;
         // A folder without parts may be a bare mount point, so it gets its id only with its first part.
         let has_parts = ["chunks", "shards"].iter().any(|name| options.dir.join(name).exists());
         if (has_parts || is_other_disk(&options.dir))
@@ -113,7 +113,7 @@ impl Store {
         Ok(Self {
             realm,
             tasks,
-            shelf,
+            local_chunks,
             ledger: Ledger::default(),
             counters: Arc::default(),
             puts: Arc::new(Semaphore::new(PUTS_MAX)),

@@ -45,7 +45,7 @@ impl Store {
 
     async fn room_at(&self, member: u64) -> Result<Option<u64>> {
         if member == self.realm.me() {
-            return self.shelf.room_bytes().await;
+            return self.local_chunks.room_bytes().await;
         }
         self.ask(member, &Request::Parts(PartRequest::Room)).await?.hear().await
     }

@@ -68,7 +68,7 @@ impl Capsules {
 
     /// A bucket lacks nothing, and neither does a disk that is not mounted.
     async fn lack(&self, bytes: u64) -> Result<u64> {
-        Ok(self.store.shelf.room_bytes().await?.map_or(0, |room| bytes.saturating_sub(room)))
+        Ok(self.store.local_chunks.room_bytes().await?.map_or(0, |room| bytes.saturating_sub(room)))
     }
 
     /// The oldest versions that take `lack` bytes of this disk. Blocks.
@@ -86,7 +86,7 @@ impl Capsules {
         for position in candidates {
             if let Some(record) = record(view, &keys, position)?
                 && let Some(link) = record.links.iter().find(|link| !held.contains(link))
-                && !self.store.shelf.disk.forms(&[link.name])?.concat().is_empty()
+                && !self.store.local_chunks.disk.forms(&[link.name])?.concat().is_empty()
             {
                 oldest.push(position);
                 lack = lack.saturating_sub(record.size());

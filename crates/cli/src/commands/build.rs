@@ -11,7 +11,7 @@ use crate::{
     context::Context,
     exit::{Outcome, Stop},
     output::{self, fields},
-    shipped::Shelf,
+    shipped::ShippedPackages,
 };
 use althing_operations::task::spawn_blocking;
 use althing_packaging::{Built, Project, Tools, read_manifest};
@@ -84,8 +84,12 @@ async fn script(context: &Context, project: &Project, out: PathBuf) -> Outcome {
 /// The component that `source` names: a shipped package, a project or a file. Sources are built first.
 ///
 /// A shipped name comes first: a folder `receipts` likely holds pictures, and a build runs the code of a project.
-pub(super) async fn component(context: &Context, shelf: Shelf, source: &Path) -> Result<PathBuf> {
-    let Shelf { kind, folder, names: shipped, open } = shelf;
+pub(super) async fn component(
+    context: &Context,
+    collection: ShippedPackages,
+    source: &Path,
+) -> Result<PathBuf> {
+    let ShippedPackages { kind, folder, names: shipped, open } = collection;
     if let Some(name) = shipped.iter().find(|name| source.as_os_str() == **name) {
         if Project::open(source).is_ok() {
             context

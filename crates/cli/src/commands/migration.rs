@@ -17,7 +17,7 @@ const POLL: Duration = Duration::from_millis(100);
 
 /// How an upgrade of actors is.
 #[derive(Debug, PartialEq)]
-enum Standing {
+enum MigrationState {
     /// So many of so many are migrated.
     Goes { migrated: u64, actors: u64 },
     /// The version runs since this entry, if it was not at once; so many actors were migrated.
@@ -81,19 +81,19 @@ pub(super) async fn follow(
     loop {
         let told = upgrades(remote, program).await?;
         match standing(&told.upgrade, program, image, begun) {
-            Standing::Goes { migrated, actors } if wait => {
+            MigrationState::Goes { migrated, actors } if wait => {
                 bar.set_length(actors);
                 bar.set_position(migrated);
                 tokio::time::sleep(POLL).await;
             }
-            Standing::Goes { migrated, actors } => {
+            MigrationState::Goes { migrated, actors } => {
                 return Ok(Activation::Migrating { index: begun, migrated, actors });
             }
-            Standing::Runs { since, migrated } => {
+            MigrationState::Runs { since, migrated } => {
                 bar.finish_and_clear();
                 return Ok(Activation::Migrated { begun, index: since.unwrap_or(begun), migrated });
             }
-            Standing::Discarded(error) => {
+            MigrationState::Discarded(error) => {
                 bar.finish_and_clear();
                 return Err(error);
             }
@@ -101,22 +101,22 @@ pub(super) async fn follow(
     }
 }
 
-fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Standing {
+fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> MigrationState {
     if let Some(upgrade) = told.upgrade.as_ref().filter(|upgrade| upgrade.image == image) {
-        return Standing::Goes { migrated: upgrade.migrated, actors: told.actors };
+        return MigrationState::Goes { migrated: upgrade.migrated, actors: told.actors };
     }
     // The last one may be an earlier one: without actors a version switches at once.
     let last = told.last.as_ref().filter(|last| last.image == image && last.index >= begun);
-    let Some(last) = last else { return Standing::Runs { since: None, migrated: 0 } };
+    let Some(last) = last else { return MigrationState::Runs { since: None, migrated: 0 } };
     let Some(failure) = &last.failure else {
-        return Standing::Runs { since: Some(last.index), migrated: last.migrated };
+        return MigrationState::Runs { since: Some(last.index), migrated: last.migrated };
     };
     let whose = match &last.actor {
         None => String::new(),
         Some(actor) => format!(" because of actor {actor}"),
     };
     let kind = Kind::ALL.into_iter().find(|kind| kind.name() == failure.kind);
-    Standing::Discarded(Error::new(
+    MigrationState::Discarded(Error::new(
         kind.unwrap_or(Kind::Internal),
         format!(
             "upgrade of {program}: discarded in entry {}{whose}, so the previous version keeps running: {}",
@@ -143,16 +143,16 @@ mod tests {
                 ("ledger".into(), 5.into(), 1.into());
             standing(&serde_json::from_value(told).unwrap(), "ledger", "ab", 10)
         };
-        let at_once = Standing::Runs { since: None, migrated: 0 };
+        let at_once = MigrationState::Runs { since: None, migrated: 0 };
         let goes = json!({"upgrade": {"version": "2", "image": "ab", "index": 10, "migrated": 3}});
-        assert_eq!(of(goes), Standing::Goes { migrated: 3, actors: 5 });
+        assert_eq!(of(goes), MigrationState::Goes { migrated: 3, actors: 5 });
         let others =
             json!({"upgrade": {"version": "2", "image": "cd", "index": 12, "migrated": 3}});
         assert_eq!(of(others), at_once);
         assert_eq!(of(json!({})), at_once);
         assert_eq!(
             of(json!({"last": {"image": "ab", "index": 12, "migrated": 5}})),
-            Standing::Runs { since: Some(12), migrated: 5 }
+            MigrationState::Runs { since: Some(12), migrated: 5 }
         );
         let failure = json!({"kind": "contract-violation", "message": "negative balance"});
         let last = |index: u64| {
@@ -160,7 +160,7 @@ mod tests {
                 "image": "ab", "index": index, "migrated": 2, "failure": failure, "actor": "bank/bob",
             }})
         };
-        let Standing::Discarded(error) = of(last(12)) else { panic!() };
+        let MigrationState::Discarded(error) = of(last(12)) else { panic!() };
         assert_eq!(error.kind, Kind::ContractViolation);
         for words in [
             "ledger",

@@ -12,7 +12,7 @@ use crate::{
     exit::{Outcome, Stop},
     output::{counted, number, printable, size, table},
     package::Package,
-    shipped::Shelf,
+    shipped::ShippedPackages,
 };
 use althing_capsules::{
     Labels, Layout,
@@ -64,7 +64,7 @@ pub(crate) struct Test {
 }
 
 pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outcome {
-    let file = build::component(context, Shelf::PLACEMENT, &test.file).await?;
+    let file = build::component(context, ShippedPackages::PLACEMENT, &test.file).await?;
     let image = inspect::image(&file)?;
     if althing_sandbox::report(&image).kind != Some(Kind::Placement) {
         return Err(Error::invalid(format!(

@@ -6,7 +6,7 @@ use crate::{
     exit::Outcome,
     output::{self, fields, printable, table},
 };
-use althing_node::outputs::spokes::{Link, LinkState, SpokeShown, Standing};
+use althing_node::outputs::spokes::{Link, LinkState, SpokeList, SpokeShown};
 use serde_json::json;
 
 /// List the spokes of a hub, or say how a spoke reaches its hub
@@ -15,11 +15,11 @@ pub(crate) struct Args {}
 
 pub(crate) async fn run(context: &Context, _: Args) -> Outcome {
     let remote = context.remote().await?;
-    let standing: Answer<Standing> = remote.ask("query:spoke.list.v1", json!({})).await?;
+    let standing: Answer<SpokeList> = remote.ask("query:spoke.list.v1", json!({})).await?;
     context.out.show(&standing, || shown(&standing))
 }
 
-fn shown(standing: &Standing) -> String {
+fn shown(standing: &SpokeList) -> String {
     let mut pairs = vec![("key", standing.key.clone())];
     pairs.extend(standing.hub.iter().flat_map(of_hub));
     let mut parts = vec![fields(&pairs)];

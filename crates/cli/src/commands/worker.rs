@@ -8,7 +8,7 @@ use crate::{
     values,
 };
 use althing_client::Endpoint;
-use althing_jobs::{Settings, Standing, Worker};
+use althing_jobs::{Settings, Worker, WorkerState};
 use althing_node::{Config, Overrides, machine_labels, machine_name};
 use althing_operations::task::spawn;
 use althing_protocol::{AccessToken, Error, Hash, PublicKey, Result, SecretKey};
@@ -72,11 +72,11 @@ async fn tell(
     context: &Context,
     name: &str,
     key: &PublicKey,
-    mut standing: watch::Receiver<Standing>,
+    mut standing: watch::Receiver<WorkerState>,
 ) -> Outcome {
     while standing.changed().await.is_ok() {
         let now = standing.borrow_and_update().clone();
-        let waits = if let Standing::Waits(cause) = &now { Some(&cause.message) } else { None };
+        let waits = if let WorkerState::Waits(cause) = &now { Some(&cause.message) } else { None };
         let document = json!({ "name": name, "key": key.to_string(), "waits": waits });
         context.out.item(&document, || printable_lines(&format!("worker {name} {now}")))?;
     }

@@ -4,7 +4,7 @@
 use super::{
     Command, Outbox, State,
     folder::{Front, Place},
-    record::Seat,
+    record::SessionCursor,
 };
 use crate::{Client, retry::Tried, session::Fate};
 use althing_protocol::{Batch, Error, Kind, Result, v1, verify};
@@ -80,7 +80,7 @@ impl Outbox {
             let tail = self.folder.lock_tail()?;
             let mut head = tail.head()?;
             let url = &client.endpoint.url;
-            head.remember(Seat::new(&session.realm, url, session.number, session.next()));
+            head.remember(SessionCursor::new(&session.realm, url, session.number, session.next()));
             tail.set_head(&head)
         }
         .boxed()

@@ -17,7 +17,7 @@ use crate::{Keystore, client::check_envelope, kept};
 use althing_operations::{Registry, actions};
 use althing_protocol::{Batch, Error, RealmId, Result, SecretKey, sign};
 use folder::{Folder, Place};
-use record::{Head, Seat};
+use record::{Head, SessionCursor};
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -128,14 +128,14 @@ impl Outbox {
     }
 
     /// The session and the sequence number for the next command.
-    fn seat(&self, head: &Head, to: &Destination) -> Result<Seat> {
+    fn seat(&self, head: &Head, to: &Destination) -> Result<SessionCursor> {
         let found = match to {
             Destination::Url(url) => head.seats.iter().find(|seat| seat.url == *url).cloned(),
             Destination::Realm(realm) => {
                 let noted = head.seats.iter().find(|seat| seat.realm == realm.0).cloned();
                 // Only the realm knows how far online commands have counted. A flush asks it.
                 noted.or_else(|| {
-                    Some(Seat::new(realm, "", kept::peek(&self.session_file, realm)?, 1))
+                    Some(SessionCursor::new(realm, "", kept::peek(&self.session_file, realm)?, 1))
                 })
             }
         };

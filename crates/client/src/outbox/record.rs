@@ -82,11 +82,11 @@ pub(super) struct Head {
     pub(super) bytes: u64,
     /// The seat that was used last comes first.
     #[prost(message, repeated, tag = "4")]
-    pub(super) seats: Vec<Seat>,
+    pub(super) seats: Vec<SessionCursor>,
 }
 
 impl Head {
-    pub(super) fn remember(&mut self, seat: Seat) {
+    pub(super) fn remember(&mut self, seat: SessionCursor) {
         self.seats.retain(|old| old.realm != seat.realm || old.url != seat.url);
         // The address may have belonged to another realm.
         self.seats.iter_mut().filter(|old| old.url == seat.url).for_each(|old| old.url.clear());
@@ -97,7 +97,7 @@ impl Head {
 
 /// The key's session in a realm, and the next sequence number as far as the outbox knows.
 #[derive(Clone, PartialEq, Message)]
-pub(super) struct Seat {
+pub(super) struct SessionCursor {
     #[prost(bytes = "vec", tag = "1")]
     pub(super) realm: Vec<u8>,
     /// The address of a node of the realm, or empty.
@@ -109,7 +109,7 @@ pub(super) struct Seat {
     pub(super) sequence: u64,
 }
 
-impl Seat {
+impl SessionCursor {
     pub(super) fn new(realm: &RealmId, url: &str, session: u64, sequence: u64) -> Self {
         Self { realm: realm.0.to_vec(), url: url.to_owned(), session, sequence }
     }
@@ -158,9 +158,9 @@ mod tests {
     #[test]
     fn an_address_names_one_realm_and_old_seats_go() {
         let mut head = Head::default();
-        (0..100).for_each(|n| head.remember(Seat::new(&RealmId([n; 32]), "here", 1, 1)));
+        (0..100).for_each(|n| head.remember(SessionCursor::new(&RealmId([n; 32]), "here", 1, 1)));
         assert_eq!(head.seats.len(), SEATS_MAX);
         head.seats.retain(|seat| seat.url == "here");
-        assert_eq!(head.seats, [Seat::new(&RealmId([99; 32]), "here", 1, 1)]);
+        assert_eq!(head.seats, [SessionCursor::new(&RealmId([99; 32]), "here", 1, 1)]);
     }
 }

@@ -3,7 +3,7 @@
 use super::{Edit, Named, Owner};
 use crate::{
     Extension, Extensions, Permit,
-    desk::Question,
+    peer_service::Question,
     record::{Progress, Record, Version},
 };
 use althing_neighbours::credentials;

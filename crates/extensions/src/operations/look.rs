@@ -1,6 +1,6 @@
 //! Queries about extensions.
 
-use crate::{Audit, Extension, Extensions, Logs, desk::Question};
+use crate::{Audit, Extension, Extensions, Logs, peer_service::Question};
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Result, SYS};
 use schemars::JsonSchema;

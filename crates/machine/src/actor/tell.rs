@@ -106,7 +106,7 @@ impl Told {
 
 /// The state of a subscription during the notifications of one instruction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Standing {
+enum SubscriptionState {
     Lasts,
     /// The author has lost a grant that subscribing needed.
     Lapsed,
@@ -118,7 +118,7 @@ enum Standing {
 struct Asked<'a> {
     allows: &'a dyn Fn(&PublicKey, &Need) -> bool,
     /// Keyed by address, which is stable because the whole instruction uses one `Topics`.
-    standing: BTreeMap<*const Subscriber, Standing>,
+    standing: BTreeMap<*const Subscriber, SubscriptionState>,
     may_know: BTreeMap<PublicKey, bool>,
 }
 
@@ -127,16 +127,16 @@ impl<'a> Asked<'a> {
         Self { allows, standing: BTreeMap::new(), may_know: BTreeMap::new() }
     }
 
-    fn standing(&mut self, of: &Arc<Subscriber>) -> Standing {
+    fn standing(&mut self, of: &Arc<Subscriber>) -> SubscriptionState {
         let lasts = || of.needs.iter().all(|need| (self.allows)(&of.author, need));
         *self.standing.entry(Arc::as_ptr(of)).or_insert_with(|| match lasts() {
-            true => Standing::Lasts,
-            false => Standing::Lapsed,
+            true => SubscriptionState::Lasts,
+            false => SubscriptionState::Lapsed,
         })
     }
 
     fn ended(&mut self, subscriber: &Arc<Subscriber>) {
-        self.standing.insert(Arc::as_ptr(subscriber), Standing::Ended);
+        self.standing.insert(Arc::as_ptr(subscriber), SubscriptionState::Ended);
     }
 
     /// Whether `author` may read the changed key. Always true for an event.
@@ -250,10 +250,10 @@ impl Actors<'_> {
             }
             let standing = asked.standing(subscriber);
             let (key, text) = match standing {
-                Standing::Ended => continue,
-                Standing::Lapsed => (&*topic.prefix, news::bare(self.at.index, topic)),
-                Standing::Lasts if !asked.may_know(author, news) => continue,
-                Standing::Lasts => match &message {
+                SubscriptionState::Ended => continue,
+                SubscriptionState::Lapsed => (&*topic.prefix, news::bare(self.at.index, topic)),
+                SubscriptionState::Lasts if !asked.may_know(author, news) => continue,
+                SubscriptionState::Lasts => match &message {
                     Some(message) => (news.key, Vec::clone(message)),
                     None => (news.key, message.insert(news.message(self.at.index)?).clone()),
                 },
@@ -263,7 +263,7 @@ impl Actors<'_> {
                 continue;
             }
             let stands = match standing {
-                Standing::Lapsed => {
+                SubscriptionState::Lapsed => {
                     needs.iter().try_for_each(|need| table.allow(author, need, now_us))
                 }
                 _ => self.takes_messages(&topic.actor)?,
@@ -339,7 +339,7 @@ mod tests {
             let news = News::of_change(&change);
             asked.may_know.clear();
             for subscriber in &subscribers {
-                assert_eq!(asked.standing(subscriber), Standing::Lasts);
+                assert_eq!(asked.standing(subscriber), SubscriptionState::Lasts);
                 assert_eq!(asked.may_know(&author, &news), news.key != b"/own");
             }
         }

@@ -1,9 +1,9 @@
-//! The parts that `jobs` and `leases` share: rows, alarms, and one way to change the state.
+//! The parts that `jobs` and `leases` share: rows, deadlines, and one way to change the state.
 
-mod alarms;
+mod deadlines;
 pub(crate) mod rows;
 
-pub(crate) use alarms::Alarms;
+pub(crate) use deadlines::Deadlines;
 
 use crate::{Budget, Call, Fault, GrantTable, Halt, Tick, context::Events, grants::GrantCache};
 use althing_protocol::{Error, Result, SYS, limits};

@@ -1,9 +1,9 @@
 //! The life of an attempt: claim, progress, and one of its ends.
 
 use super::{
-    books::{CHECKPOINT, LOG, META, TOTALS, key_of, spec_of},
     check::RESERVED,
     filing, lanes, requests,
+    tables::{CHECKPOINT, LOG, META, TOTALS, key_of, spec_of},
 };
 use crate::{
     Call, Fault, Halt,
@@ -25,10 +25,10 @@ pub(super) fn claim(
     author: &PublicKey,
     args: &v1::JobClaim,
 ) -> Result<v1::JobsClaimed, Fault> {
-    let worker = editor.books().worker(author, &args.worker)?.ok_or_else(|| {
+    let worker = editor.tables().worker(author, &args.worker)?.ok_or_else(|| {
         Error::not_found(format!("worker {}: has no offer; send sys/jobs.offer first", args.worker))
     })?;
-    let mut jobs = editor.books().choose(&*editor.grants()?, &worker, args, editor.now_us)?;
+    let mut jobs = editor.tables().choose(&*editor.grants()?, &worker, args, editor.now_us)?;
     for job in &mut jobs {
         filing::out(editor, job)?;
         // The attempt counts now, because a job that kills its worker never reports.
@@ -178,7 +178,7 @@ fn held(
 ) -> Result<v1::Job, Fault> {
     let v1::JobHeld { id, fence } = held.unwrap_or_default();
     let refusal = |why: &str| Error::conflict(format!("job {id}: {why}; drop this attempt"));
-    let job = editor.books().job(id)?.ok_or_else(|| refusal("does not exist"))?;
+    let job = editor.tables().job(id)?.ok_or_else(|| refusal("does not exist"))?;
     let objection = match (job.state(), &job.lease) {
         (JobState::Running, _) if filing::is_overdue(&job, editor.now_us) => {
             Some("the deadline has passed".to_owned())

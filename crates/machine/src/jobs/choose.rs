@@ -1,10 +1,10 @@
 //! The jobs that a claim gets. Queries run the same code to say why a job waits.
 
 use super::{
-    Books,
-    books::{AUTHOR, READY, key_of, spec_of},
+    JobTables,
     filing::is_overdue,
     lanes,
+    tables::{AUTHOR, READY, key_of, spec_of},
 };
 use crate::{
     GrantTable, Halt,
@@ -59,7 +59,7 @@ pub struct Brakes {
 }
 
 impl Brakes {
-    /// The brakes of [`Books::rules`] and [`Books::lanes`].
+    /// The brakes of [`JobTables::rules`] and [`JobTables::lanes`].
     pub fn new(rules: v1::JobRules, lanes: &[(Vec<u8>, v1::JobLane)]) -> Self {
         let limits = rules.limits.into_iter().map(|limit| (limit, 0)).collect();
         let mut brakes = Self { paused: rules.paused, limits, running_schedules: BTreeSet::new() };
@@ -116,11 +116,11 @@ struct Fronts {
 }
 
 impl Fronts {
-    fn add(&mut self, books: Books<'_>, key: Vec<u8>, lane: v1::JobLane) -> Result<(), Halt> {
+    fn add(&mut self, tables: JobTables<'_>, key: Vec<u8>, lane: v1::JobLane) -> Result<(), Halt> {
         let author = key_of(&key)?;
-        let row: v1::JobAuthor = rows::get(books.0, AUTHOR, &author.0)?.unwrap_or_default();
+        let row: v1::JobAuthor = rows::get(tables.0, AUTHOR, &author.0)?.unwrap_or_default();
         self.turns.insert(author, row.turn);
-        let next = rows::first(books.0, READY, &key, Bound::Included(&lane.floor))?;
+        let next = rows::first(tables.0, READY, &key, Bound::Included(&lane.floor))?;
         self.fronts.extend(next.map(|next| Front { key, lane, author, next, passed: 0 }));
         Ok(())
     }
@@ -135,14 +135,14 @@ impl Fronts {
     }
 
     /// Puts a lane back with its next job.
-    fn advance(&mut self, books: Books<'_>, front: Front) -> Result<(), Halt> {
-        let next = rows::first(books.0, READY, &front.key, Bound::Excluded(&front.next))?;
+    fn advance(&mut self, tables: JobTables<'_>, front: Front) -> Result<(), Halt> {
+        let next = rows::first(tables.0, READY, &front.key, Bound::Excluded(&front.next))?;
         self.fronts.extend(next.map(|next| Front { next, ..front }));
         Ok(())
     }
 }
 
-impl Books<'_> {
+impl JobTables<'_> {
     /// Why `worker` cannot take a job with `spec`. None if the worker fits.
     pub fn misfit(
         self,

@@ -1,13 +1,13 @@
-//! Keeps the indexes, counts and alarms in step with the jobs.
+//! Keeps the indexes, counts and deadlines in step with the jobs.
 //!
 //! A transition takes a job [`out`] of its state, changes the job, and puts it [`into`] the next state.
 
 use super::{
-    books::{
-        ALARMS, BY_GROUP, BY_KEY, BY_STATE, CHECKPOINT, FOLLOWER, GROUP, JOB, LOG, META, TOTALS,
+    lanes,
+    tables::{
+        BY_GROUP, BY_KEY, BY_STATE, CHECKPOINT, DEADLINES, FOLLOWER, GROUP, JOB, LOG, META, TOTALS,
         spec_of,
     },
-    lanes,
 };
 use crate::{Fault, family::Editor};
 use althing_protocol::v1::{self, JobState};
@@ -138,13 +138,13 @@ fn unlist(editor: &mut Editor<'_>, job: &v1::Job) -> Result<(), Fault> {
 
 fn save(editor: &mut Editor<'_>, job: &v1::Job) -> Result<(), Fault> {
     if let Some(at_us) = alarm_us(job) {
-        ALARMS.set(editor, at_us, &alarm_name(job))?;
+        DEADLINES.set(editor, at_us, &alarm_name(job))?;
     }
     editor.put(JOB, &job.id.to_be_bytes(), job)
 }
 
 fn clear_alarm(editor: &mut Editor<'_>, job: &v1::Job) -> Result<(), Fault> {
-    alarm_us(job).map_or(Ok(()), |at_us| ALARMS.clear(editor, at_us, &alarm_name(job)))
+    alarm_us(job).map_or(Ok(()), |at_us| DEADLINES.clear(editor, at_us, &alarm_name(job)))
 }
 
 /// The time at which a tick must look at the job.

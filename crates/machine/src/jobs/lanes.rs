@@ -3,7 +3,7 @@
 //! A claim looks at the front of each lane, so its cost does not depend on the number of jobs. A job keeps its
 //! lane until the job ends. So no limit can refuse a job that goes back to the queue.
 
-use super::books::{AUTHOR, LANE, META, READY, TOTALS, spec_of};
+use super::tables::{AUTHOR, LANE, META, READY, TOTALS, spec_of};
 use crate::{
     Fault, Halt,
     family::{Editor, rows},
@@ -19,7 +19,7 @@ const LANES_BY_PLACE_MAX: u64 = 16;
 
 /// Makes room for a job that becomes open. A refusal writes nothing.
 pub(super) fn join(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fault> {
-    let mut totals = editor.books().totals()?;
+    let mut totals = editor.tables().totals()?;
     // A new author is last in line. Otherwise authors with one job at a time would starve the others.
     let newcomer = v1::JobAuthor { load: None, turn: claims(&totals) };
     let mut author = editor.get(AUTHOR, &job.author)?.unwrap_or(newcomer);
@@ -33,7 +33,7 @@ pub(super) fn join(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fau
         load.bytes += spec_of(job)?.encoded_len() as u64;
         load.lanes += u64::from(lane.open == 0);
     }
-    check_room(own, all, editor.books().rules()?.queue_jobs)?;
+    check_room(own, all, editor.tables().rules()?.queue_jobs)?;
     lane.open += 1;
     job.lane = key;
     editor.put(LANE, &job.lane, &lane)?;
@@ -103,7 +103,7 @@ pub(super) fn into(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fau
             })
         }
         JobState::Running => {
-            let turn = claims(&editor.books().totals()?);
+            let turn = claims(&editor.tables().totals()?);
             editor.update(AUTHOR, &job.author, |author: &mut v1::JobAuthor| author.turn = turn)?;
             update(editor, job, |lane| lane.running += 1)
         }

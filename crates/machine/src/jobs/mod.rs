@@ -8,14 +8,13 @@
 //!   workers, rules, schedules      the other rows that calls set
 //!   time           the work of ticks
 //!   filing, lanes  the only writers of indexes and counts
-//!   books          keyspaces, and all reads
+//!   tables         keyspaces, and all reads
 //! ```
 //!
 //! Does not know: commands, processes, the contents of capsules.
 
 mod args;
 mod attempts;
-mod books;
 mod check;
 mod choose;
 mod filing;
@@ -23,11 +22,12 @@ mod lanes;
 mod requests;
 mod rules;
 mod schedules;
+mod tables;
 mod time;
 mod workers;
 
-pub use books::{Books, JobPage, Listed};
 pub use choose::{Brake, Brakes, Misfit, PASSED_JOBS_MAX};
+pub use tables::{JobPage, JobTables, Listed};
 
 use crate::{Call, Due, Fault, Halt, Handling, Native, Tick};
 use althing_protocol::{Need, Result};

@@ -1,8 +1,8 @@
 //! The calls of an author: request, cancel, retry.
 
 use super::{
-    books::{BY_KEY, spec_of},
     filing, lanes,
+    tables::{BY_KEY, spec_of},
 };
 use crate::{Fault, family::Editor};
 use althing_protocol::{Error, Need, PublicKey, SYS, jobs, v1};
@@ -120,7 +120,7 @@ pub(super) fn retry(
 }
 
 pub(super) fn find(editor: &Editor<'_>, id: u64) -> Result<v1::Job, Fault> {
-    Ok(editor.books().job(id)?.ok_or_else(|| {
+    Ok(editor.tables().job(id)?.ok_or_else(|| {
         Error::not_found(format!(
             "job {id}: does not exist, or is no longer kept; see `althing job list`"
         ))

@@ -1,6 +1,6 @@
 //! The rules of the queue: how long jobs stay, limits, pauses.
 
-use super::books::{META, RULES};
+use super::tables::{META, RULES};
 use crate::{
     Fault,
     family::{Editor, check_size},
@@ -11,7 +11,7 @@ pub(super) fn configure(
     editor: &mut Editor<'_>,
     change: v1::JobRulesChange,
 ) -> Result<v1::JobRules, Fault> {
-    let mut rules = editor.books().rules()?;
+    let mut rules = editor.tables().rules()?;
     rules.keep_us = change.keep_us.unwrap_or(rules.keep_us);
     rules.keep_jobs = change.keep_jobs.unwrap_or(rules.keep_jobs);
     rules.queue_jobs = change.queue_jobs.unwrap_or(rules.queue_jobs);

@@ -2,8 +2,8 @@
 
 use super::{
     args::schedule_needs,
-    books::{ALARMS, SCHEDULE, key_of},
     requests,
+    tables::{DEADLINES, SCHEDULE, key_of},
 };
 use crate::{
     Calendar, Fault,
@@ -19,7 +19,7 @@ pub(super) fn set(
 ) -> Result<v1::JobScheduled, Fault> {
     let name = schedule.name.clone();
     let former = take(editor, author, &name)?;
-    if former.is_none() && editor.books().schedules()?.len() >= limits::SCHEDULES_MAX {
+    if former.is_none() && editor.tables().schedules()?.len() >= limits::SCHEDULES_MAX {
         let max = limits::SCHEDULES_MAX;
         return Err(Error::exhausted(format!(
             "schedule {name}: a realm may have {max}; remove another schedule"
@@ -67,14 +67,14 @@ fn take(
         return Ok(None);
     };
     requests::check_owner(editor, author, &row.author)?;
-    ALARMS.clear(editor, row.next_us(), name.as_bytes())?;
+    DEADLINES.clear(editor, row.next_us(), name.as_bytes())?;
     editor.delete(SCHEDULE, name.as_bytes())?;
     Ok(Some(row))
 }
 
 fn save(editor: &mut Editor<'_>, name: &[u8], row: &v1::JobScheduled) -> Result<(), Fault> {
     if let Some(next_us) = row.next_us {
-        ALARMS.set(editor, next_us, name)?;
+        DEADLINES.set(editor, next_us, name)?;
     }
     editor.put(SCHEDULE, name, row)
 }
@@ -84,7 +84,7 @@ pub(super) fn fire(editor: &mut Editor<'_>, name: &[u8]) -> Result<(), Fault> {
     let mut row: v1::JobScheduled = editor.get(SCHEDULE, name)?.unwrap_or_default();
     let schedule = row.schedule.clone().ok_or_else(|| rows::missing("the schedule of an alarm"))?;
     let firing_us = row.next_us();
-    ALARMS.clear(editor, firing_us, name)?;
+    DEADLINES.clear(editor, firing_us, name)?;
     let missed_before_us = editor.now_us.saturating_sub(limits::SCHEDULE_LATE_US_MAX);
     let missed = (firing_us <= missed_before_us).then(|| schedule.missed());
     let calendar = Calendar::parse(&schedule.cron, &schedule.zone)?;
@@ -96,7 +96,7 @@ pub(super) fn fire(editor: &mut Editor<'_>, name: &[u8]) -> Result<(), Fault> {
         row.skipped = "the firing was missed".to_owned();
     } else if schedule.overlap() == Overlap::Skip
         && !is_made_up
-        && editor.books().job(row.last_job)?.is_some_and(|job| job.state().is_open())
+        && editor.tables().job(row.last_job)?.is_some_and(|job| job.state().is_open())
     {
         row.skipped = format!("job {} had not ended", row.last_job);
     } else {

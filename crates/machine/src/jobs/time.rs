@@ -1,9 +1,8 @@
-//! The work of ticks: alarms of jobs and schedules, and old jobs.
+//! The work of ticks: deadlines of jobs and schedules, and old jobs.
 
 use super::{
-    Books, attempts,
-    books::{ALARMS, BY_STATE, FOLLOWER, META, TOTALS},
-    filing, schedules,
+    JobTables, attempts, filing, schedules,
+    tables::{BY_STATE, DEADLINES, FOLLOWER, META, TOTALS},
 };
 use crate::{
     Due, Fault, Halt,
@@ -20,15 +19,15 @@ const SWEEP_WAIT_US: u64 = 1_000_000;
 const SWEEP_JOBS: u64 = 128;
 
 pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
-    let books = Books::of(view);
-    let (totals, rules) = (books.totals()?, books.rules()?);
+    let tables = JobTables::of(view);
+    let (totals, rules) = (tables.totals()?, tables.rules()?);
     let after = |us: u64| Due::at(us.saturating_add(SWEEP_WAIT_US), now_us);
-    let sweeps = shelves(&totals, &rules).map(|shelf| match shelf.excess {
-        0 => after(shelf.oldest_us.saturating_add(rules.keep_us)),
+    let sweeps = shelves(&totals, &rules).map(|finished_jobs| match finished_jobs.excess {
+        0 => after(finished_jobs.oldest_us.saturating_add(rules.keep_us)),
         1..SWEEP_JOBS => after(totals.changed_us),
         _ => Due::Now,
     });
-    Ok(sweeps.fold(ALARMS.due(view, now_us)?, Due::min))
+    Ok(sweeps.fold(DEADLINES.due(view, now_us)?, Due::min))
 }
 
 /// Does one piece of due work, which emits at most one event. False if the tick is over.
@@ -36,8 +35,8 @@ pub(super) fn step(editor: &mut Editor<'_>) -> Result<bool, Fault> {
     if !editor.can_emit(1, event_bytes(limits::NAME_BYTES_MAX)) {
         return Ok(false);
     }
-    match ALARMS.ringing(editor)?.as_deref() {
-        Some([0, id @ ..]) => wake(editor, editor.books().indexed(id)?)?,
+    match DEADLINES.ringing(editor)?.as_deref() {
+        Some([0, id @ ..]) => wake(editor, editor.tables().indexed(id)?)?,
         Some(name) => schedules::fire(editor, name)?,
         // Alarms come first, so a job stays until its followers know its end.
         None => return sweep(editor),
@@ -56,7 +55,7 @@ fn wake(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<(), Fault> {
     filing::into_line(editor, &mut job).map(drop)
 }
 
-/// Moves one job that waits for `ended`. The alarm of `ended` stays due until no such job is left.
+/// Moves one job that waits for `ended`. The deadline of `ended` stays due until no such job is left.
 fn tell_follower(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
     let floor = filing::follower_key(ended.id, ended.told);
     let Some(key) =
@@ -64,7 +63,7 @@ fn tell_follower(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
     else {
         return filing::amend(editor, ended, |job| job.has_followers = false);
     };
-    let mut follower = editor.books().indexed(&key)?;
+    let mut follower = editor.tables().indexed(&key)?;
     filing::amend(editor, ended.clone(), |job| job.told = follower.id)?;
     if ended.state() != JobState::Done {
         filing::out(editor, &follower)?;
@@ -82,7 +81,7 @@ fn tell_follower(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
 }
 
 /// The kept jobs of one final state. `keep_jobs` applies to each state, so successes never evict a dead letter.
-struct Shelf {
+struct FinishedJobs {
     state: JobState,
     /// The [floor](rows::first) of these jobs in [`BY_STATE`].
     oldest_us: u64,
@@ -90,11 +89,11 @@ struct Shelf {
     excess: u64,
 }
 
-fn shelves(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item = Shelf> {
+fn shelves(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item = FinishedJobs> {
     JobState::ENDS.into_iter().filter_map(|state| {
         let count = totals.counts.as_ref()?.of(state);
         let oldest_us = *totals.oldest_us.get(state as usize)?;
-        (count > 0).then_some(Shelf {
+        (count > 0).then_some(FinishedJobs {
             state,
             oldest_us,
             excess: count.saturating_sub(rules.keep_jobs),
@@ -105,19 +104,20 @@ fn shelves(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item =
 /// Deletes one old job, or raises the floor of a final state.
 fn sweep(editor: &mut Editor<'_>) -> Result<bool, Fault> {
     let (mut totals, rules, now_us) =
-        (editor.books().totals()?, editor.books().rules()?, editor.now_us);
+        (editor.tables().totals()?, editor.tables().rules()?, editor.now_us);
     let is_old = |ended_us: u64| ended_us.saturating_add(rules.keep_us) <= now_us;
-    let Some(shelf) =
-        shelves(&totals, &rules).find(|shelf| shelf.excess > 0 || is_old(shelf.oldest_us))
+    let Some(finished_jobs) = shelves(&totals, &rules)
+        .find(|finished_jobs| finished_jobs.excess > 0 || is_old(finished_jobs.oldest_us))
     else {
         return Ok(false);
     };
-    let floor = filing::state_key(shelf.state, shelf.oldest_us, 0);
-    let first = rows::first(editor.scope, BY_STATE, &[shelf.state as u8], Bound::Included(&floor))?;
-    let job = editor.books().indexed(&first.ok_or_else(|| rows::missing("a counted job"))?)?;
-    *filing::slot(&mut totals.oldest_us, shelf.state) = job.changed_us;
+    let floor = filing::state_key(finished_jobs.state, finished_jobs.oldest_us, 0);
+    let first =
+        rows::first(editor.scope, BY_STATE, &[finished_jobs.state as u8], Bound::Included(&floor))?;
+    let job = editor.tables().indexed(&first.ok_or_else(|| rows::missing("a counted job"))?)?;
+    *filing::slot(&mut totals.oldest_us, finished_jobs.state) = job.changed_us;
     editor.put(META, TOTALS, &totals)?;
-    if shelf.excess > 0 || is_old(job.changed_us) {
+    if finished_jobs.excess > 0 || is_old(job.changed_us) {
         filing::forget(editor, &job)?;
     }
     Ok(true)

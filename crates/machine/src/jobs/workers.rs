@@ -1,6 +1,6 @@
 //! The workers that a realm knows.
 
-use super::books::WORKER;
+use super::tables::WORKER;
 use crate::{Fault, family::Editor};
 use althing_protocol::{Error, PublicKey, limits, v1};
 
@@ -12,7 +12,7 @@ pub(super) fn offer(
     author: &PublicKey,
     offer: v1::JobOffer,
 ) -> Result<(), Fault> {
-    if editor.books().worker(author, &offer.name)?.is_none() {
+    if editor.tables().worker(author, &offer.name)?.is_none() {
         make_room(editor, &author.0, limits::WORKERS_MAX / 4, "one key")?;
         make_room(editor, b"", limits::WORKERS_MAX, "a realm")?;
     }
@@ -24,7 +24,7 @@ pub(super) fn offer(
 
 /// Leaves fewer than `max` workers with `prefix`. The worker that is away for the longest time goes first.
 fn make_room(editor: &mut Editor<'_>, prefix: &[u8], max: usize, owner: &str) -> Result<(), Fault> {
-    let mut workers = editor.books().all::<v1::JobWorker>(WORKER)?;
+    let mut workers = editor.tables().all::<v1::JobWorker>(WORKER)?;
     workers.retain(|(key, _)| key.starts_with(prefix));
     workers.sort_by_key(|(_, worker)| worker.offered_us);
     let mut count = workers.len();

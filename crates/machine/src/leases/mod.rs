@@ -6,7 +6,7 @@ mod keys;
 
 use crate::{
     Call, Due, Fault, Halt, Handling, Native, Tick,
-    family::{Alarms, Editor, check_name, check_note, event_bytes, rows},
+    family::{Deadlines, Editor, check_name, check_note, event_bytes, rows},
     sys::txn,
 };
 use althing_protocol::{Error, Need, PublicKey, Result, decode, leases, limits, v1};
@@ -20,7 +20,7 @@ const LEASE: &str = "leases.lease";
 const META: &str = "leases.meta";
 /// The row of [`META`] with the number of leases.
 const COUNT: &[u8] = b"count";
-const ALARMS: Alarms = Alarms { space: "leases.alarm", meta: META };
+const DEADLINES: Deadlines = Deadlines { space: "leases.alarm", meta: META };
 
 /// The lease on `name`. Its time may be over.
 ///
@@ -128,12 +128,12 @@ impl Native for Leases {
     }
 
     fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {
-        ALARMS.due(view, now_us)
+        DEADLINES.due(view, now_us)
     }
 
     fn tick(&self, tick: &mut Tick<'_>) -> Result<(), Fault> {
         tick.repeat(|editor| {
-            let Some(name) = ALARMS.ringing(editor)? else { return Ok(false) };
+            let Some(name) = DEADLINES.ringing(editor)? else { return Ok(false) };
             let named: v1::NamedLease =
                 editor.get(LEASE, &name)?.ok_or_else(|| rows::missing("the lease of an alarm"))?;
             let bytes = event_bytes(name.len()) + keys::events_bytes(&named);
@@ -197,20 +197,20 @@ fn held(
 }
 
 fn renew(editor: &mut Editor<'_>, mut named: v1::NamedLease) -> Result<v1::NamedLease, Fault> {
-    ALARMS.clear(editor, terms(&named)?.ends_us, named.name.as_bytes())?;
+    DEADLINES.clear(editor, terms(&named)?.ends_us, named.name.as_bytes())?;
     named.lease.get_or_insert_default().renew(editor.now_us);
     save(editor, &named)?;
     Ok(v1::NamedLease { keys: Vec::new(), ..named })
 }
 
 fn save(editor: &mut Editor<'_>, named: &v1::NamedLease) -> Result<(), Fault> {
-    ALARMS.set(editor, terms(named)?.ends_us, named.name.as_bytes())?;
+    DEADLINES.set(editor, terms(named)?.ends_us, named.name.as_bytes())?;
     editor.put(LEASE, named.name.as_bytes(), named)
 }
 
 fn end(editor: &mut Editor<'_>, named: &v1::NamedLease) -> Result<(), Fault> {
     keys::delete(editor, named)?;
-    ALARMS.clear(editor, terms(named)?.ends_us, named.name.as_bytes())?;
+    DEADLINES.clear(editor, terms(named)?.ends_us, named.name.as_bytes())?;
     editor.delete(LEASE, named.name.as_bytes())?;
     editor.update(META, COUNT, |count: &mut u64| *count -= 1)?;
     announce(editor, "leases.ended", named)

@@ -1,7 +1,7 @@
 //! The house as an observer shows it: the words of a member, and how fresh they are.
 
 use super::{House, Need, Reads, State};
-use crate::observer::Standing;
+use crate::observer::ObserverProgress;
 use althing_protocol::{Error, Kind};
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ const QUIET: Duration = Duration::from_secs(15);
 pub(crate) struct ReadAlong {
     /// The last entry that ran here.
     pub(crate) index: u64,
-    pub(crate) standing: Standing,
+    pub(crate) standing: ObserverProgress,
     /// The node that is read from.
     pub(crate) source: Option<String>,
     /// Why none is.
@@ -91,7 +91,7 @@ mod tests {
     #[test]
     fn a_refusal_takes_another_remedy_than_silence() {
         let need = |trouble: Error| {
-            let standing = Standing { vouched_to: 7, silent: None, is_connected: false };
+            let standing = ObserverProgress { vouched_to: 7, silent: None, is_connected: false };
             ReadAlong { index: 9, standing, source: None, trouble: Some(trouble) }.need()
         };
         assert_eq!(need(Error::unavailable("gone")).command, None);

@@ -29,7 +29,7 @@ struct Voucher {
 
 /// How far an observer is, and how far voters vouch for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Standing {
+pub(crate) struct ObserverProgress {
     /// More than half of the voters vouch up to this entry.
     pub(crate) vouched_to: u64,
     /// For how long no node has sent anything; none before the first did.
@@ -75,9 +75,9 @@ async fn compare(observer: &Observer, realm: &Arc<Realm>, voter: PublicKey, head
 
 impl Observer {
     /// How far this node is.
-    pub(crate) fn standing(&self) -> Standing {
+    pub(crate) fn standing(&self) -> ObserverProgress {
         let told = self.told();
-        Standing {
+        ObserverProgress {
             vouched_to: told.vouchers.vouched_to(self.nodes.len()),
             silent: told.heard.map(|heard: Instant| heard.elapsed()),
             is_connected: told.source.is_some(),

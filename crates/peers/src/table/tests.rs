@@ -11,8 +11,8 @@ use std::net::SocketAddr;
 struct Friend;
 
 impl Handler for Friend {
-    fn standing(&self, _: &PublicKey) -> Result<Standing, Error> {
-        Ok(Standing::Member)
+    fn standing(&self, _: &PublicKey) -> Result<PeerRole, Error> {
+        Ok(PeerRole::Member)
     }
 
     fn admits(&self, from: &PublicKey, realm: &RealmId, kind: Kind) -> Result<(), Error> {

@@ -1,6 +1,6 @@
 //! Merges the parcels of one spoke into the hub's realm.
 
-use super::parcel::{self, AHEAD_US_MAX, Parcel};
+use super::parcel::{self, AHEAD_US_MAX, ReadingBatch};
 use crate::claim::{self, Claim};
 use crate::draft::Draft;
 use crate::recorder::OPEN_BYTES_MAX;
@@ -99,7 +99,7 @@ impl Inbox {
     ///
     /// # Errors
     /// `exhausted` when the spoke has too many series; else the realm's errors. The old note stays then.
-    pub async fn take(&mut self, parcel: Parcel, note: Vec<u8>) -> Result<()> {
+    pub async fn take(&mut self, parcel: ReadingBatch, note: Vec<u8>) -> Result<()> {
         let view = self.realm.view(Freshness::Linearizable).await?;
         self.open_bytes += parcel.cycles.values().map(Vec::len).sum::<usize>();
         let node = self.node.clone();
@@ -142,8 +142,8 @@ fn is_called(member: &v1::Member, node: &str) -> bool {
 }
 
 /// The writes that merge `parcel`.
-fn plan(view: &View, node: &str, parcel: Parcel, now_us: u64) -> Result<Vec<Write>> {
-    let Parcel { newest, cycles, hours, measured } = parcel;
+fn plan(view: &View, node: &str, parcel: ReadingBatch, now_us: u64) -> Result<Vec<Write>> {
+    let ReadingBatch { newest, cycles, hours, measured } = parcel;
     let known = flight::known(view, node)?;
     if measured.iter().any(|name| known.iter().all(|(other, _)| other != name)) {
         check_histories(view, node, measured)?;

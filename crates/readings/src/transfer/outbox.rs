@@ -1,6 +1,6 @@
 //! Finds the keys of one node that changed after an entry, and packs them.
 
-use super::parcel::{self, AHEAD_US_MAX, ITEMS_MAX, Kind, PARCEL_BYTES_MAX, Parcel};
+use super::parcel::{self, AHEAD_US_MAX, ITEMS_MAX, Kind, PARCEL_BYTES_MAX, ReadingBatch};
 use crate::series::{HISTORY, Level, READINGS};
 use crate::{cycle, feed, keep, store};
 use althing_operations::Freshness;
@@ -22,7 +22,7 @@ pub struct Outbox {
 /// The next keys of an [`Outbox`].
 #[derive(Debug)]
 pub struct Packed {
-    /// For [`Parcel::decode`].
+    /// For [`ReadingBatch::decode`].
     pub bytes: Vec<u8>,
     /// With these bytes and the earlier ones, the hub has all entries up to this index.
     pub until: u64,
@@ -117,7 +117,7 @@ impl Plan {
             {
                 let before = bytes.len();
                 // A key that the hub refuses would hold up all later keys.
-                match Parcel::default().add(kind, name, &stored.value, latest_us) {
+                match ReadingBatch::default().add(kind, name, &stored.value, latest_us) {
                     Ok(()) => parcel::put(&mut bytes, kind, name, &stored.value),
                     Err(error) => {
                         tracing::warn!(key, reason = error.message, "the hub does not get this key")

@@ -48,7 +48,7 @@ pub(super) fn put(out: &mut Vec<u8>, kind: Kind, name: &str, value: &[u8]) {
 
 /// Readings and history of one node that keep to the rules. Names are `PLUGIN/NAME`.
 #[derive(Debug, Default)]
-pub struct Parcel {
+pub struct ReadingBatch {
     pub(super) newest: BTreeMap<String, Newest>,
     pub(super) cycles: BTreeMap<u64, Vec<u8>>,
     pub(super) hours: Vec<(String, Vec<Run<Point>>)>,
@@ -56,7 +56,7 @@ pub struct Parcel {
     pub(super) measured: BTreeSet<String>,
 }
 
-impl Parcel {
+impl ReadingBatch {
     /// Reads the bytes that an [`Outbox`](super::Outbox) packed.
     ///
     /// # Errors

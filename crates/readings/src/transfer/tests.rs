@@ -25,7 +25,7 @@ async fn deliver(spoke: &World, hub: &World, mut after: u64) -> (u64, usize) {
     let mut outbox = Outbox::new(Arc::clone(&spoke.realm), "shed".into(), after);
     let mut parcels = 0;
     while let Some(Packed { bytes, until }) = outbox.next().await.unwrap() {
-        inbox(hub).take(Parcel::decode(&bytes, now_us()).unwrap(), Vec::new()).await.unwrap();
+        inbox(hub).take(ReadingBatch::decode(&bytes, now_us()).unwrap(), Vec::new()).await.unwrap();
         (after, parcels) = (until, parcels + 1);
     }
     (after, parcels)
@@ -134,7 +134,10 @@ async fn an_old_reading_never_replaces_a_newer_one() {
     // The spoke's clock is a little ahead.
     let time_us = now_us() + 30_000_000;
     for bytes in [newest("temperature", 2.0, time_us), newest("temperature", 1.0, time_us - 1)] {
-        inbox(&hub).take(Parcel::decode(&bytes, now_us()).unwrap(), Vec::new()).await.unwrap();
+        inbox(&hub)
+            .take(ReadingBatch::decode(&bytes, now_us()).unwrap(), Vec::new())
+            .await
+            .unwrap();
     }
     let listed = hub.call("query:readings.list.v1", json!({})).await.unwrap();
     assert_eq!(listed["readings"][0]["value"], 2.0);
@@ -187,7 +190,7 @@ async fn a_spoke_has_a_limit_of_series() {
         ([VERSION].into_iter().chain(readings).collect(), "64 series"),
         (one(Kind::Cycle, "5", &cycle::encode(&many)), "4096 series"),
     ] {
-        let parcel = Parcel::decode(&bytes, now_us()).unwrap();
+        let parcel = ReadingBatch::decode(&bytes, now_us()).unwrap();
         let error = inbox(&hub).take(parcel, Vec::new()).await.unwrap_err();
         assert!(error.message.contains(reason), "{error}");
     }
@@ -217,7 +220,7 @@ fn a_parcel_that_breaks_a_rule_is_refused_with_the_reason() {
         (many, "4096 keys"),
         (vec![2], "newer version"),
     ] {
-        let error = Parcel::decode(&bytes, now_us).unwrap_err();
+        let error = ReadingBatch::decode(&bytes, now_us).unwrap_err();
         assert!(error.message.contains(reason), "{reason}: {error}");
     }
 }
@@ -233,7 +236,7 @@ fn changed_bytes_never_panic() {
         &now_us.to_string(),
         &cycle::encode(&[("a/b".into(), points([now_us]))]),
     );
-    Parcel::decode(&whole, now_us).unwrap();
+    ReadingBatch::decode(&whole, now_us).unwrap();
     let mut seed = 19_u64;
     let mut draw = |below: usize| {
         seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
@@ -243,7 +246,7 @@ fn changed_bytes_never_panic() {
         let mut bytes = whole[..1 + draw(whole.len())].to_vec();
         let at = draw(bytes.len());
         bytes[at] = draw(256) as u8;
-        if let Ok(parcel) = Parcel::decode(&bytes, now_us) {
+        if let Ok(parcel) = ReadingBatch::decode(&bytes, now_us) {
             assert!(
                 parcel.measured.iter().all(|name| format!("n/{name}").parse::<Series>().is_ok())
             );

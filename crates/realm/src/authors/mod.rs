@@ -1,16 +1,16 @@
 //! Signs and sends the calls of callers whose keys this node keeps.
 //!
 //! Each key has a queue. The first call goes at once. Calls that come meanwhile wait, and then go in one round:
-//! `parcel.rs` packs them into as few envelopes as it can, and `session.rs` numbers and signs each envelope.
+//! `merged_calls.rs` packs them into as few envelopes as it can, and `session.rs` numbers and signs each envelope.
 
-mod parcel;
+mod merged_calls;
 mod session;
 
 use crate::{door::reply, halt::internal, realm::Core};
 use althing_operations::task::spawn;
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey, limits, v1};
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
-use parcel::{Call, Parcel};
+use merged_calls::{Call, MergedCalls};
 use session::Signer;
 use std::{
     collections::{HashMap, VecDeque},
@@ -105,34 +105,34 @@ impl Author {
 
     async fn serve(self: Arc<Self>, core: Arc<Core>, key: SecretKey) {
         while let Some(calls) = self.take_waiting() {
-            let mut parcels = parcel::pack(&core, calls);
+            let mut parcels = merged_calls::pack(&core, calls);
             while !parcels.is_empty() {
                 parcels = self.round(&core, &key, parcels).await;
             }
         }
     }
 
-    /// Sends parcels in their order. Gives the calls that found their entry full.
+    /// Sends merged batches in their order. Gives the calls that found their entry full.
     ///
-    /// The next parcel goes only when the door can no longer refuse this one, so calls that are sent again keep their
+    /// The next merged batch goes only when the door can no longer refuse this one, so calls that are sent again keep their
     /// place. The door of this node says so early. Another node says so only with its answer.
     async fn round(
         self: &Arc<Self>,
         core: &Arc<Core>,
         key: &SecretKey,
-        mut parcels: VecDeque<Parcel>,
-    ) -> VecDeque<Parcel> {
-        let mut admitted = FuturesUnordered::<BoxFuture<'_, Vec<Parcel>>>::new();
+        mut parcels: VecDeque<MergedCalls>,
+    ) -> VecDeque<MergedCalls> {
+        let mut admitted = FuturesUnordered::<BoxFuture<'_, Vec<MergedCalls>>>::new();
         let mut later = VecDeque::new();
-        while let Some(parcel) = parcels.pop_front() {
-            if parcel.is_apart {
-                self.send_apart(core, key, parcel);
+        while let Some(merged_calls) = parcels.pop_front() {
+            if merged_calls.is_apart {
+                self.send_apart(core, key, merged_calls);
                 continue;
             }
             let passed = Arc::new(Notify::new());
             let is_awaited = !parcels.is_empty();
             let mut sending =
-                self.send(core, key, parcel, is_awaited.then(|| Arc::clone(&passed))).boxed();
+                self.send(core, key, merged_calls, is_awaited.then(|| Arc::clone(&passed))).boxed();
             loop {
                 tokio::select! {
                     biased;
@@ -147,11 +147,11 @@ impl Author {
         later
     }
 
-    /// Later calls do not wait for this parcel, because the leader may compile an image for it first.
-    fn send_apart(self: &Arc<Self>, core: &Arc<Core>, key: &SecretKey, parcel: Parcel) {
+    /// Later calls do not wait for this merged batch, because the leader may compile an image for it first.
+    fn send_apart(self: &Arc<Self>, core: &Arc<Core>, key: &SecretKey, merged_calls: MergedCalls) {
         let (author, core, key) = (Arc::clone(self), Arc::clone(core), key.clone());
-        let mut sending = async move { author.send(&core, &key, parcel, None).await }.boxed();
-        // The first poll takes the parcel to the door, ahead of the later calls.
+        let mut sending = async move { author.send(&core, &key, merged_calls, None).await }.boxed();
+        // The first poll takes the merged batch to the door, ahead of the later calls.
         if unconstrained(&mut sending).now_or_never().is_none() {
             spawn(sending);
         }
@@ -162,21 +162,21 @@ impl Author {
         &self,
         core: &Arc<Core>,
         key: &SecretKey,
-        mut parcel: Parcel,
+        mut merged_calls: MergedCalls,
         passed: Option<Arc<Notify>>,
-    ) -> Vec<Parcel> {
-        self.drop_hopeless(&mut parcel.calls);
-        if parcel.calls.is_empty() {
+    ) -> Vec<MergedCalls> {
+        self.drop_hopeless(&mut merged_calls.calls);
+        if merged_calls.calls.is_empty() {
             return Vec::new();
         }
         let sent = Instant::now();
-        let result = self.signer.sign_and_route(core, key, &parcel, passed).await;
+        let result = self.signer.sign_and_route(core, key, &merged_calls, passed).await;
         if let Err(error @ Error { kind: Kind::Unavailable, .. }) = &result
-            && !parcel.is_apart
+            && !merged_calls.is_apart
         {
             self.queue().unavailable = Some((sent, error.clone()));
         }
-        parcel.answer(result)
+        merged_calls.answer(result)
     }
 
     /// Drops the calls whose callers went away. If a call has waited while a whole envelope was tried in vain, the call

@@ -1,6 +1,6 @@
 //! The sessions in which this node numbers the instructions of a caller.
 
-use super::parcel::Parcel;
+use super::merged_calls::MergedCalls;
 use crate::{door::Origin, realm::Core};
 use althing_protocol::{Batch, Error, Kind, Result, SecretKey, limits, sign, sys, v1};
 use prost::Message;
@@ -15,10 +15,10 @@ const OPEN_MAX: usize = 3;
 
 /// The session of one key. It is opened at its first use.
 #[derive(Default)]
-pub(super) struct Signer(Mutex<Option<Seat>>);
+pub(super) struct Signer(Mutex<Option<OpenSession>>);
 
 /// A session that is open.
-struct Seat {
+struct OpenSession {
     session: u64,
     /// The next number.
     next: u64,
@@ -38,12 +38,12 @@ impl Signer {
         &self,
         core: &Arc<Core>,
         key: &SecretKey,
-        parcel: &Parcel,
+        merged_calls: &MergedCalls,
         passed: Option<Arc<Notify>>,
     ) -> Result<Vec<v1::Outcome>> {
         let origin = Origin::ThisNode { passed };
         for _ in 0..REOPEN_MAX {
-            let instructions = parcel.instructions();
+            let instructions = merged_calls.instructions();
             let (session, numbers) = self.take(core, key, instructions.len() as u64).await?;
             let sequence = numbers.start;
             let batch =
@@ -69,22 +69,22 @@ impl Signer {
         key: &SecretKey,
         count: u64,
     ) -> Result<(u64, Range<u64>)> {
-        let mut seat = self.0.lock().await;
+        let mut open_session = self.0.lock().await;
         // While the leader prepares a slow envelope, quick ones must not push its numbers out of the window.
-        let has_room = |open: &Seat| {
+        let has_room = |open: &OpenSession| {
             open.outstanding
                 .first()
                 .is_none_or(|oldest| open.next + count <= oldest + limits::SESSION_WINDOW)
         };
-        let open = match seat.take().filter(has_room) {
+        let open = match open_session.take().filter(has_room) {
             Some(open) => open,
             None => {
                 // Boxed: the future of each later call need not carry its size.
                 let session = Box::pin(open(core, key)).await?;
-                Seat { session, next: 1, outstanding: BTreeSet::new(), decided: 0 }
+                OpenSession { session, next: 1, outstanding: BTreeSet::new(), decided: 0 }
             }
         };
-        let open = seat.insert(open);
+        let open = open_session.insert(open);
         let numbers = open.next..open.next + count;
         open.next += count;
         open.outstanding.insert(numbers.start);
@@ -93,13 +93,15 @@ impl Signer {
 
     /// Records the result of the envelope with `numbers`. The numbers of a refused envelope are free again.
     async fn settle(&self, session: u64, numbers: Range<u64>, result: &Result<Vec<v1::Outcome>>) {
-        let mut seat = self.0.lock().await;
-        let Some(open) = seat.as_mut().filter(|open| open.session == session) else { return };
+        let mut open_session = self.0.lock().await;
+        let Some(open) = open_session.as_mut().filter(|open| open.session == session) else {
+            return;
+        };
         open.outstanding.remove(&numbers.start);
         match result {
             Ok(_) => open.decided = open.decided.max(numbers.end - 1),
             // The outcome is unknown: the numbers may be decided yet.
-            Err(error) if !is_refusal(error) => *seat = None,
+            Err(error) if !is_refusal(error) => *open_session = None,
             Err(_) if open.outstanding.is_empty() => open.next = open.decided + 1,
             Err(_) if open.next == numbers.end => open.next = numbers.start,
             Err(_) => {}

@@ -76,7 +76,7 @@ impl Core {
         let mut decided = self.cluster.decided.subscribe();
         loop {
             // A checkpoint entry has a timestamp too, so the leader's clock must be checked first.
-            if let Err(error) = self.take_office().await {
+            if let Err(error) = self.prepare_to_lead().await {
                 tracing::debug!(index, %error, "a ballot waits");
                 sleep(PAUSE).await;
                 continue;
@@ -147,7 +147,7 @@ impl Core {
     }
 
     async fn ask_for_vote(&self, voter: PublicKey, index: u64) -> Result<Option<Vote>> {
-        let id = self.cluster.links.book().id(&voter);
+        let id = self.cluster.links.directory().id(&voter);
         let id = id.ok_or_else(|| Error::unavailable("its address is not known here yet"))?;
         let body = Bytes::copy_from_slice(&index.to_le_bytes());
         let answer = self.cluster.links.ask(id, kind::VOUCH, body, ANSWER_WAIT).await?;

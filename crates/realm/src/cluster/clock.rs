@@ -119,7 +119,7 @@ mod tests {
             three::{end, found, until},
         },
     };
-    use althing_peers::{Handler, Kind, Peers, PeersConfig, Pipe, Standing};
+    use althing_peers::{Handler, Kind, PeerRole, Peers, PeersConfig, Pipe};
     use althing_protocol::{JoinToken, PublicKey, RealmId, sys, v1};
     use bytes::Bytes;
     use futures::{FutureExt, future::BoxFuture};
@@ -194,8 +194,8 @@ mod tests {
     struct Other(i64, Instant);
 
     impl Handler for Other {
-        fn standing(&self, _: &PublicKey) -> Result<Standing> {
-            Ok(Standing::Member)
+        fn standing(&self, _: &PublicKey) -> Result<PeerRole> {
+            Ok(PeerRole::Member)
         }
 
         fn admits(&self, _: &PublicKey, _: &RealmId, kind: Kind) -> Result<()> {
@@ -249,8 +249,8 @@ mod tests {
             let realm = found(dir.path()).await;
             let _second = add(&realm, 2, others_s[0]).await;
             let _third = add(&realm, 3, others_s[1]).await;
-            let book = || realm.core.cluster.links.book();
-            until("members that are known", async || book().peer(3).is_ok()).await;
+            let directory = || realm.core.cluster.links.directory();
+            until("members that are known", async || directory().peer(3).is_ok()).await;
             let judged = realm.core.check_clock(&BTreeSet::from([1, 2, 3])).await;
             assert_eq!(judged.is_err(), is_off, "{others_s:?}: {judged:?}");
             let words = judged.err().map(|error| error.message).unwrap_or_default();

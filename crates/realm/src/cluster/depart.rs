@@ -78,7 +78,7 @@ impl Core {
     /// Ends the membership if the state has removed this node and Raft no longer needs it. Until then, the others may
     /// need its vote to commit the removal.
     pub(super) fn end_if_removed(&self) -> Result<()> {
-        let Some(index) = self.cluster.links.book().removed_at(self.cluster.me) else {
+        let Some(index) = self.cluster.links.directory().removed_at(self.cluster.me) else {
             return Ok(());
         };
         let standing = self.cluster.standing()?;

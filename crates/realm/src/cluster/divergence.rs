@@ -103,8 +103,8 @@ pub(crate) fn judge(
 /// As [`judge`].
 pub(super) async fn confirm(core: &Core, sender: u64, applied: &Applied) -> Result<()> {
     let others: Vec<u64> = {
-        let book = core.cluster.links.book();
-        let voters = book.current().filter(|member| member.is_voter()).map(|member| member.id);
+        let directory = core.cluster.links.directory();
+        let voters = directory.current().filter(|member| member.is_voter()).map(|member| member.id);
         voters.filter(|id| *id != sender && *id != core.cluster.me).collect()
     };
     let asked =
@@ -137,11 +137,11 @@ impl Core {
 
     /// The members to compare chains with: the checkpoint's signers, then the other voters.
     fn witnesses(&self, found: &Divergence) -> Vec<u64> {
-        let book = self.cluster.links.book();
+        let directory = self.cluster.links.directory();
         let key = |signer: &String| signer.parse::<PublicKey>().ok();
         let signers: BTreeSet<u64> =
-            found.signers.iter().filter_map(|signer| book.id(&key(signer)?)).collect();
-        let voters = book.current().filter(|member| member.is_voter()).map(|member| member.id);
+            found.signers.iter().filter_map(|signer| directory.id(&key(signer)?)).collect();
+        let voters = directory.current().filter(|member| member.is_voter()).map(|member| member.id);
         let others = voters.filter(|id| !signers.contains(id));
         signers.iter().copied().chain(others).filter(|id| *id != self.cluster.me).collect()
     }

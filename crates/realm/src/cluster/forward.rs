@@ -11,7 +11,7 @@ use super::{
     semantics::name_old_leader,
 };
 use crate::{door::Origin, halt::internal, realm::Core};
-use althing_log::Standing;
+use althing_log::Leadership;
 use althing_protocol::{Error, Kind, Result, decode, v1};
 use bytes::Bytes;
 use futures::FutureExt;
@@ -104,7 +104,7 @@ fn unknown(error: Error) -> Error {
 
 impl Core {
     pub(super) fn leader(&self) -> Result<Leader> {
-        let Standing { leads, leader, .. } = self.cluster.standing()?;
+        let Leadership { leads, leader, .. } = self.cluster.standing()?;
         Ok(match leader {
             _ if leads => Leader::Here,
             Some(id) if id != self.cluster.me => Leader::At(id),
@@ -164,7 +164,7 @@ impl Core {
         envelope: v1::Envelope,
         origin: &Origin,
     ) -> Result<Vec<v1::Outcome>, Failed> {
-        self.take_office().await.map_err(Failed::NotBegun)?;
+        self.prepare_to_lead().await.map_err(Failed::NotBegun)?;
         let entered = self.queue_at_door(envelope, origin).await;
         if entered.as_ref().is_err_and(is_by_the_state) {
             self.check_leads().boxed().await.map_err(Failed::NotBegun)?;
@@ -253,7 +253,7 @@ impl Core {
         let mut watch = self.cluster.log()?.watch();
         let deposed = async {
             let mut now = Some(watch.now());
-            while now.is_some_and(|Standing { leader, .. }| leader.is_none_or(|led| led == id)) {
+            while now.is_some_and(|Leadership { leader, .. }| leader.is_none_or(|led| led == id)) {
                 now = watch.changed().await;
             }
         };
@@ -278,14 +278,14 @@ impl Core {
             return None;
         }
         let live = self.live_told().ok()?;
-        let book = self.cluster.links.book();
+        let directory = self.cluster.links.directory();
         let votes = |member: &&LiveMember| member.in_log() == InLog::Voter;
         let voters = live.members.values().filter(votes).count();
         let is_away =
             |member: &LiveMember| member.heard_ms_ago.is_some_and(|ms| ms > SILENT_MS_MAX);
         let silent = live.members.iter().filter(|(_, member)| votes(member) && is_away(member));
         let silent: Vec<String> = silent
-            .map(|(id, _)| match book.peer(*id) {
+            .map(|(id, _)| match directory.peer(*id) {
                 Ok(peer) if !peer.address.is_empty() => format!("{id} ({})", peer.address),
                 _ => id.to_string(),
             })

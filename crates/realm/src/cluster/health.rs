@@ -223,7 +223,7 @@ async fn ask_all(core: &Core) {
 async fn ask(core: &Core, id: u64) -> Option<String> {
     let refused = |error: Error| (error.kind == Kind::Denied).then_some(error.message);
     let error = hear(core, id).await.err();
-    if let Some(member) = core.cluster.links.book().current().find(|member| member.id == id) {
+    if let Some(member) = core.cluster.links.directory().current().find(|member| member.id == id) {
         core.cluster.lines.answered(member, error.as_ref());
     }
     error.and_then(refused)
@@ -249,8 +249,9 @@ impl Core {
     /// The other voters that report no problem and have a good clock, by descending priority.
     pub(crate) fn heirs(&self) -> Vec<u64> {
         let fresh = self.cluster.pulse.fresh();
-        let book = self.cluster.links.book();
-        let voters: Vec<&v1::Member> = book.current().filter(|member| member.is_voter()).collect();
+        let directory = self.cluster.links.directory();
+        let voters: Vec<&v1::Member> =
+            directory.current().filter(|member| member.is_voter()).collect();
         let offset = |member: &&v1::Member| Some((member.id, fresh.get(&member.id)?.offset_us));
         let mut clocks: BTreeMap<u64, i64> = voters.iter().filter_map(offset).collect();
         clocks.insert(self.cluster.me, 0);

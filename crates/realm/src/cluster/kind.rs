@@ -43,7 +43,7 @@ pub(crate) const MEMBERS: Kind = Kind(16);
 pub(crate) const BULK: Kind = Kind(17);
 
 /// A question about work that only some members do. The realm does not read it.
-pub(crate) const DESK: Kind = Kind(18);
+pub(crate) const SERVICE: Kind = Kind(18);
 
 /// A pipe: the chunks and keys that entries need. The realm does not read it.
 pub(crate) const SUPPLY: Kind = Kind(19);

@@ -158,8 +158,8 @@ fn to_knock_at(core: &Core) -> Vec<v1::Member> {
     if own.member != core.cluster.me || now_us().saturating_sub(own.at_us) > KNOCKS_US_MAX {
         return Vec::new();
     }
-    let book = core.cluster.links.book();
-    let is_taken = |address: &str| book.current().any(|member| member.address == address);
+    let directory = core.cluster.links.directory();
+    let is_taken = |address: &str| directory.current().any(|member| member.address == address);
     own.former.iter().filter(|former| !is_taken(&former.address)).cloned().collect()
 }
 

@@ -1,6 +1,6 @@
 //! How this node reaches the others of its realm: the log's transport, and questions by member id.
 
-use super::{book::Book, kind, snapshots};
+use super::{directory::MemberDirectory, kind, snapshots};
 use crate::{replica::RealmLog, transfer::Outbox};
 use althing_log::{SnapshotFile, Transport};
 use althing_peers::{Kind, Peer, Peers, Pipe};
@@ -23,28 +23,28 @@ pub(crate) struct Links(Arc<Inner>);
 
 struct Inner {
     realm: RealmId,
-    book: ArcSwap<Book>,
+    directory: ArcSwap<MemberDirectory>,
     /// `None` before the node listens, after it stopped, and on a node without an identity.
     peers: ArcSwapOption<Peers>,
     outbox: Arc<Outbox>,
 }
 
 impl Links {
-    pub(crate) fn new(realm: RealmId, book: Book, outbox: Arc<Outbox>) -> Self {
-        let (book, peers) = (ArcSwap::from_pointee(book), ArcSwapOption::empty());
-        Self(Arc::new(Inner { realm, book, peers, outbox }))
+    pub(crate) fn new(realm: RealmId, directory: MemberDirectory, outbox: Arc<Outbox>) -> Self {
+        let (directory, peers) = (ArcSwap::from_pointee(directory), ArcSwapOption::empty());
+        Self(Arc::new(Inner { realm, directory, peers, outbox }))
     }
 
-    pub(crate) fn book(&self) -> arc_swap::Guard<Arc<Book>> {
-        self.0.book.load()
+    pub(crate) fn directory(&self) -> arc_swap::Guard<Arc<MemberDirectory>> {
+        self.0.directory.load()
     }
 
-    /// Replaces the book, and disconnects the removed members.
-    pub(crate) fn members_are(&self, book: Book) {
-        let book = Arc::new(book);
-        self.0.book.store(Arc::clone(&book));
+    /// Replaces the directory, and disconnects the removed members.
+    pub(crate) fn members_are(&self, directory: MemberDirectory) {
+        let directory = Arc::new(directory);
+        self.0.directory.store(Arc::clone(&directory));
         if let Some(peers) = &*self.0.peers.load() {
-            book.gone().for_each(|key| peers.drop_peer(&key));
+            directory.gone().for_each(|key| peers.drop_peer(&key));
         }
     }
 
@@ -75,7 +75,7 @@ impl Links {
                 "member {id}: cannot be reached, this node has no connections to others"
             ))
         })?;
-        Ok((peers, self.book().peer(id)?))
+        Ok((peers, self.directory().peer(id)?))
     }
 
     /// Asks member `id`.

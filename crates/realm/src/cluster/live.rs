@@ -2,7 +2,7 @@
 
 use super::{health::Health, kind};
 use crate::{Realm, realm::Core};
-use althing_log::Standing;
+use althing_log::Leadership;
 use althing_protocol::{Result, decode};
 use bytes::Bytes;
 use prost::Message;
@@ -105,7 +105,7 @@ impl Core {
 
     /// The leader, if it is alive. This node counts if a majority of the voters answers it. Another node counts if it
     /// is connected and sent a Raft call lately. Raft itself names a lost leader until it hears of a new one.
-    pub(crate) fn leader_in_reach(&self, standing: &Standing) -> Option<u64> {
+    pub(crate) fn leader_in_reach(&self, standing: &Leadership) -> Option<u64> {
         let leader = standing.leader?;
         let is_there = match standing.leads {
             true => {
@@ -156,12 +156,12 @@ impl Core {
                 clock_us: said.map(|said| said.offset_us),
             }
         };
-        let book = self.cluster.links.book();
+        let directory = self.cluster.links.directory();
         Ok(Live {
             by: self.cluster.me,
             leader: self.leader_in_reach(&standing),
             term: standing.term,
-            members: book.current().map(|known| (known.id, member(known.id))).collect(),
+            members: directory.current().map(|known| (known.id, member(known.id))).collect(),
         })
     }
 }

@@ -1,7 +1,7 @@
 //! This node among the others of its realm.
 //!
 //! ```text
-//!   book       the members and their addresses     roster     keeps the book up to date
+//!   directory  the members and their addresses     roster     keeps the directory up to date
 //!   service    answers the other nodes             report     publishes this node's address and labels
 //!   links      how the others are reached          forward    instructions and questions for the leader
 //!   reconcile  the leader makes the log's members those of the state, and hands over
@@ -11,18 +11,17 @@
 //!   semantics  whether the members can run a number of the semantics
 //!   ticks      work that is due without an instruction
 //!   bulk       pipes for data that is too large for the log
-//!   desk       questions about work that only some members do
+//!   peer_service  questions about work that only some members do
 //!   lines      the nodes that have another history since a recovery
-//!   office     checks before a leader proposes     clock      compares the voters' clocks
+//!   readiness  checks before a leader proposes     clock      compares the voters' clocks
 //! ```
 
 mod ballot;
-mod book;
 mod bulk;
 mod catch_up;
 mod clock;
 mod depart;
-mod desk;
+mod directory;
 pub(crate) mod divergence;
 mod forward;
 mod health;
@@ -34,9 +33,10 @@ mod lines;
 mod links;
 mod live;
 mod message;
-mod office;
+mod peer_service;
 mod prefetch;
 mod quorum;
+mod readiness;
 mod reconcile;
 mod report;
 pub(crate) mod reseed;
@@ -50,7 +50,6 @@ pub(crate) use ballot::run as hold_ballots;
 pub use bulk::Bulk;
 pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
-pub use desk::Desk;
 pub(crate) use divergence::run as compare;
 pub(crate) use health::run as watch_health;
 pub(crate) use join::begin;
@@ -58,10 +57,11 @@ pub use lines::OtherHistory;
 pub(crate) use lines::{Answer, knock, run as watch_lines};
 pub(crate) use links::Links;
 pub(crate) use live::{InLog, Live, LiveMember, SILENT_MS_MAX};
+pub use peer_service::PeerService;
 pub(crate) use prefetch::{APPENDED_MAX, may_stage, run as prefetch};
 pub(crate) use reconcile::run as reconcile;
 pub(crate) use report::run as report;
-pub(crate) use roster::{keep as keep_book, learn as learn_members};
+pub(crate) use roster::{keep as keep_directory, learn as learn_members};
 pub use semantics::MemberSemantics;
 pub(crate) use semantics::{left_behind, old_leader};
 pub(crate) use ticks::run as tick;
@@ -70,13 +70,13 @@ use crate::{
     Elsewhere, Guide, Realm, divergence::Divergence, halt::internal, observe::OBSERVER,
     realm::Core, replica::RealmLog, transfer::Outbox,
 };
-use althing_log::Standing;
+use althing_log::Leadership;
 use althing_machine::{Machine, Recovery};
 use althing_peers::{Peers, PeersConfig};
 use althing_protocol::{Error, PublicKey, RealmId, Result, SecretKey, check_address, v1};
 use althing_state::Store;
 use arc_swap::ArcSwapOption;
-use book::Book;
+use directory::MemberDirectory;
 use prost::Message;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -131,7 +131,7 @@ pub(crate) struct Cluster {
     pub(crate) received: watch::Sender<Option<(u64, u64)>>,
     leads: AtomicBool,
     /// Whether this node may propose, when it leads.
-    office: office::Office,
+    readiness: readiness::LeaderReadiness,
     /// The health of the other members.
     pub(crate) pulse: health::Pulse,
     /// The newest valid checkpoint whose entry this node has applied.
@@ -144,7 +144,7 @@ pub(crate) struct Cluster {
     pub(crate) guide: OnceLock<Guide>,
     /// The keeper of bulk data. Weak, because the keeper holds the realm.
     bulk: OnceLock<Weak<dyn Bulk>>,
-    desks: desk::Desks,
+    peer_services: peer_service::PeerServices,
     /// Set only while the realm runs, because the log refers back to the core.
     log: ArcSwapOption<RealmLog>,
 }
@@ -158,7 +158,7 @@ impl Cluster {
         outbox: Arc<Outbox>,
     ) -> Result<Self> {
         let me = member_of(store)?;
-        let book = book(store, machine, BTreeSet::new())?;
+        let directory = directory(store, machine, BTreeSet::new())?;
         let lines = lines::Lines::default();
         lines.own_is(Recovery::of(&store.view()).map_err(internal)?);
         Ok(Self {
@@ -166,21 +166,21 @@ impl Cluster {
             me,
             identity,
             changing: std::sync::Mutex::default(),
-            links: Links::new(realm, book, outbox),
+            links: Links::new(realm, directory, outbox),
             members_changed: watch::Sender::new(()),
             knocked: AtomicBool::new(false),
             fetching: Mutex::new(()),
             receiving: Mutex::new(()),
             received: watch::Sender::new(None),
             leads: AtomicBool::new(false),
-            office: office::Office::default(),
+            readiness: readiness::LeaderReadiness::default(),
             pulse: health::Pulse::default(),
             decided: watch::Sender::new(0),
             diverged: watch::Sender::new(None),
             ended: watch::Sender::new(None),
             guide: OnceLock::new(),
             bulk: OnceLock::new(),
-            desks: desk::Desks::default(),
+            peer_services: peer_service::PeerServices::default(),
             log: ArcSwapOption::empty(),
         })
     }
@@ -202,8 +202,8 @@ impl Cluster {
 
     /// The other members.
     fn others(&self) -> Vec<u64> {
-        let book = self.links.book();
-        book.current().map(|member| member.id).filter(|id| *id != self.me).collect()
+        let directory = self.links.directory();
+        directory.current().map(|member| member.id).filter(|id| *id != self.me).collect()
     }
 
     /// Whether this node is no member.
@@ -238,7 +238,7 @@ impl Cluster {
     }
 
     /// The leader and Raft's membership, as far as this node knows.
-    pub(crate) fn standing(&self) -> Result<Standing> {
+    pub(crate) fn standing(&self) -> Result<Leadership> {
         Ok(self.log()?.standing())
     }
 
@@ -273,7 +273,7 @@ impl Realm {
     ///
     /// # Errors
     /// `unavailable` while the realm starts or stops.
-    pub fn standing(&self) -> Result<Standing> {
+    pub fn standing(&self) -> Result<Leadership> {
         self.core.cluster.standing()
     }
 
@@ -305,10 +305,10 @@ fn members(store: &Store, machine: &Machine) -> Result<message::Members> {
     Ok(message::Members { as_of: view.applied().index, members })
 }
 
-fn book(store: &Store, machine: &Machine, in_log: BTreeSet<u64>) -> Result<Book> {
+fn directory(store: &Store, machine: &Machine, in_log: BTreeSet<u64>) -> Result<MemberDirectory> {
     let told = store.meta_get(TOLD).map_err(internal)?.unwrap_or_default();
     let told = message::Members::decode(told.as_slice()).map_err(internal)?;
-    Ok(Book::new(members(store, machine)?, told, in_log))
+    Ok(MemberDirectory::new(members(store, machine)?, told, in_log))
 }
 
 /// Records new addresses of members locally. A realm needs this when all its nodes have moved: the state has the old
@@ -320,7 +320,7 @@ pub(crate) fn meet_elsewhere(store: &Store, machine: &Machine, met: &[Elsewhere]
     if met.is_empty() {
         return Ok(());
     }
-    let mut known = book(store, machine, BTreeSet::new())?.into_members();
+    let mut known = directory(store, machine, BTreeSet::new())?.into_members();
     // These addresses override the state for `MEET_ENTRIES`, so that all nodes can report theirs.
     let as_of = known.as_of + MEET_ENTRIES;
     for Elsewhere { member: wanted, address } in met {

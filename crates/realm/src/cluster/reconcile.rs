@@ -5,7 +5,7 @@
 
 use super::live::SILENT_MS_MAX;
 use crate::{halt::internal, realm::Core};
-use althing_log::{Progress, Standing};
+use althing_log::{Leadership, Progress};
 use althing_protocol::{Result, v1};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -46,8 +46,8 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
         *heir = Heir::default();
         return Ok(());
     }
-    // Until `take_office` succeeds, the state may be stale.
-    if let Err(error) = core.take_office().await {
+    // Until `prepare_to_lead` succeeds, the state may be stale.
+    if let Err(error) = core.prepare_to_lead().await {
         tracing::debug!(%error, "members of the log wait");
         return Ok(());
     }
@@ -74,7 +74,7 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
     Ok(())
 }
 
-fn is_candidate(member: &v1::Member, standing: &Standing) -> bool {
+fn is_candidate(member: &v1::Member, standing: &Leadership) -> bool {
     member.is_voter() && !standing.members.voters.contains(&member.id)
 }
 
@@ -119,7 +119,7 @@ fn is_heard(progress: &Progress) -> bool {
 /// The voters stay unchanged while too few of the new set answer, because that set could decide nothing. Learners are
 /// still added meanwhile, and may complete the new quorum.
 fn wanted(
-    standing: &Standing,
+    standing: &Leadership,
     members: &[v1::Member],
     progress: &BTreeMap<u64, Progress>,
     last: u64,
@@ -153,7 +153,7 @@ impl Heir {
     /// this node, and has qualified for `STEADY`.
     fn after(
         &mut self,
-        standing: &Standing,
+        standing: &Leadership,
         members: &[v1::Member],
         progress: &BTreeMap<u64, Progress>,
         last: u64,
@@ -198,8 +198,8 @@ mod tests {
         v1::Member { id, role: role.into(), priority: 100, ..v1::Member::default() }
     }
 
-    fn standing(voters: &[u64], learners: &[u64]) -> Standing {
-        Standing {
+    fn standing(voters: &[u64], learners: &[u64]) -> Leadership {
+        Leadership {
             term: 1,
             leader: Some(1),
             leads: true,

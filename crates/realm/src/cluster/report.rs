@@ -154,7 +154,7 @@ mod tests {
             let member = v1::Member { id: id.into(), key: key.0.to_vec(), ..v1::Member::default() };
             let told = Members { as_of: u64::from(id) << 32, members: vec![member] };
             core.hear_of_members(told).await.unwrap();
-            let knows = || core.cluster.links.book().id(&key) == Some(id.into());
+            let knows = || core.cluster.links.directory().id(&key) == Some(id.into());
             until("what was told in the book", knows).await;
         }
         assert!(news(core).unwrap().is_some(), "it still waits to say that");

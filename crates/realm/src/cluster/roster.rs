@@ -1,12 +1,12 @@
-//! Updates the book from the state, Raft's membership, and the lists of other members.
+//! Updates the directory from the state, Raft's membership, and the lists of other members.
 //!
 //! A node that was away, or has just joined, may not know the leader's key. It then refuses the entries that would
 //! introduce that key. So it asks the known members for their lists while it hears no leader, and after an unknown key
 //! has sent a Raft message.
 
-use super::{book, kind, members, message::Members, number};
+use super::{directory, kind, members, message::Members, number};
 use crate::{halt::internal, realm::Core};
-use althing_log::Standing;
+use althing_log::Leadership;
 use althing_machine::Recovery;
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result, decode, limits::MEMBERS_MAX};
@@ -20,14 +20,14 @@ use std::{
 };
 use tokio::time::{MissedTickBehavior, interval};
 
-/// How often the book is compared with the log while no change is signalled.
+/// How often the directory is compared with the log while no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
 /// Pause between two requests for the list of members.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
 /// Timeout for a member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
-/// Has the book follow the state and the log. Runs until the log ends.
+/// Has the directory follow the state and the log. Runs until the log ends.
 pub(crate) async fn keep(core: Arc<Core>) {
     let Ok(mut standing) = core.cluster.log().map(|log| log.watch()) else { return };
     let mut changed = core.cluster.members_changed.subscribe();
@@ -37,7 +37,7 @@ pub(crate) async fn keep(core: Arc<Core>) {
     loop {
         let now = standing.now();
         core.cluster.leads.store(now.leads, Ordering::Relaxed);
-        is_old |= !core.cluster.links.book().is_of(&all(&now));
+        is_old |= !core.cluster.links.directory().is_of(&all(&now));
         if std::mem::take(&mut is_old)
             && let Err(error) = core.look_up_members(all(&now))
         {
@@ -80,7 +80,7 @@ pub(super) fn tell(core: &Core, body: &[u8]) -> Result<Bytes> {
 }
 
 /// Raft's voters and learners.
-fn all(standing: &Standing) -> BTreeSet<u64> {
+fn all(standing: &Leadership) -> BTreeSet<u64> {
     let members = &standing.members;
     members.voters.union(&members.learners).copied().collect()
 }
@@ -91,16 +91,16 @@ impl Core {
         members(&self.store, &self.machine)
     }
 
-    /// Rebuilds the book, and rereads the last recovery.
+    /// Rebuilds the directory, and rereads the last recovery.
     fn look_up_members(&self, in_log: BTreeSet<u64>) -> Result<()> {
         self.cluster.lines.own_is(Recovery::of(&self.store.view()).map_err(internal)?);
-        self.cluster.links.members_are(book(&self.store, &self.machine, in_log)?);
+        self.cluster.links.members_are(directory(&self.store, &self.machine, in_log)?);
         Ok(())
     }
 
     /// The last entry as of which this node knows the members.
     fn members_known(&self) -> u64 {
-        self.cluster.links.book().as_of().max(self.store.view().applied().index)
+        self.cluster.links.directory().as_of().max(self.store.view().applied().index)
     }
 
     async fn ask_for_members(self: &Arc<Self>) {
@@ -130,7 +130,7 @@ impl Core {
                 told.members.len()
             )));
         }
-        if told.as_of <= self.members_known() || !self.cluster.links.book().differs(&told) {
+        if told.as_of <= self.members_known() || !self.cluster.links.directory().differs(&told) {
             return Ok(());
         }
         let core = Arc::clone(self);
@@ -155,7 +155,7 @@ mod tests {
 
     fn knows(core: &Core, id: u64) -> bool {
         core.look_up_members(BTreeSet::new()).unwrap();
-        core.cluster.links.book().id(&key(id as u8).public()) == Some(id)
+        core.cluster.links.directory().id(&key(id as u8).public()) == Some(id)
     }
 
     #[tokio::test(flavor = "multi_thread")]

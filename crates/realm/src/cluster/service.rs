@@ -1,13 +1,13 @@
 //! Dispatches the requests of other nodes.
 
 use super::{
-    ballot, bulk, desk, divergence, images, join,
+    ballot, bulk, divergence, images, join,
     kind::{self, FOR_STRANGERS, OF_THE_LOG},
     links::exchange_here,
-    reseed, roster, snapshots,
+    peer_service, reseed, roster, snapshots,
 };
 use crate::realm::Core;
-use althing_peers::{Handler, Kind, Pipe, Standing};
+use althing_peers::{Handler, Kind, PeerRole, Pipe};
 use althing_protocol::{Error, PublicKey, RealmId, Result};
 use bytes::Bytes;
 use futures::{FutureExt, future::BoxFuture};
@@ -21,9 +21,9 @@ pub(super) const UNKNOWN: &str = "belongs to no member that this node knows";
 pub(crate) struct Service(pub(crate) Arc<Core>);
 
 impl Handler for Service {
-    fn standing(&self, key: &PublicKey) -> Result<Standing> {
-        match self.0.cluster.links.book().standing(key) {
-            Ok(Standing::Member) => Ok(Standing::Member),
+    fn standing(&self, key: &PublicKey) -> Result<PeerRole> {
+        match self.0.cluster.links.directory().standing(key) {
+            Ok(PeerRole::Member) => Ok(PeerRole::Member),
             standing => self.0.cluster.lines.refuse(key).map_or(standing, Err),
         }
     }
@@ -36,10 +36,10 @@ impl Handler for Service {
             )));
         }
         match self.standing(from)? {
-            Standing::Member => Ok(()),
-            Standing::Stranger if FOR_STRANGERS.contains(&kind) => Ok(()),
+            PeerRole::Member => Ok(()),
+            PeerRole::Stranger if FOR_STRANGERS.contains(&kind) => Ok(()),
             // The key may be a member that joined while this node was away. Only removed members are refused for good.
-            Standing::Stranger => {
+            PeerRole::Stranger => {
                 if OF_THE_LOG.contains(&kind) {
                     self.0.cluster.knocked.store(true, Ordering::Relaxed);
                 }
@@ -91,7 +91,7 @@ impl Handler for Service {
 impl Core {
     /// Raft id of the member with `key`.
     fn member(&self, key: &PublicKey) -> Result<u64> {
-        self.cluster.links.book().id(key).ok_or_else(|| stranger(key))
+        self.cluster.links.directory().id(key).ok_or_else(|| stranger(key))
     }
 }
 
@@ -123,7 +123,7 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
         kind::LIVE => Ok(core.live_told()?.encode_to_vec().into()),
         kind::TRANSFER => core.hand_over_for(&body).await,
         kind::MEMBERS => roster::tell(core, &body),
-        kind::DESK => desk::answer(core, body).await,
+        kind::SERVICE => peer_service::answer(core, body).await,
         kind::JOIN => join::admit(core, &from, &body).await,
         _ => Err(Error::invalid(format!(
             "message of kind {}: unknown to this node; run the same version on all nodes",

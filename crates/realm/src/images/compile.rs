@@ -1,7 +1,7 @@
 //! The thread that compiles. It never waits for the network: an image that is not here goes to the
 //! threads that fetch, and comes back with its bytes.
 
-use super::{Loaded, NodeImages, missing, shelf::Shelf};
+use super::{Loaded, NodeImages, image_cache::ImageCache, missing};
 use althing_blobs::BlobError;
 use althing_machine::Halt;
 use althing_protocol::Hash;
@@ -17,9 +17,9 @@ impl NodeImages {
     pub(super) fn compile_all(&self) {
         // The compiler's worker threads inherit this thread's low priority.
         crate::queries::yield_to_others();
-        let next = |shelf: &mut Shelf| {
-            let hash = shelf.queue.pop_front()?;
-            Some((hash, Arc::clone(&shelf.jobs.get(&hash)?.progress)))
+        let next = |image_cache: &mut ImageCache| {
+            let hash = image_cache.queue.pop_front()?;
+            Some((hash, Arc::clone(&image_cache.jobs.get(&hash)?.progress)))
         };
         while let Some((hash, progress)) = self.wait_for(next) {
             let compile = AssertUnwindSafe(|| self.compile(&hash, &progress));
@@ -27,9 +27,9 @@ impl NodeImages {
                 Some(Err(Halt::new(format!("image {hash}: the compiler panicked: a defect"))))
             });
             match loaded {
-                Some(loaded) => self.shelf().end(&hash, loaded),
-                None if self.source.get().is_some() => self.shelf().absent.push_back(hash),
-                None => self.shelf().end(&hash, Err(missing(&hash, ""))),
+                Some(loaded) => self.image_cache().end(&hash, loaded),
+                None if self.source.get().is_some() => self.image_cache().absent.push_back(hash),
+                None => self.image_cache().end(&hash, Err(missing(&hash, ""))),
             }
             self.changed.notify_all();
         }

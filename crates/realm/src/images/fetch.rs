@@ -1,7 +1,7 @@
 //! The two threads that bring absent images here. One serves only apply, so the image that apply
 //! waits for never queues behind another transfer.
 
-use super::{NodeImages, missing, shelf::Shelf};
+use super::{NodeImages, image_cache::ImageCache, missing};
 use althing_protocol::{Error, Hash, Result};
 use std::{
     collections::HashMap,
@@ -27,9 +27,9 @@ pub(crate) enum Lane {
 }
 
 impl Lane {
-    fn next(self, shelf: &Shelf) -> Option<Hash> {
-        let is_ours = |hash: &Hash| (shelf.waits_for == Some(*hash)) == (self == Self::Apply);
-        shelf.absent.iter().copied().find(is_ours)
+    fn next(self, image_cache: &ImageCache) -> Option<Hash> {
+        let is_ours = |hash: &Hash| (image_cache.waits_for == Some(*hash)) == (self == Self::Apply);
+        image_cache.absent.iter().copied().find(is_ours)
     }
 }
 
@@ -56,26 +56,29 @@ impl NodeImages {
     /// Fetches the absent images of one lane, until the realm ends. While apply waits for an image
     /// that is nowhere, the job of that image does not end.
     pub(super) fn fetch_all(&self, lane: Lane) {
-        while let Some(hash) = self.wait_for(|shelf| lane.next(shelf)) {
+        while let Some(hash) = self.wait_for(|image_cache| lane.next(image_cache)) {
             let fetched = self.fetch(&hash, lane);
-            let mut shelf = self.shelf();
+            let mut image_cache = self.image_cache();
             // The other lane may have been faster.
-            let Some(at) = shelf.absent.iter().position(|absent| *absent == hash) else { continue };
-            let is_awaited = shelf.waits_for == Some(hash) && !shelf.is_closed;
+            let Some(at) = image_cache.absent.iter().position(|absent| *absent == hash) else {
+                continue;
+            };
+            let is_awaited = image_cache.waits_for == Some(hash) && !image_cache.is_closed;
             match fetched {
-                Ok(()) if is_awaited => shelf.queue.push_front(hash),
-                Ok(()) => shelf.queue.push_back(hash),
+                Ok(()) if is_awaited => image_cache.queue.push_front(hash),
+                Ok(()) => image_cache.queue.push_back(hash),
                 Err(error) if is_awaited => {
                     tracing::warn!(%hash, %error, "apply waits for an image");
-                    shelf.is_nowhere = true;
-                    drop(self.changed.wait_timeout(shelf, ASK_AGAIN));
+                    image_cache.is_nowhere = true;
+                    drop(self.changed.wait_timeout(image_cache, ASK_AGAIN));
                     continue;
                 }
                 Err(error) => {
-                    shelf.end(&hash, Err(missing(&hash, &format!(", and {}", error.message))));
+                    image_cache
+                        .end(&hash, Err(missing(&hash, &format!(", and {}", error.message))));
                 }
             }
-            shelf.absent.remove(at);
+            image_cache.absent.remove(at);
             self.changed.notify_all();
         }
     }

@@ -1,6 +1,6 @@
 //! Carries commands out, and tidies up after the commands that no machine takes.
 
-use super::book::{self, Book, Record, Taken};
+use super::store::{self, CommandStore, Record, Taken};
 use super::{CommandState, Obey, REASON_CHARS_MAX, Report};
 use crate::time_of_entry;
 use althing_operations::{Freshness, text::on_one_line};
@@ -50,10 +50,10 @@ pub(crate) async fn carry_out(obey: Option<&Obey>, Taken { id, command, until }:
 }
 
 /// Carries out the commands that this node's own realm has for the machine called like `wish`.
-pub(crate) async fn serve(book: Book, wish: String, obey: Obey) {
+pub(crate) async fn serve(store: CommandStore, wish: String, obey: Obey) {
     let (mut unrecorded, mut was_told) = (None, None);
     loop {
-        let Err(error) = follow(&book, &wish, &obey, &mut unrecorded).await;
+        let Err(error) = follow(&store, &wish, &obey, &mut unrecorded).await;
         if was_told.as_ref() != Some(&error.message) {
             tracing::warn!(reason = error.message, "commands for this machine wait");
         }
@@ -63,22 +63,22 @@ pub(crate) async fn serve(book: Book, wish: String, obey: Obey) {
 }
 
 async fn follow(
-    book: &Book,
+    store: &CommandStore,
     wish: &str,
     obey: &Obey,
     unrecorded: &mut Option<Report>,
 ) -> Result<Infallible> {
     // The claim tells all nodes that this machine has a board, also if no plugin measures.
-    let node = claim(&book.realm, &book.secret, wish).await?;
-    let mut applied = book.realm.applied();
+    let node = claim(&store.realm, &store.secret, wish).await?;
+    let mut applied = store.realm.applied();
     loop {
         if let Some(report) = unrecorded {
-            book.finish(&node, report).await?;
+            store.finish(&node, report).await?;
             *unrecorded = None;
         }
         applied.mark_unchanged();
-        if let Some(waiting) = book.waiting(&node).await?.into_iter().next()
-            && let Some(taken) = book.take(waiting).await?
+        if let Some(waiting) = store.waiting(&node).await?.into_iter().next()
+            && let Some(taken) = store.take(waiting).await?
         {
             *unrecorded = Some(carry_out(Some(obey), taken).await);
             continue;
@@ -89,21 +89,22 @@ async fn follow(
 }
 
 /// While this node leads, drops late commands and deletes old records.
-pub(crate) async fn sweep(book: Book) {
+pub(crate) async fn sweep(store: CommandStore) {
     loop {
         sleep(SWEEP_EVERY).await;
-        if book.realm.leads()
-            && let Err(error) = async { book.sweep(book.realm.grants()?.1).await }.await
+        if store.realm.leads()
+            && let Err(error) = async { store.sweep(store.realm.grants()?.1).await }.await
         {
             tracing::debug!(%error, "old commands stay for now");
         }
     }
 }
 
-impl Book {
+impl CommandStore {
     pub(crate) async fn sweep(&self, now_us: u64) -> Result<()> {
         let view = self.realm.view(Freshness::Local).await?;
-        let read = blocking(move || Ok((book::waiting(&view, None)?, book::records(&view, None)?)));
+        let read =
+            blocking(move || Ok((store::waiting(&view, None)?, store::records(&view, None)?)));
         let (waiting, records) = read.await?;
         for waiting in waiting {
             let sent_us = time_of_entry(&self.realm, waiting.id).await;
@@ -128,7 +129,7 @@ impl Book {
             newest_first.filter(|(place, record)| *place >= RECORDS_MAX || is_old(record))
         });
         let old: Vec<_> =
-            old.map(|(_, it)| book::delete(&book::record_key(&it.node, it.id))).collect();
+            old.map(|(_, it)| store::delete(&store::record_key(&it.node, it.id))).collect();
         for some in old.chunks(limits::TXN_OPS_MAX) {
             self.change(None, some.to_vec()).await?;
         }

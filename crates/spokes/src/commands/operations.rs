@@ -1,7 +1,7 @@
 //! Sends commands, and tells their results.
 
-use super::book::{self, Asked, Record, Waiting};
 use super::obey::{RECORD_AGE_US_MAX, RECORDS_MAX};
+use super::store::{self, Asked, Record, Waiting};
 use super::{Command, CommandState, ROOT, missing_grants};
 use crate::time_of_entry;
 use althing_operations::{Context, GrantNeeded, Need, Operation, text::on_one_line, with};
@@ -156,7 +156,7 @@ pub(crate) fn operations(realm: &Arc<Realm>, key: PublicKey) -> Vec<Operation> {
             "Tells the result of a command, to each caller that may send such a command.",
             put(),
             |input: &ShowInput| {
-                Ok(Need::new(SYS, "put").at(book::key(name(&input.node)?, &input.device)))
+                Ok(Need::new(SYS, "put").at(store::key(name(&input.node)?, &input.device)))
             },
             with(&reader, Reader::show),
         )
@@ -193,10 +193,10 @@ fn led(input: LedInput) -> Result<Vec<v1::Instruction>> {
 fn plan(node: &str, command: Command, within_ms: Option<u64>) -> Result<Vec<v1::Instruction>> {
     let asked = Asked { command, within_ms: within_ms.unwrap_or(WITHIN_MS_DEFAULT) };
     asked.check()?;
-    Ok(vec![sys::put(book::key(name(node)?, &asked.command.device()), json!(asked).to_string())])
+    Ok(vec![sys::put(store::key(name(node)?, &asked.command.device()), json!(asked).to_string())])
 }
 
-/// No machine's name begins with a hyphen, and such a key would lie before all that `book::waiting` reads.
+/// No machine's name begins with a hyphen, and such a key would lie before all that `store::waiting` reads.
 fn name(node: &str) -> Result<&str> {
     if is_name(node) && !node.starts_with('-') {
         return Ok(node);
@@ -256,7 +256,7 @@ impl Reader {
             holders.map(|it| Target { is_spoke: it.note.is_some(), name: it.name }).collect();
         let all = self.commands(&context, input.node).await?;
         let check = ReadCheck::of_list(&self.realm, &context, ROOT)?;
-        let mut commands = check.filter(all, |it| book::key(&it.node, &it.device));
+        let mut commands = check.filter(all, |it| store::key(&it.node, &it.device));
         commands.truncate(LISTED_MAX);
         Ok(Commands { machines, commands })
     }
@@ -265,7 +265,7 @@ impl Reader {
     async fn commands(&self, context: &Context, node: Option<String>) -> Result<Vec<CommandShown>> {
         let (view, (_, now_us)) = (self.realm.view(context.read).await?, self.realm.grants()?);
         let read = blocking(move || {
-            Ok((book::waiting(&view, node.as_deref())?, book::records(&view, node.as_deref())?))
+            Ok((store::waiting(&view, node.as_deref())?, store::records(&view, node.as_deref())?))
         });
         let (waiting, mut records) = read.await?;
         let reason = missing_grants(&self.realm, &self.key)

@@ -133,9 +133,9 @@ async fn commands_that_nobody_fetches_end_and_old_records_are_deleted() {
     for index in 0..40 {
         send(&node, "led", json!({"node": "gone", "index": index})).await;
     }
-    let book = Book { realm: Arc::clone(&hub.realm), secret: key(HUB) };
+    let store = CommandStore { realm: Arc::clone(&hub.realm), secret: key(HUB) };
     for (hours, count) in [(1, 40), (1, 32), (25, 0)] {
-        book.sweep(now_us() + hours * 3_600_000_000).await.unwrap();
+        store.sweep(now_us() + hours * 3_600_000_000).await.unwrap();
         let listed = call(&node, "query:command.list.v1", json!({})).await;
         let commands = listed["commands"].as_array().unwrap();
         assert_eq!(commands.iter().filter(|command| command["state"] == "late").count(), count);

@@ -108,7 +108,7 @@ async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_g
         althing_realm::kv::first(&view, prefix, prefix.as_bytes()).unwrap()
     };
     assert!(raw().await.is_some());
-    let restarted = Hub::new(Book { realm: Arc::clone(&anew.realm), secret: key(HUB) });
+    let restarted = Hub::new(CommandStore { realm: Arc::clone(&anew.realm), secret: key(HUB) });
     restarted.tidy(&mut BTreeMap::new(), now_us() + 9 * 24 * HOUR_US).await.unwrap();
     assert_eq!(raw().await, None);
 }

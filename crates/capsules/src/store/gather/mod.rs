@@ -64,7 +64,7 @@ impl Store {
     }
 
     pub(super) async fn gather(&self, trail: &Trail, name: Hash) -> Result<Option<Gathered>> {
-        if let Ok(Some(bytes)) = self.shelf.read(Part::copy(name)).await {
+        if let Ok(Some(bytes)) = self.local_chunks.read(Part::copy(name)).await {
             return Ok(Some(Gathered { bytes, damaged: Vec::new() }));
         }
         let _place = turn(&self.fetches, "fetches of chunks").await?;
@@ -143,9 +143,9 @@ impl<'a> Search<'a> {
     /// Takes the parts of this node. Gives the forms of its damaged files.
     async fn read_here(&mut self) -> Vec<Form> {
         let (store, mut damaged) = (self.store, Vec::new());
-        let forms = store.shelf.forms(vec![self.name]).await;
+        let forms = store.local_chunks.forms(vec![self.name]).await;
         for form in forms.map_err(|error| self.failure = Some(error)).unwrap_or_default().concat() {
-            match store.shelf.read(Part { name: self.name, form }).await {
+            match store.local_chunks.read(Part { name: self.name, form }).await {
                 Ok(Some(bytes)) => drop(self.parts.insert(form, (store.realm.me(), bytes.into()))),
                 unread => {
                     damaged.push(form);

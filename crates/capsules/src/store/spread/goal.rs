@@ -5,11 +5,11 @@ use althing_protocol::{Error, Result};
 use std::collections::BTreeSet;
 
 /// A member, and a form that it keeps.
-pub(super) type Seat = (u64, Form);
+pub(super) type Assignment = (u64, Form);
 
 pub(super) struct Goal {
     /// The sends that a put begins with.
-    pub(super) seats: Vec<Seat>,
+    pub(super) assignments: Vec<Assignment>,
     need: Need,
     /// The members that may stand in, those of the layout first.
     reserve: Vec<u64>,
@@ -27,8 +27,8 @@ enum Need {
 impl Goal {
     pub(super) fn of_keepers(keepers: Vec<u64>) -> Self {
         let need = Need::Copies(keepers.len() / 2 + 1);
-        let seats = keepers.into_iter().map(|keeper| (keeper, Form::Copy)).collect();
-        Self { seats, need, reserve: Vec::new() }
+        let assignments = keepers.into_iter().map(|keeper| (keeper, Form::Copy)).collect();
+        Self { assignments, need, reserve: Vec::new() }
     }
 
     /// `willing` has all members that offer to keep chunks.
@@ -41,48 +41,57 @@ impl Goal {
         };
         let others = willing.iter().filter(|member| !layout.members.contains(member));
         let reserve = layout.members.iter().chain(others).copied().collect();
-        Ok(Self { seats: layout.forms(is_list).collect(), need, reserve })
+        Ok(Self { assignments: layout.forms(is_list).collect(), need, reserve })
     }
 
-    fn is_met(&self, seats: &[Seat]) -> bool {
+    fn is_met(&self, assignments: &[Assignment]) -> bool {
         match self.need {
-            Need::Copies(count) | Need::List(count) => seats.len() >= count,
-            Need::Shards => outlives_any_one(seats),
+            Need::Copies(count) | Need::List(count) => assignments.len() >= count,
+            Need::Shards => outlives_any_one(assignments),
         }
     }
 
     /// A missing shard costs a whole chunk to rebuild. So a put of shards waits for all members that are not late.
-    pub(super) fn is_over(&self, flushed: &[Seat], are_the_rest_late: bool) -> bool {
+    pub(super) fn is_over(&self, flushed: &[Assignment], are_the_rest_late: bool) -> bool {
         self.is_met(flushed) && (are_the_rest_late || matches!(self.need, Need::Copies(_)))
     }
 
     /// Whether `flushed` will do if no further member takes anything. Then the shards have no more to spare either.
-    pub(super) fn is_bearable(&self, flushed: &[Seat]) -> bool {
+    pub(super) fn is_bearable(&self, flushed: &[Assignment]) -> bool {
         matches!(self.need, Need::List(_)) && outlives_any_one(flushed)
     }
 
     /// If `hoped` falls short and stand-ins can make up for it, one more send.
     /// Shards on further members come before whole copies.
-    pub(super) fn stand_in(&self, hoped: &[Seat], is_fit: impl Fn(u64) -> bool) -> Option<Seat> {
+    pub(super) fn stand_in(
+        &self,
+        hoped: &[Assignment],
+        is_fit: impl Fn(u64) -> bool,
+    ) -> Option<Assignment> {
         if self.is_met(hoped) {
             return None;
         }
         let fit = || self.reserve.iter().copied().filter(|member| is_fit(*member));
-        let idle = fit().filter(|member| hoped.iter().all(|seat| seat.0 != *member));
+        let idle = fit().filter(|member| hoped.iter().all(|assignment| assignment.0 != *member));
         let is_missing = |form: &Form| *form != Form::Copy && hoped.iter().all(|it| it.1 != *form);
-        let missing = self.seats.iter().map(|seat| seat.1).filter(is_missing);
+        let missing = self.assignments.iter().map(|assignment| assignment.1).filter(is_missing);
         let shards: Vec<_> = idle.zip(missing).collect();
         if !shards.is_empty() && self.is_met(&[hoped, &shards].concat()) {
             return shards.first().copied();
         }
-        let copies = fit().map(|member| (member, Form::Copy)).filter(|seat| !hoped.contains(seat));
+        let copies = fit()
+            .map(|member| (member, Form::Copy))
+            .filter(|assignment| !hoped.contains(assignment));
         let all: Vec<_> = hoped.iter().copied().chain(copies).collect();
         all.get(hoped.len()).copied().filter(|_| self.is_met(&all) || self.is_bearable(&all))
     }
 
     /// `last` is the error of the last member that failed.
-    pub(super) fn missed(&self, flushed: &[Seat], last: Error) -> Error {
-        let (all, got) = (self.seats.len(), BTreeSet::from_iter(flushed.iter().map(|seat| seat.0)));
+    pub(super) fn missed(&self, flushed: &[Assignment], last: Error) -> Error {
+        let (all, got) = (
+            self.assignments.len(),
+            BTreeSet::from_iter(flushed.iter().map(|assignment| assignment.0)),
+        );
         let lack = match self.need {
             _ if all <= 1 => return last,
             Need::Copies(count) => format!("copies: a put needs {count} of {all}"),
@@ -94,9 +103,15 @@ impl Goal {
     }
 }
 
-fn outlives_any_one(seats: &[Seat]) -> bool {
-    let without = |dead| seats.iter().filter(move |seat| seat.0 != dead).map(|seat| seat.1);
-    !seats.is_empty() && seats.iter().all(|seat| Form::suffice(without(seat.0)))
+fn outlives_any_one(assignments: &[Assignment]) -> bool {
+    let without = |dead| {
+        assignments
+            .iter()
+            .filter(move |assignment| assignment.0 != dead)
+            .map(|assignment| assignment.1)
+    };
+    !assignments.is_empty()
+        && assignments.iter().all(|assignment| Form::suffice(without(assignment.0)))
 }
 
 #[cfg(test)]
@@ -114,12 +129,12 @@ mod tests {
 
     /// The stand-ins while `away` take nothing. None if the put fails.
     fn stand_ins(goal: &Goal, away: &[u64]) -> Option<String> {
-        let mut flushed = goal.seats.clone();
-        flushed.retain(|seat| !away.contains(&seat.0));
+        let mut flushed = goal.assignments.clone();
+        flushed.retain(|assignment| !away.contains(&assignment.0));
         let mut added = Vec::new();
-        while let Some(seat) = goal.stand_in(&flushed, |member| !away.contains(&member)) {
-            added.push(format!("{} on {}", seat.1, seat.0));
-            flushed.push(seat);
+        while let Some(assignment) = goal.stand_in(&flushed, |member| !away.contains(&member)) {
+            added.push(format!("{} on {}", assignment.1, assignment.0));
+            flushed.push(assignment);
         }
         (goal.is_over(&flushed, true) || goal.is_bearable(&flushed)).then(|| added.join(", "))
     }
@@ -155,7 +170,13 @@ mod tests {
     #[test]
     fn as_many_shards_as_the_data_are_not_acknowledged() {
         let goal = goal((4, 2), false, 6);
-        assert!(!goal.is_over(&goal.seats[..4], true) && !goal.is_bearable(&goal.seats[..4]));
-        assert!(goal.is_over(&goal.seats[..5], true) && !goal.is_over(&goal.seats[..5], false));
+        assert!(
+            !goal.is_over(&goal.assignments[..4], true)
+                && !goal.is_bearable(&goal.assignments[..4])
+        );
+        assert!(
+            goal.is_over(&goal.assignments[..5], true)
+                && !goal.is_over(&goal.assignments[..5], false)
+        );
     }
 }

@@ -7,7 +7,7 @@ use crate::{Layout, layout::Form};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
-use goal::{Goal, Seat};
+use goal::{Assignment, Goal};
 use std::sync::Arc;
 use tokio::time::Instant;
 
@@ -25,7 +25,7 @@ impl Store {
             Some(layout) => Goal::of_layout(layout, is_list, &placement.willing)?,
             None => Goal::of_keepers(placement.keepers),
         };
-        let mut forms: Vec<_> = goal.seats.iter().map(|(_, form)| *form).collect();
+        let mut forms: Vec<_> = goal.assignments.iter().map(|(_, form)| *form).collect();
         forms.push(Form::Copy);
         forms.dedup();
         let batch = Batch {
@@ -45,15 +45,15 @@ struct Batch<'a> {
     store: &'a Arc<Store>,
     /// For each chunk, its parts in all forms that a member may get.
     parts: Vec<Vec<(Part, Bytes)>>,
-    sends: FuturesUnordered<BoxFuture<'static, (Seat, Result<()>)>>,
-    running: Vec<(Seat, Instant)>,
-    flushed: Vec<Seat>,
+    sends: FuturesUnordered<BoxFuture<'static, (Assignment, Result<()>)>>,
+    running: Vec<(Assignment, Instant)>,
+    flushed: Vec<Assignment>,
     failed: Vec<u64>,
 }
 
 impl Batch<'_> {
     async fn reach(mut self, goal: &Goal) -> Result<()> {
-        goal.seats.iter().for_each(|seat| self.send(*seat));
+        goal.assignments.iter().for_each(|assignment| self.send(*assignment));
         let mut last = Error::conflict("no member keeps capsules; set capsules.keep = true on one");
         loop {
             let (prompt, deadline) = self.prompt();
@@ -61,8 +61,10 @@ impl Batch<'_> {
                 return Ok(());
             }
             let hoped = [&self.flushed[..], &prompt].concat();
-            if let Some(seat) = goal.stand_in(&hoped, |member| self.may_stand_in(member, &prompt)) {
-                self.send(seat);
+            if let Some(assignment) =
+                goal.stand_in(&hoped, |member| self.may_stand_in(member, &prompt))
+            {
+                self.send(assignment);
                 continue;
             }
             if prompt.is_empty() && goal.is_bearable(&self.flushed) {
@@ -72,32 +74,34 @@ impl Batch<'_> {
                 ended = self.sends.next() => ended,
                 () = until(deadline) => continue,
             };
-            let Some((seat, sent)) = ended else { return Err(goal.missed(&self.flushed, last)) };
-            self.running.retain(|(running, _)| *running != seat);
+            let Some((assignment, sent)) = ended else {
+                return Err(goal.missed(&self.flushed, last));
+            };
+            self.running.retain(|(running, _)| *running != assignment);
             match sent {
-                Ok(()) => self.flushed.push(seat),
+                Ok(()) => self.flushed.push(assignment),
                 Err(error) => {
-                    self.failed.push(seat.0);
+                    self.failed.push(assignment.0);
                     last = error;
                 }
             }
         }
     }
 
-    fn send(&mut self, seat @ (member, form): Seat) {
+    fn send(&mut self, assignment @ (member, form): Assignment) {
         let parts = self.parts.iter().flatten().filter(|(part, _)| part.form == form);
         let send = Arc::clone(self.store).send_in_turn(member, parts.cloned().collect());
-        self.sends.push(send.map(move |sent| (seat, sent)).boxed());
-        self.running.push((seat, Instant::now()));
+        self.sends.push(send.map(move |sent| (assignment, sent)).boxed());
+        self.running.push((assignment, Instant::now()));
     }
 
     /// The running sends that are not late, and the time at which the first of them will be. A late send goes on.
-    fn prompt(&self) -> (Vec<Seat>, Option<Instant>) {
+    fn prompt(&self) -> (Vec<Assignment>, Option<Instant>) {
         let (mut prompt, mut deadlines) = (Vec::new(), Vec::new());
-        for &(seat @ (member, _), begun) in &self.running {
+        for &(assignment @ (member, _), begun) in &self.running {
             let deadline = self.store.pulses.write_deadline(member, begun);
             if deadline > Instant::now() {
-                prompt.push(seat);
+                prompt.push(assignment);
                 deadlines.push(deadline);
             } else {
                 self.store.pulses.suspect(member);
@@ -107,8 +111,10 @@ impl Batch<'_> {
     }
 
     /// A member that has failed or is late with this batch gets no more of it.
-    fn may_stand_in(&self, member: u64, prompt: &[Seat]) -> bool {
-        let is_late = |(seat, _): &(Seat, Instant)| seat.0 == member && !prompt.contains(seat);
+    fn may_stand_in(&self, member: u64, prompt: &[Assignment]) -> bool {
+        let is_late = |(assignment, _): &(Assignment, Instant)| {
+            assignment.0 == member && !prompt.contains(assignment)
+        };
         !self.failed.contains(&member) && !self.running.iter().any(is_late)
     }
 }

@@ -1,8 +1,8 @@
 //! From a word on the command line to a package.
 
 use crate::{
-    commands::build::component, context::Context, package::extension::Package, shipped::Shelf,
-    signature::Signature,
+    commands::build::component, context::Context, package::extension::Package,
+    shipped::ShippedPackages, signature::Signature,
 };
 use althing_protocol::Result;
 use std::path::{Path, PathBuf};
@@ -24,7 +24,7 @@ pub(super) struct Files {
 impl Files {
     /// The package that `source` names. Sources are built first.
     pub(super) async fn package(&self, context: &Context, source: &Path) -> Result<Package> {
-        let file = component(context, Shelf::EXTENSIONS, source).await?;
+        let file = component(context, ShippedPackages::EXTENSIONS, source).await?;
         let mut package = Package::unsigned(&file, self.manifest.as_deref(), self.name.as_deref())?;
         package.signature = Signature::find(&file, self.signature.as_deref(), package.claim())?;
         Ok(package)

@@ -8,7 +8,7 @@ use crate::{
     },
     context::Context,
     exit::Outcome,
-    shipped::Shelf,
+    shipped::ShippedPackages,
 };
 use althing_capsules::{limits::METADATA_BYTES_MAX, path};
 use althing_packaging::{ManifestFile, Patience, is_task};
@@ -55,7 +55,7 @@ pub(crate) struct Uninstall {
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     // A node that is down should not cost a build first.
     let remote = context.remote().await?;
-    let file = component(context, Shelf::TASKS, &args.source).await?;
+    let file = component(context, ShippedPackages::TASKS, &args.source).await?;
     let Package { name, bytes, metadata } =
         blocking(move || Package::read(&file, args.name)).await?;
     let path = package_path(name.as_str());

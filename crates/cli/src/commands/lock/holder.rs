@@ -1,6 +1,6 @@
 //! The lease of `althing lock`: the wait for the name, the renewals, and the time that is left.
 
-use super::{Args, guard::Deadline, seat::Seat};
+use super::{Args, guard::Deadline, lock_folder::LockFolder};
 use crate::{
     answer,
     context::{ANSWER_WAIT, Context},
@@ -47,7 +47,8 @@ impl<'a> Holder<'a> {
         let input = json!({ "name": args.name, "ttl_us": ttl_us, "note": args.note()? });
         // A connection that signs holds the key's kept session, which the command may need.
         let client = Some(context.remote().await?.client).filter(|it| it.author().is_none());
-        let mut link = Link { context, client, seat: Seat::take(context), turn: 0, acquires: 0 };
+        let mut link =
+            Link { context, client, lock_folder: LockFolder::take(context), turn: 0, acquires: 0 };
         let patience = if args.no_wait { Some(Duration::ZERO) } else { args.wait };
         let (begun, mut told, mut has_last_look) = (uptime::now(), None, true);
         loop {
@@ -160,7 +161,7 @@ fn is_worth_waiting(error: &Error) -> bool {
 struct Link<'a> {
     context: &'a Context,
     client: Option<Client>,
-    seat: Option<Seat>,
+    lock_folder: Option<LockFolder>,
     turn: usize,
     /// The acquires that were sent.
     acquires: u32,
@@ -219,8 +220,8 @@ impl Link<'_> {
 
     async fn connect(&mut self) -> Result<Client> {
         // After a write without an answer, the same session could repeat the outcome of an older renewal.
-        let seat = self.seat.as_ref().filter(|_| self.acquires == 0);
-        let session_file = seat.map(|seat| seat.session_file.clone());
+        let lock_folder = self.lock_folder.as_ref().filter(|_| self.acquires == 0);
+        let session_file = lock_folder.map(|lock_folder| lock_folder.session_file.clone());
         let options = Options { answer_timeout: ANSWER_WAIT, session_file, ..Options::default() };
         // A node that has started again may have another port.
         let (nodes, signer) = (self.context.endpoints()?, self.context.signer()?);

@@ -9,7 +9,7 @@
 
 mod guard;
 mod holder;
-mod seat;
+mod lock_folder;
 mod signals;
 
 pub(crate) use guard::serve_if_guard;

@@ -120,8 +120,8 @@ fn a_stop_costs_no_attempt_and_keeps_checkpoint_and_log() {
     }
     output(&world.run(&desktop(), failing(held, Cause::WorkerStops)));
     assert_eq!(ids(&world.claim(&laptop(), 1)), [1]);
-    assert_eq!(Books::of(&world.view()).checkpoint(1).unwrap(), report.checkpoint);
-    let log = Books::of(&world.view()).log(1).unwrap();
+    assert_eq!(JobTables::of(&world.view()).checkpoint(1).unwrap(), report.checkpoint);
+    let log = JobTables::of(&world.view()).log(1).unwrap();
     assert_eq!((log.offset, log.text.len()), (24_000 - 16_383, 16_383));
 }
 

@@ -8,7 +8,7 @@ mod requests;
 mod schedules;
 
 use crate::common::{World, failure, founder, grant, key, output};
-use althing_machine::{Due, jobs::Books};
+use althing_machine::{Due, jobs::JobTables};
 use althing_protocol::{SecretKey, jobs, v1};
 use prost::Message;
 use v1::{JobState, job_moment::Moment, job_requirement::Test};
@@ -136,11 +136,11 @@ impl World {
     }
 
     fn job(&self, id: u64) -> v1::Job {
-        Books::of(&self.view()).job(id).unwrap().unwrap()
+        JobTables::of(&self.view()).job(id).unwrap().unwrap()
     }
 
     fn jobs_in(&self, state: JobState) -> u64 {
-        Books::of(&self.view()).totals().unwrap().counts.unwrap_or_default().of(state)
+        JobTables::of(&self.view()).totals().unwrap().counts.unwrap_or_default().of(state)
     }
 
     /// Lets time pass, and ticks as a leader does. Gives the topics of the events.

@@ -38,7 +38,7 @@ fn jobs_that_a_worker_cannot_take_are_not_in_its_way() {
 fn a_place_for_each_job_makes_no_lane_for_each_job() {
     let mut world = house();
     let asked: Vec<_> = (0..40).map(|n| world.ask(&asking(to(&format!("/out/{n}"))))).collect();
-    assert_eq!(Books::of(&world.view()).lanes().unwrap().len(), 17);
+    assert_eq!(JobTables::of(&world.view()).lanes().unwrap().len(), 17);
     assert_eq!(ids(&world.claim(&desktop(), 40)), asked);
 }
 

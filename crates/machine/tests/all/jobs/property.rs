@@ -7,7 +7,7 @@ use althing_state::{Order, Range};
 use v1::job_fail::Cause;
 
 fn step(world: &mut World, attempts: &mut Vec<v1::JobHeld>, lots: [u64; 32]) {
-    let last_id = Books::of(&world.view()).totals().unwrap().last_id;
+    let last_id = JobTables::of(&world.view()).totals().unwrap().last_id;
     let recent = |lot: u64| last_id.saturating_sub(lot % 8);
     let held = attempts.iter().rev().nth(lots[1] as usize % 3).copied().unwrap_or_default();
     let causes = [Cause::Passing, Cause::Permanent, Cause::WorkerStops];
@@ -39,23 +39,23 @@ fn step(world: &mut World, attempts: &mut Vec<v1::JobHeld>, lots: [u64; 32]) {
     world.run(&author, instruction);
 }
 
-fn audit(books: Books<'_>) {
-    let list = |listed| books.page(listed, Order::Ascending, None, usize::MAX).unwrap().jobs;
+fn audit(tables: JobTables<'_>) {
+    let list = |listed| tables.page(listed, Order::Ascending, None, usize::MAX).unwrap().jobs;
     let all = list(Listed::All);
     let count =
         |test: &dyn Fn(&v1::Job) -> bool| all.iter().filter(|(_, job)| test(job)).count() as u64;
-    let counts = books.totals().unwrap().counts.unwrap_or_default();
+    let counts = tables.totals().unwrap().counts.unwrap_or_default();
     for state in JobState::OPEN.into_iter().chain(JobState::ENDS) {
         let expected = count(&|job| job.state() == state);
         assert_eq!([counts.of(state), list(Listed::State(state)).len() as u64], [expected; 2]);
     }
-    for (key, lane) in books.lanes().unwrap() {
+    for (key, lane) in tables.lanes().unwrap() {
         let of = |state| count(&|job| job.lane == key && job.state() == state);
         assert_eq!(
             (lane.open, lane.running),
             (count(&|job| job.lane == key), of(JobState::Running))
         );
-        let reached = books.front(&key, &lane, usize::MAX).unwrap().len() as u64;
+        let reached = tables.front(&key, &lane, usize::MAX).unwrap().len() as u64;
         assert_eq!([lane.queued, reached], [of(JobState::Queued); 2]);
     }
 }
@@ -69,7 +69,7 @@ fn the_books_stay_right() {
         for number in 0..250 {
             let lots = Hash::of(format!("{seed} {number}").as_bytes()).0.map(u64::from);
             step(&mut world, &mut attempts, lots);
-            audit(Books::of(&world.view()));
+            audit(JobTables::of(&world.view()));
         }
         for _ in 0..20 {
             world.claim(&desktop(), 99).into_iter().for_each(|held| world.finish(held));
@@ -82,7 +82,7 @@ fn the_books_stay_right() {
             let page = view.range(&format!("jobs.{space}"), Range::of_prefix(b""), 1, 1).unwrap();
             assert_eq!(page.pairs, [], "{space} with seed {seed}");
         }
-        assert_eq!(Books::of(&view).totals().unwrap().load, Some(v1::JobLoad::default()));
+        assert_eq!(JobTables::of(&view).totals().unwrap().load, Some(v1::JobLoad::default()));
         assert_eq!(world.machine.due(&view, world.now_us).unwrap(), Due::Never);
     }
 }

@@ -53,9 +53,13 @@ fn successes_push_no_dead_letter_out_and_a_group_keeps_counting() {
     attempts[1..].iter().for_each(|held| world.finish(*held));
     world.pass(SECOND);
     let view = world.view();
-    let kept: Vec<_> = (1..=6).filter(|id| Books::of(&view).job(*id).unwrap().is_some()).collect();
+    let kept: Vec<_> =
+        (1..=6).filter(|id| JobTables::of(&view).job(*id).unwrap().is_some()).collect();
     assert_eq!(kept, [1, 5, 6]);
-    assert_eq!(Books::of(&view).group("g").unwrap().unwrap().counts.unwrap().of(JobState::Done), 5);
+    assert_eq!(
+        JobTables::of(&view).group("g").unwrap().unwrap().counts.unwrap().of(JobState::Done),
+        5
+    );
 }
 
 #[test]

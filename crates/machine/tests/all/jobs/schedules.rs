@@ -63,6 +63,6 @@ fn a_schedule_acts_only_while_its_author_may() {
     world.refuses(&laptop(), jobs::unschedule("tidy"), "sys/jobs.manage");
     output(&world.run(&founder(), sys::revoke(granted)));
     assert_eq!(world.pass(HOUR).len(), 0);
-    let row = Books::of(&world.view()).schedules().unwrap().remove(0);
+    let row = JobTables::of(&world.view()).schedules().unwrap().remove(0);
     assert!(row.is_refused && row.skipped.contains("sys/jobs.schedule"), "{row:?}");
 }

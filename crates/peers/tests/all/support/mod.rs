@@ -4,7 +4,7 @@
 pub(crate) mod proxy;
 pub(crate) mod raw;
 
-use althing_peers::{Handler, Kind, Peer, Peers, PeersConfig, Pipe, Standing};
+use althing_peers::{Handler, Kind, Peer, PeerRole, Peers, PeersConfig, Pipe};
 use althing_protocol::{Error, PublicKey, RealmId, SecretKey};
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -78,17 +78,17 @@ impl Does {
 }
 
 impl Handler for Does {
-    fn standing(&self, key: &PublicKey) -> Result<Standing, Error> {
+    fn standing(&self, key: &PublicKey) -> Result<PeerRole, Error> {
         if self.removed.lock().unwrap().contains(key) {
             return Err(Error::denied(format!("node {key}: was removed; join with a new key")));
         }
         let member = self.members.lock().unwrap().contains(key);
-        Ok(if member { Standing::Member } else { Standing::Stranger })
+        Ok(if member { PeerRole::Member } else { PeerRole::Stranger })
     }
 
     fn admits(&self, from: &PublicKey, _: &RealmId, kind: Kind) -> Result<(), Error> {
         match self.standing(from)? {
-            Standing::Stranger if kind != JOIN => {
+            PeerRole::Stranger if kind != JOIN => {
                 Err(Error::denied(format!("node {from}: is no member; join first")))
             }
             _ => Ok(()),

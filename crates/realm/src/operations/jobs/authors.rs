@@ -35,7 +35,7 @@ impl Realm {
 
 fn counts(queue: &Queue) -> Result<BTreeMap<PublicKey, u64>, Fault> {
     let mut counts = BTreeMap::new();
-    for (key, lane) in queue.books().lanes()? {
+    for (key, lane) in queue.tables().lanes()? {
         if let Some(author) = key.first_chunk() {
             *counts.entry(PublicKey(*author)).or_default() += lane.open;
         }
@@ -50,7 +50,7 @@ fn ids(queue: &Queue, author: &PublicKey) -> Result<Vec<u64>, Fault> {
         let mut cursor: Option<Vec<u8>> = None;
         while (ids.len() as u64) < count {
             let mut page =
-                queue.books().page(state, Order::Descending, cursor.as_deref(), PAGE_JOBS)?;
+                queue.tables().page(state, Order::Descending, cursor.as_deref(), PAGE_JOBS)?;
             let own = page.jobs.iter().filter(|(_, job)| job.author == author.0);
             ids.extend(own.map(|(_, job)| job.id));
             cursor = page.jobs.pop().map(|(last, _)| last);

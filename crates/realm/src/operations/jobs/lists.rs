@@ -76,7 +76,7 @@ fn shown(queue: &Queue, survey: Option<&Survey<'_>>, job: v1::Job) -> Result<Sho
 
 pub(super) fn logs(queue: &Queue, LogsInput { id, from }: LogsInput) -> Result<JobLogs, Fault> {
     let state = queue.job(id)?.state().into();
-    let v1::JobLog { offset, text } = queue.books().log(id)?;
+    let v1::JobLog { offset, text } = queue.tables().log(id)?;
     let known = usize::try_from(from.saturating_sub(offset)).unwrap_or(usize::MAX);
     Ok(JobLogs {
         text: text[text.floor_char_boundary(known)..].to_owned(),
@@ -96,13 +96,13 @@ pub(super) fn checkpoint(
     if queue.job(id)?.lease.is_none_or(|lease| lease.holder != caller.0) {
         may_read?;
     }
-    let bytes = queue.books().checkpoint(id)?;
+    let bytes = queue.tables().checkpoint(id)?;
     Ok(JobCheckpoint { checkpoint_base64: bytes.as_deref().map(encode_base64) })
 }
 
 impl Queue {
     pub(super) fn job(&self, id: u64) -> Result<v1::Job, Fault> {
-        Ok(self.books().job(id)?.ok_or_else(|| {
+        Ok(self.tables().job(id)?.ok_or_else(|| {
             Error::not_found(format!(
                 "job {id}: does not exist, or is no longer kept; see `althing job list`"
             ))
@@ -119,7 +119,7 @@ impl Queue {
     ) -> Result<Option<Vec<u8>>, Halt> {
         for _ in 0..WALK_JOBS_MAX / STEP_JOBS {
             let page =
-                self.books().page(listed, Order::Descending, cursor.as_deref(), STEP_JOBS)?;
+                self.tables().page(listed, Order::Descending, cursor.as_deref(), STEP_JOBS)?;
             let mut jobs = page.jobs.into_iter();
             let wants_more = jobs.all(|(key, job)| {
                 cursor = Some(key);

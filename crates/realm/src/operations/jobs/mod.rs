@@ -24,7 +24,7 @@ pub use overview::JobTroubles;
 
 use super::{blocking, need_sys, on_sys};
 use crate::{Realm, halt::internal};
-use althing_machine::{Fault, GrantTable, jobs::Books};
+use althing_machine::{Fault, GrantTable, jobs::JobTables};
 use althing_operations::{Context, Freshness, Need, Operation, jobs::IdInput, with};
 use althing_protocol::{Result, SYS, jobs};
 use althing_state::View;
@@ -107,8 +107,8 @@ impl Queue {
         Ok(Self { view, grants, now_us })
     }
 
-    fn books(&self) -> Books<'_> {
-        Books::of(&self.view)
+    fn tables(&self) -> JobTables<'_> {
+        JobTables::of(&self.view)
     }
 
     fn index(&self) -> u64 {

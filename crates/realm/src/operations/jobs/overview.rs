@@ -24,9 +24,9 @@ const GROUPS_READ_MAX: usize = 10_000;
 const STUCK_US_MIN: u64 = 60_000_000;
 
 pub(super) fn overview(queue: &Queue, _: Nothing) -> Result<JobsOverview, Fault> {
-    let (books, survey) = (queue.books(), Survey::of(queue)?);
-    let totals = books.totals()?;
-    let groups = books.groups(GROUPS_READ_MAX)?.into_iter();
+    let (tables, survey) = (queue.tables(), Survey::of(queue)?);
+    let totals = tables.totals()?;
+    let groups = tables.groups(GROUPS_READ_MAX)?.into_iter();
     let mut groups: Vec<_> = groups.map(|(name, group)| JobGroup::new(name, group)).collect();
     groups.sort_by_key(|group| (group.counts.open() == 0, Reverse(group.begun_us)));
     groups.truncate(GROUPS_SHOWN_MAX);
@@ -37,7 +37,7 @@ pub(super) fn overview(queue: &Queue, _: Nothing) -> Result<JobsOverview, Fault>
         waiting: waiting(&survey)?,
         workers: survey.workers.into_values().map(shown_worker).collect(),
         groups,
-        rules: books.rules()?.into(),
+        rules: tables.rules()?.into(),
         now_us: queue.now_us,
         index: queue.index(),
     })
@@ -70,7 +70,7 @@ fn shown_worker(Worker { row, name, slots, is_away, running }: Worker) -> ShownW
 }
 
 pub(super) fn group(queue: &Queue, NameInput { name }: NameInput) -> Result<JobGroup, Fault> {
-    let group = queue.books().group(&name)?.ok_or_else(|| {
+    let group = queue.tables().group(&name)?.ok_or_else(|| {
         let name = on_one_line(&name, NAME_BYTES_MAX);
         Error::not_found(format!(
             "group {name}: the realm keeps no job of it; see `althing job list`"
@@ -81,10 +81,10 @@ pub(super) fn group(queue: &Queue, NameInput { name }: NameInput) -> Result<JobG
 
 pub(super) fn schedules(queue: &Queue, _: Nothing) -> Result<JobSchedules, Fault> {
     let (survey, mut schedules) = (Survey::of(queue)?, Vec::new());
-    for row in queue.books().schedules()? {
+    for row in queue.tables().schedules()? {
         let spec = row.schedule.as_ref().and_then(|schedule| schedule.spec.clone());
         let obstacle = survey.fitting(spec)?.err();
-        let last_state = queue.books().job(row.last_job)?.map(|job| job.state().into());
+        let last_state = queue.tables().job(row.last_job)?.map(|job| job.state().into());
         let shown = ShownSchedule::from(row);
         let calendar = Calendar::parse(&shown.cron, &shown.zone)?;
         let firings = iter::successors(shown.next_us, |us| calendar.next_after(*us));
@@ -106,8 +106,8 @@ pub struct JobTroubles {
 }
 
 pub(super) fn troubles(queue: &Queue) -> Result<JobTroubles, Fault> {
-    let counts = queue.books().totals()?.counts.unwrap_or_default();
-    let refused = queue.books().schedules()?.into_iter().filter(|schedule| schedule.is_refused);
+    let counts = queue.tables().totals()?.counts.unwrap_or_default();
+    let refused = queue.tables().schedules()?.into_iter().filter(|schedule| schedule.is_refused);
     Ok(JobTroubles {
         dead: counts.of(v1::JobState::Dead),
         stuck: if counts.of(v1::JobState::Queued) > 0 { oldest_stuck(queue)? } else { None },
@@ -150,7 +150,7 @@ impl Realm {
                 let is_away = worker.is_away(queue.now_us);
                 (worker.offer.unwrap_or_default(), is_away)
             };
-            Ok(queue.books().workers()?.into_iter().map(offer).collect())
+            Ok(queue.tables().workers()?.into_iter().map(offer).collect())
         };
         Queue::of(self, view)?.read(offers).await
     }

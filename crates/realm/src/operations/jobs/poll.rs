@@ -152,18 +152,18 @@ impl Asked {
     }
 
     fn answer(&self, queue: &Queue, for_work: bool, for_held: bool) -> Result<Polled, Fault> {
-        let (books, (key, name)) = (queue.books(), &self.worker);
+        let (tables, (key, name)) = (queue.tables(), &self.worker);
         let mut polled = Polled { index: queue.index(), ..Polled::default() };
-        match books.worker(key, name)? {
+        match tables.worker(key, name)? {
             Some(worker) if for_work => {
-                let chosen = books.choose(&queue.grants, &worker, &self.claim, queue.now_us)?;
+                let chosen = tables.choose(&queue.grants, &worker, &self.claim, queue.now_us)?;
                 polled.has_work = !chosen.is_empty();
             }
             worker => polled.needs_offer = worker.is_none(),
         }
         // A claim that this node has not applied yet is not over.
         for held in self.held.iter().filter(|held| for_held && held.fence <= queue.index()) {
-            let job = books.job(held.id)?.filter(|job| job.state() == v1::JobState::Running);
+            let job = tables.job(held.id)?.filter(|job| job.state() == v1::JobState::Running);
             if job.and_then(|job| job.lease).is_none_or(|lease| lease.fence != held.fence) {
                 polled.over.push(held.id);
             }

@@ -39,7 +39,7 @@ impl Pulse {
     /// The first poll that sees an entry reads the counts for all polls.
     pub(super) async fn beat(&mut self, queue: &Queue) -> Result<Beat> {
         if queue.index() != self.index {
-            let totals = queue.clone().read(|queue| Ok(queue.books().totals()?)).await?;
+            let totals = queue.clone().read(|queue| Ok(queue.tables().totals()?)).await?;
             let queued = JobCounts::from(totals.counts.unwrap_or_default()).queued;
             let entered = JobCounts::from(totals.entered.unwrap_or_default());
             if entered.running != self.beat.entered.running || queued == 0 {

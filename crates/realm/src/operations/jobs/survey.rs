@@ -35,14 +35,14 @@ pub(super) struct Survey<'a> {
 
 impl<'a> Survey<'a> {
     pub(super) fn of(queue: &'a Queue) -> Result<Self, Halt> {
-        let books = queue.books();
-        let lanes = books.lanes()?;
+        let tables = queue.tables();
+        let lanes = tables.lanes()?;
         Ok(Self {
             queue,
             workers: workers(queue)?,
-            brakes: Brakes::new(books.rules()?, &lanes),
+            brakes: Brakes::new(tables.rules()?, &lanes),
             lanes: lanes.into_iter().collect(),
-            changed_us: books.totals()?.changed_us,
+            changed_us: tables.totals()?.changed_us,
         })
     }
 
@@ -50,7 +50,7 @@ impl<'a> Survey<'a> {
     pub(super) fn fronts(&self) -> Result<Vec<(v1::Job, u64)>, Halt> {
         let mut fronts = Vec::new();
         for (key, lane) in self.lanes.iter().filter(|(_, lane)| lane.queued > 0) {
-            let first = self.queue.books().front(key, lane, 1)?.pop();
+            let first = self.queue.tables().front(key, lane, 1)?.pop();
             fronts.extend(first.map(|job| (job, lane.queued)));
         }
         Ok(fronts)
@@ -75,7 +75,7 @@ impl<'a> Survey<'a> {
         let spec = spec.unwrap_or_default();
         let (mut present, mut away, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
         for worker in self.workers.values() {
-            match self.queue.books().misfit(grants, &worker.row, &spec, *now_us)? {
+            match self.queue.tables().misfit(grants, &worker.row, &spec, *now_us)? {
                 Some(misfit) => misfits.push((worker, misfit)),
                 None if worker.is_away => away.push(worker),
                 None => present.push(worker),
@@ -119,7 +119,7 @@ impl<'a> Survey<'a> {
         }
         if let Some(lane) = self.lanes.get(&job.lane)
             && lane.queued > PASSED_JOBS_MAX as u64
-            && let Some(first) = self.queue.books().front(&job.lane, lane, 1)?.pop()
+            && let Some(first) = self.queue.tables().front(&job.lane, lane, 1)?.pop()
             && self.fitting(first.spec)?.is_err()
         {
             return Ok(reasons::behind(first.id));
@@ -130,7 +130,7 @@ impl<'a> Survey<'a> {
 
 fn workers(queue: &Queue) -> Result<BTreeMap<(String, Vec<u8>), Worker>, Halt> {
     let mut workers = BTreeMap::new();
-    for row in queue.books().workers()? {
+    for row in queue.tables().workers()? {
         let Some(offer) = &row.offer else { continue };
         let (name, slots, is_away) = (offer.name.clone(), offer.slots, row.is_away(queue.now_us));
         let key = (name.clone(), row.key.clone());

@@ -3,7 +3,7 @@
 use crate::{
     Halt,
     family::{
-        Alarms, Editor,
+        Deadlines, Editor,
         rows::{self, Rows},
     },
 };
@@ -42,8 +42,8 @@ pub(super) const SCHEDULE: &str = "jobs.schedule";
 pub(super) const META: &str = "jobs.meta";
 pub(super) const TOTALS: &[u8] = b"totals";
 pub(super) const RULES: &[u8] = b"rules";
-/// The alarm of a job is named 0 ‖ id. The alarm of a schedule has the name of the schedule.
-pub(super) const ALARMS: Alarms = Alarms { space: "jobs.alarm", meta: META };
+/// The deadline of a job is named 0 ‖ id. The deadline of a schedule has the name of the schedule.
+pub(super) const DEADLINES: Deadlines = Deadlines { space: "jobs.alarm", meta: META };
 
 const KEEP_US_DEFAULT: u64 = 7 * 24 * 3_600_000_000;
 const KEEP_JOBS_DEFAULT: u64 = 100_000;
@@ -51,7 +51,7 @@ const QUEUE_JOBS_DEFAULT: u64 = 250_000;
 
 /// Reads the jobs of one state. Each method fails only when this node's disk fails.
 #[derive(Clone, Copy)]
-pub struct Books<'a>(pub(super) &'a dyn Rows);
+pub struct JobTables<'a>(pub(super) &'a dyn Rows);
 
 /// The jobs of a list.
 #[derive(Clone, Copy, Debug)]
@@ -74,12 +74,12 @@ pub struct JobPage {
 }
 
 impl Editor<'_> {
-    pub(super) fn books(&self) -> Books<'_> {
-        Books(self.scope)
+    pub(super) fn tables(&self) -> JobTables<'_> {
+        JobTables(self.scope)
     }
 }
 
-impl<'a> Books<'a> {
+impl<'a> JobTables<'a> {
     /// A reader of the jobs in `view`.
     pub fn of(view: &'a View) -> Self {
         Self(view)
@@ -185,7 +185,7 @@ impl<'a> Books<'a> {
     }
 }
 
-impl fmt::Debug for Books<'_> {
+impl fmt::Debug for JobTables<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Books")
     }

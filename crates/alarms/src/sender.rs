@@ -4,7 +4,7 @@
 use crate::Alarms;
 use crate::actors::Roster;
 use crate::data::{Delivery, Fate, Firing, Message, Notice, Rule, State};
-use crate::lookout::REASON_CHARS_MAX;
+use crate::evaluator::REASON_CHARS_MAX;
 use crate::{receivers, words};
 use althing_operations::{task::spawn, text::on_one_line};
 use althing_protocol::{Kind, Result};
@@ -30,27 +30,27 @@ pub(crate) enum Outbox {
 
 /// The tasks, by alarm and receiver.
 #[derive(Default)]
-pub(crate) struct Couriers(BTreeMap<(String, String), JoinHandle<()>>);
+pub(crate) struct NoticeSenders(BTreeMap<(String, String), JoinHandle<()>>);
 
-impl Couriers {
-    /// Starts a courier for each receiver that is owed a notice and has no courier.
+impl NoticeSenders {
+    /// Starts a sender for each receiver that is owed a notice and has no sender.
     pub(crate) fn dispatch(&mut self, alarms: &Arc<Alarms>, roster: &Roster) {
         for (name, state) in roster.states() {
             owed(state).for_each(|(_, _, owed)| self.start(alarms, name, &owed.to, Outbox::Actor));
         }
     }
 
-    /// Starts a courier from the alarm `name` to the receiver `to`, unless one runs.
+    /// Starts a sender from the alarm `name` to the receiver `to`, unless one runs.
     pub(crate) fn start(&mut self, alarms: &Arc<Alarms>, name: &str, to: &str, outbox: Outbox) {
         let key = (name.to_owned(), to.to_owned());
-        if self.0.get(&key).is_some_and(|courier| !courier.is_finished()) {
+        if self.0.get(&key).is_some_and(|sender| !sender.is_finished()) {
             return;
         }
-        self.0.retain(|_, courier| !courier.is_finished());
-        let courier =
-            Courier { alarms: Arc::clone(alarms), name: name.into(), to: to.into(), outbox };
+        self.0.retain(|_, sender| !sender.is_finished());
+        let sender =
+            NoticeSender { alarms: Arc::clone(alarms), name: name.into(), to: to.into(), outbox };
         let task = spawn(async move {
-            if let Err(error) = courier.run().await {
+            if let Err(error) = sender.run().await {
                 tracing::debug!(%error, "a notice of an alarm waits for the realm");
             }
         });
@@ -59,9 +59,9 @@ impl Couriers {
 
     pub(crate) async fn dismiss(&mut self) {
         self.0.values().for_each(JoinHandle::abort);
-        while let Some((_, courier)) = self.0.pop_first() {
+        while let Some((_, sender)) = self.0.pop_first() {
             // It was cancelled, or had ended.
-            let _ = courier.await;
+            let _ = sender.await;
         }
     }
 }
@@ -73,7 +73,7 @@ pub(crate) fn owed(state: &State) -> impl Iterator<Item = (&Firing, &Notice, &De
     notices.flat_map(|(firing, notice)| notice.owed().map(move |owed| (firing, notice, owed)))
 }
 
-struct Courier {
+struct NoticeSender {
     alarms: Arc<Alarms>,
     name: String,
     to: String,
@@ -88,7 +88,7 @@ struct Pending {
     rule: Option<Rule>,
 }
 
-impl Courier {
+impl NoticeSender {
     /// Ends when the receiver is owed nothing.
     async fn run(&self) -> Result<()> {
         let Self { alarms, name, to, .. } = self;

@@ -1,6 +1,6 @@
 //! Objects as files in a folder.
 
-use super::{Group, Object, Reserve, Shelf, failed, flush_folder, read_range};
+use super::{Group, Medium, Object, Reserve, failed, flush_folder, read_range};
 use crate::archive::{Place, Plan};
 use althing_protocol::Result;
 use std::{
@@ -72,7 +72,7 @@ fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-impl Shelf for Folder {
+impl Medium for Folder {
     fn place(&self) -> &Place {
         &self.place
     }

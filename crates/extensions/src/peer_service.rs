@@ -6,11 +6,11 @@ use crate::{
     instance::Instance,
     placement::Duty,
     record::{Record, decode, encode},
-    seat::Seat,
+    shared_state::SharedState,
 };
 use althing_plugins::Level;
 use althing_protocol::{Error, Kind, Result};
-use althing_realm::{Desk, Freshness};
+use althing_realm::{Freshness, PeerService};
 use bytes::Bytes;
 use futures::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
@@ -25,7 +25,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// The topic of the desk.
+/// The topic of the peer service.
 pub(crate) const TOPIC: &str = "extensions";
 /// A small node compiles a large component within this time.
 const ANSWER_WAIT: Duration = Duration::from_secs(600);
@@ -114,7 +114,7 @@ impl Extensions {
     /// Asks each member that runs one of the `extensions` once. If a member is silent, its lags stay unknown.
     pub(crate) async fn add_lags(&self, extensions: &mut [Extension]) {
         let instances = extensions.iter().flat_map(|extension| &extension.instances);
-        // A member that has written no progress may run a binary without this desk.
+        // A member that has written no progress may run a binary without this peer service.
         let started = instances.filter(|instance| instance.state != crate::State::Starting);
         let members: BTreeSet<_> = started.map(|instance| instance.member).collect();
         let ask = |member| async move {
@@ -135,15 +135,20 @@ impl Extensions {
 
     fn lags(&self) -> HashMap<String, Lag> {
         let applied = *self.realm().applied().borrow();
-        let lag =
-            |seat: &Arc<Seat>| Some((seat.name.clone(), seat.queue.lock().upgrade()?.lag(applied)));
-        self.seats.lock().values().filter_map(lag).collect()
+        let lag = |shared_state: &Arc<SharedState>| {
+            Some((shared_state.name.clone(), shared_state.queue.lock().upgrade()?.lag(applied)))
+        };
+        self.shared_states.lock().values().filter_map(lag).collect()
     }
 
     /// A trial is a second instance, and needs a node that runs both versions.
-    async fn try_out(self: &Arc<Self>, seat: Arc<Seat>, record: &Record) -> Result<()> {
+    async fn try_out(
+        self: &Arc<Self>,
+        shared_state: Arc<SharedState>,
+        record: &Record,
+    ) -> Result<()> {
         let Some(version) = record.running() else { return Ok(()) };
-        let (old, new) = (seat.record(), &version.manifest);
+        let (old, new) = (shared_state.record(), &version.manifest);
         let has_moved = old.active.as_ref().is_some_and(|old| {
             (&old.manifest.placement, old.manifest.single) != (&new.placement, new.single)
         });
@@ -154,23 +159,24 @@ impl Extensions {
         }
         // The component and the grants were written a moment ago.
         self.realm().view(Freshness::Linearizable).await?;
-        let started = Instance::start(self, &seat, Code::load(self, record, version).await?).await;
+        let started =
+            Instance::start(self, &shared_state, Code::load(self, record, version).await?).await;
         let instance = started.inspect_err(|error| {
-            seat.note(Level::Error, &format!("a reload failed: {}", error.message))
+            shared_state.note(Level::Error, &format!("a reload failed: {}", error.message))
         })?;
         let (this, run, (waits, taken)) = (Arc::clone(self), record.run, oneshot::channel());
         self.trials.0.lock().insert(run, (instance, waits));
         self.tasks.spawn(async move {
-            seat.ended.run_until_cancelled(timeout(RECORD_WAIT, taken)).await;
+            shared_state.ended.run_until_cancelled(timeout(RECORD_WAIT, taken)).await;
             if let Some(unused) = this.trials.take(run) {
-                unused.clean_up(&seat).await;
+                unused.clean_up(&shared_state).await;
             }
         });
         Ok(())
     }
 }
 
-impl Desk for Extensions {
+impl PeerService for Extensions {
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
         Box::pin(async move {
             let (name, question) = match decode("question", &question)? {
@@ -179,15 +185,27 @@ impl Desk for Extensions {
             };
             let message = format!("extension {name}: the node has not taken it up; try again");
             let unseated = || Error::unavailable(&message).retry_after_ms(50);
-            let seat = self.seats.lock().get(&name).cloned().ok_or_else(unseated)?;
+            let shared_state =
+                self.shared_states.lock().get(&name).cloned().ok_or_else(unseated)?;
             Ok(Bytes::from(match question {
-                Question::Audit => encode(&seat.journal.audit()),
+                Question::Audit => encode(&shared_state.journal.audit()),
                 Question::Logs => encode(&Logs {
-                    lines: seat.lines.last(usize::MAX).into_iter().map(Into::into).collect(),
+                    lines: shared_state
+                        .lines
+                        .last(usize::MAX)
+                        .into_iter()
+                        .map(Into::into)
+                        .collect(),
                 }),
                 Question::Trial(record) => {
-                    let trial = self.try_out(Arc::clone(&seat), &record);
-                    encode(&seat.ended.run_until_cancelled(trial).await.ok_or_else(unseated)??)
+                    let trial = self.try_out(Arc::clone(&shared_state), &record);
+                    encode(
+                        &shared_state
+                            .ended
+                            .run_until_cancelled(trial)
+                            .await
+                            .ok_or_else(unseated)??,
+                    )
                 }
             }))
         })

@@ -4,7 +4,7 @@
 //! in the same envelope.
 
 use crate::{
-    Labels, Standing, Worker,
+    Labels, Worker, WorkerState,
     attempt::{Attempt, Report},
     polls::{self, Running},
     signer::{Signer, Verdict},
@@ -27,7 +27,7 @@ const STOP_WAIT: Duration = Duration::from_secs(8);
 const REFUSAL_WAIT: Duration = Duration::from_secs(1);
 const OFFER_EVERY: Duration = Duration::from_micros(limits::WORKER_OFFER_EVERY_US);
 
-struct Shift {
+struct WorkerLoop {
     worker: Arc<Worker>,
     stop: CancellationToken,
     signer: Signer,
@@ -52,7 +52,7 @@ pub(crate) async fn run(worker: Arc<Worker>, stop: CancellationToken) {
     let ((post, inbox), (running, watched)) =
         (mpsc::unbounded_channel(), watch::channel(Running::new()));
     let _watch = AbortOnDropHandle::new(spawn(polls::watch(Arc::clone(&worker), watched)));
-    let shift = Shift {
+    let worker_loop = WorkerLoop {
         machine: worker.machine.clone(),
         worker,
         stop: stop.clone(),
@@ -73,12 +73,12 @@ pub(crate) async fn run(worker: Arc<Worker>, stop: CancellationToken) {
         sleep(STOP_WAIT).await;
     };
     tokio::select! {
-        () = shift.work() => {}
+        () = worker_loop.work() => {}
         () = overdue => tracing::warn!("the worker stops unheard; its jobs return when their leases end"),
     }
 }
 
-impl Shift {
+impl WorkerLoop {
     async fn work(mut self) {
         while !(self.stop.is_cancelled() && self.attempts.is_empty()) {
             let first = self.wait().await;
@@ -159,7 +159,7 @@ impl Shift {
             verdict.inspect_err(|error| self.refusals += u32::from(error.kind != Kind::Denied))?;
         }
         self.is_accepted = true;
-        worker.stand(Standing::Works);
+        worker.stand(WorkerState::Works);
         Ok(())
     }
 
@@ -168,9 +168,9 @@ impl Shift {
         // A denial that names no grant is about the token. The role would bring a revoked token back.
         self.worker.stand(match error.kind {
             Kind::Denied if error.message.contains("althing grant") => {
-                Standing::without_role(&self.worker.link.key.public())
+                WorkerState::without_role(&self.worker.link.key.public())
             }
-            _ => Standing::Waits(error.clone()),
+            _ => WorkerState::Waits(error.clone()),
         });
         self.withdraw().await;
         self.expects_work = false;

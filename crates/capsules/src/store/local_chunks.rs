@@ -10,14 +10,14 @@ use bytes::Bytes;
 use std::{collections::HashSet, sync::Arc};
 use tokio::sync::Mutex;
 
-pub(crate) struct Shelf {
+pub(crate) struct LocalChunks {
     pub(crate) disk: Arc<Disk>,
     bucket: Option<Bucket>,
     /// Surplus parts that may go. Work that begins to rely on a part takes the part out of this set.
     doomed: Mutex<HashSet<Part>>,
 }
 
-impl Shelf {
+impl LocalChunks {
     pub(crate) fn open(options: &Options, realm: &RealmId, member: u64) -> Result<Self> {
         let bucket = options.bucket.as_ref().map(|bucket| Bucket::open(bucket, realm, member));
         let disk = Arc::new(Disk::new(options.dir.clone(), options.free_bytes_min));

@@ -7,8 +7,8 @@ use std::ops::Bound;
 
 const FLOOR: &[u8] = b"alarms";
 
-/// The alarms of one family.
-pub(crate) struct Alarms {
+/// The deadlines of one family.
+pub(crate) struct Deadlines {
     /// time (8 bytes, big-endian) ‖ name -> nothing.
     pub(crate) space: &'static str,
     /// The keyspace of the [floor](rows::first).
@@ -19,7 +19,7 @@ fn key(at_us: u64, name: &[u8]) -> Vec<u8> {
     [&at_us.to_be_bytes(), name].concat()
 }
 
-impl Alarms {
+impl Deadlines {
     pub(crate) fn set(
         &self,
         editor: &mut Editor<'_>,
@@ -42,7 +42,7 @@ impl Alarms {
         editor.delete(self.space, &key(at_us, name))
     }
 
-    /// Reads only the floor. If that alarm was cleared, one tick does nothing but raise the floor.
+    /// Reads only the floor. If that deadline was cleared, one tick does nothing but raise the floor.
     pub(crate) fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {
         Ok(match rows::get::<Vec<u8>>(view, self.meta, FLOOR)? {
             Some(floor) => Due::at(rows::number(&floor, 0)?, now_us),
@@ -50,7 +50,7 @@ impl Alarms {
         })
     }
 
-    /// The name of the earliest alarm, if that alarm is due. The alarm stays until it is cleared.
+    /// The name of the earliest deadline, if that deadline is due. The deadline stays until it is cleared.
     pub(crate) fn ringing(&self, editor: &mut Editor<'_>) -> Result<Option<Vec<u8>>, Fault> {
         let Some(floor) = editor.get::<Vec<u8>>(self.meta, FLOOR)? else { return Ok(None) };
         if rows::number(&floor, 0)? > editor.now_us {

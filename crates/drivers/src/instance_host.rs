@@ -28,7 +28,7 @@ const BOARD: &[&str] =
 pub(crate) type Answer<T> = Result<T, Fault>;
 
 /// What the host keeps for an instance: what it can reach, and what came of it since the last look.
-pub(crate) struct Hands {
+pub(crate) struct InstanceHost {
     pub(crate) version: Arc<Version>,
     /// A row of [`WORLDS`].
     world: (&'static str, &'static [&'static str]),
@@ -41,7 +41,7 @@ pub(crate) struct Hands {
     pub(crate) calls: usize,
 }
 
-impl Hands {
+impl InstanceHost {
     /// The hands of a component, which can call no more than it imports.
     pub(crate) fn new(version: Arc<Version>) -> Self {
         let (world, lights) = (("driver-plugin", BOARD), Colours::new());
@@ -63,22 +63,22 @@ impl Hands {
 
     /// Begins each call of `interface`. A flood of calls ends the instance.
     pub(crate) fn of<'a>(state: &'a mut State<Self>, interface: &str) -> Answer<&'a mut Self> {
-        let hands = &mut state.data;
-        hands.calls += 1;
-        if hands.calls > BOARD_CALLS_MAX {
+        let instance_host = &mut state.data;
+        instance_host.calls += 1;
+        if instance_host.calls > BOARD_CALLS_MAX {
             // A plugin may catch the fault and go on. The next epoch stops it.
             state.stop.tell();
-            hands.version.program.linked().engine().increment_epoch();
+            instance_host.version.program.linked().engine().increment_epoch();
         }
         // An instance that was ended must leave the board to its successor.
         if state.stop.is_told() {
             return Err(Fault::Broken("the plugin is being ended".into()));
         }
-        let (world, interfaces) = hands.world;
+        let (world, interfaces) = instance_host.world;
         if !interfaces.contains(&interface) {
             return Err(Fault::Denied(format!("the world {world} has no {interface}")));
         }
-        Ok(hands)
+        Ok(instance_host)
     }
 
     /// The board, if the plugin has the permission for `access`.
@@ -102,10 +102,12 @@ impl Hands {
 
     /// Begins each call of `gpio`. Gives the real pin for the one that the plugin `asked` for.
     pub(crate) fn at_pin(state: &mut State<Self>, asked: u8) -> Answer<(&mut Self, u8)> {
-        let hands = Self::of(state, "gpio")?;
-        let Some(pin) = hands.version.plan.settings.pin else { return Ok((hands, asked)) };
-        match *hands.replaced_pin.get_or_insert(asked) {
-            first if first == asked => Ok((hands, pin)),
+        let instance_host = Self::of(state, "gpio")?;
+        let Some(pin) = instance_host.version.plan.settings.pin else {
+            return Ok((instance_host, asked));
+        };
+        match *instance_host.replaced_pin.get_or_insert(asked) {
+            first if first == asked => Ok((instance_host, pin)),
             // An output must never land on the line of an input.
             first => Err(Fault::Invalid(format!(
                 "the plugin uses the pins {first} and {asked}, but the setting `pin` replaces one pin; \

@@ -8,9 +8,9 @@ const SECOND_MS: u64 = 1_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 const INTERVAL_MS: u64 = 5 * SECOND_MS;
 
-/// A lookout, and as much of an actor as it needs.
+/// An evaluator, and as much of an actor as it needs.
 struct Watch {
-    lookout: Lookout,
+    evaluator: RuleEvaluator,
     state: State,
     now_ms: u64,
     /// The second of each message, and its cause.
@@ -49,9 +49,9 @@ fn stale() -> Reading {
 
 impl Watch {
     fn new(rule: Rule) -> Self {
-        let lookout = Lookout::new(rule.condition.clone());
+        let evaluator = RuleEvaluator::new(rule.condition.clone());
         Self {
-            lookout,
+            evaluator,
             state: State { rule: Some(rule), ..State::default() },
             now_ms: 0,
             told: Vec::new(),
@@ -63,7 +63,7 @@ impl Watch {
         for _ in 0..for_ms / INTERVAL_MS {
             reading.time_us = if reading.stale { 0 } else { self.now_ms * 1_000 };
             let now = Now { watched_ms: self.now_ms, log_ms: self.now_ms };
-            if let Some(message) = self.lookout.look(&self.state, Some(&reading), now) {
+            if let Some(message) = self.evaluator.look(&self.state, Some(&reading), now) {
                 self.take(message);
             }
             self.fire_if_due();
@@ -91,7 +91,7 @@ impl Watch {
     fn fire_if_due(&mut self) {
         let is_due = self.state.due_ms().is_some_and(|due_ms| due_ms <= self.now_ms);
         if let Some(trouble) = self.state.waiting.take_if(|_| is_due) {
-            let (condition, on) = (self.lookout.condition.clone(), self.notice());
+            let (condition, on) = (self.evaluator.condition.clone(), self.notice());
             self.state.firings.push(Firing {
                 id: String::new(),
                 condition,

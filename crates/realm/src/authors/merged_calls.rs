@@ -28,7 +28,7 @@ pub(super) struct Call {
 }
 
 /// The calls of one envelope. If they are several, each has one instruction.
-pub(super) struct Parcel {
+pub(super) struct MergedCalls {
     pub(super) calls: Vec<Call>,
     /// The only call is of a kind that never shares an entry.
     pub(super) is_apart: bool,
@@ -36,9 +36,9 @@ pub(super) struct Parcel {
 
 /// Packs calls in their order. Two calls that write one key never share an entry: both would get one revision, and
 /// a compare-and-swap would miss the second write.
-pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<Parcel> {
+pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<MergedCalls> {
     let view = core.store.view();
-    let mut parcels = VecDeque::<Parcel>::new();
+    let mut parcels = VecDeque::<MergedCalls>::new();
     let (mut written, mut bytes) = (HashSet::new(), 0);
     for call in calls {
         let (keys, size) = match call.instructions.as_slice() {
@@ -53,7 +53,7 @@ pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<Parcel> {
                 last.calls.push(call)
             }
             _ => {
-                parcels.push_back(Parcel { calls: vec![call], is_apart: keys.is_none() });
+                parcels.push_back(MergedCalls { calls: vec![call], is_apart: keys.is_none() });
                 written.clear();
                 bytes = 0;
             }
@@ -64,7 +64,7 @@ pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<Parcel> {
     parcels
 }
 
-impl Parcel {
+impl MergedCalls {
     fn of(calls: Vec<Call>) -> Self {
         Self { calls, is_apart: false }
     }
@@ -78,7 +78,7 @@ impl Parcel {
         match (<[Call; 1]>::try_from(self.calls), result) {
             (Ok([only]), result) => reply(only.answer, result),
             (Err(calls), Ok(outcomes)) => return hand_out(calls, outcomes),
-            // In halves, until the refused call is alone: through another node, each parcel takes a flush.
+            // In halves, until the refused call is alone: through another node, each merged batch takes a flush.
             (Err(mut calls), Err(error)) if is_refusal(&error) => {
                 let later = calls.split_off(calls.len() / 2);
                 return vec![Self::of(calls), Self::of(later)];
@@ -92,13 +92,13 @@ impl Parcel {
 }
 
 /// Gives each call its outcome. If a call failed in an entry that may have been full, the call goes again alone.
-fn hand_out(calls: Vec<Call>, outcomes: Vec<v1::Outcome>) -> Vec<Parcel> {
+fn hand_out(calls: Vec<Call>, outcomes: Vec<v1::Outcome>) -> Vec<MergedCalls> {
     let (mut again, mut fuel_before) = (Vec::new(), 0);
     for (call, outcome) in calls.into_iter().zip(outcomes) {
         if matches!(outcome.result, Some(v1::outcome::Result::Output(_))) {
             fuel_before += outcome.fuel;
         } else if fuel_before > 0 && fuel_before + outcome.fuel > FUEL_OF_FULL_ENTRY {
-            again.push(Parcel::of(vec![call]));
+            again.push(MergedCalls::of(vec![call]));
             continue;
         }
         reply(call.answer, Ok(vec![outcome]));
@@ -130,7 +130,7 @@ mod tests {
         let failure = v1::outcome::Result::Failure((&Error::invalid("the guest's words")).into());
         let outcomes =
             vec![outcome(succeeded, v1::outcome::Result::Output(vec![])), outcome(failed, failure)];
-        Parcel::of(vec![call(), call()]).answer(Ok(outcomes)).len()
+        MergedCalls::of(vec![call(), call()]).answer(Ok(outcomes)).len()
     }
 
     #[test]

@@ -15,7 +15,7 @@ const READY_MAX: usize = 64;
 const FAILURES_MAX: usize = 256;
 
 #[derive(Default)]
-pub(super) struct Shelf {
+pub(super) struct ImageCache {
     pub(super) ready: HashMap<Hash, Arc<Image>>,
     /// Why the last attempt failed. A refusal stays, a failure of this node may be tried again.
     pub(super) failures: BTreeMap<Hash, Failure>,
@@ -52,7 +52,7 @@ impl Job {
     }
 }
 
-impl Shelf {
+impl ImageCache {
     /// Ends the job of an image.
     pub(super) fn end(&mut self, hash: &Hash, loaded: Loaded) {
         self.keep(hash, &loaded);

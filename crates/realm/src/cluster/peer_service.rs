@@ -15,31 +15,31 @@ use std::{
 };
 
 /// Answers the questions of one topic.
-pub trait Desk: Send + Sync {
+pub trait PeerService: Send + Sync {
     /// Answers a member. That member has checked the grants of its caller.
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>>;
 }
 
-/// The desks of this node, by topic. Weak, because a desk holds the realm.
-pub(super) type Desks = ArcSwap<HashMap<&'static str, Weak<dyn Desk>>>;
+/// The peer services of this node, by topic. Weak, because a peer service holds the realm.
+pub(super) type PeerServices = ArcSwap<HashMap<&'static str, Weak<dyn PeerService>>>;
 
 const FOR_MEMBER: u8 = 0;
 const FOR_LEADER: u8 = 1;
 
 impl Realm {
-    /// Names the desk of this node for `topic`, which is a word like `extensions`.
-    pub fn open_desk(&self, topic: &'static str, desk: Weak<dyn Desk>) {
-        self.core.cluster.desks.rcu(|desks| {
-            let mut desks = HashMap::clone(desks);
-            desks.insert(topic, Weak::clone(&desk));
-            desks
+    /// Names the peer service of this node for `topic`, which is a word like `extensions`.
+    pub fn offer_service(&self, topic: &'static str, peer_service: Weak<dyn PeerService>) {
+        self.core.cluster.peer_services.rcu(|peer_services| {
+            let mut peer_services = HashMap::clone(peer_services);
+            peer_services.insert(topic, Weak::clone(&peer_service));
+            peer_services
         });
     }
 
-    /// Asks the [`Desk`] of the leader, which may be this node. Another node must answer `within` this time.
+    /// Asks the [`PeerService`] of the leader, which may be this node. Another node must answer `within` this time.
     ///
     /// # Errors
-    /// `unavailable` when no leader answers, and the errors of the desk.
+    /// `unavailable` when no leader answers, and the errors of the peer service.
     pub async fn ask_leader(
         &self,
         topic: &str,
@@ -54,10 +54,10 @@ impl Realm {
         ask(&self.core, member, frame(FOR_LEADER, topic, &question), within).await
     }
 
-    /// Asks the [`Desk`] of `member`, which may be this node. Another node must answer `within` this time.
+    /// Asks the [`PeerService`] of `member`, which may be this node. Another node must answer `within` this time.
     ///
     /// # Errors
-    /// `unavailable` when the member does not answer or has no such desk, and the errors of the desk.
+    /// `unavailable` when the member does not answer or has no such peer service, and the errors of the peer service.
     pub async fn ask_member(
         &self,
         member: u64,
@@ -76,7 +76,7 @@ fn frame(addressee: u8, topic: &str, question: &[u8]) -> Bytes {
 async fn ask(core: &Core, member: u64, framed: Bytes, within: Duration) -> Result<Bytes> {
     match member == core.cluster.me {
         true => answer(core, framed).await,
-        false => core.cluster.links.ask(member, kind::DESK, framed, within).await,
+        false => core.cluster.links.ask(member, kind::SERVICE, framed, within).await,
     }
 }
 
@@ -88,15 +88,15 @@ pub(super) async fn answer(core: &Core, framed: Bytes) -> Result<Bytes> {
     };
     let end = rest.iter().position(|byte| *byte == 0).ok_or_else(unreadable)?;
     let topic = String::from_utf8_lossy(&rest[..end]);
-    let desk = core.cluster.desks.load().get(&*topic).and_then(Weak::upgrade);
-    let desk = match addressee {
-        FOR_LEADER => desk.filter(|_| core.cluster.leads()).ok_or_else(changing)?,
-        _ => desk.ok_or_else(|| {
+    let peer_service = core.cluster.peer_services.load().get(&*topic).and_then(Weak::upgrade);
+    let peer_service = match addressee {
+        FOR_LEADER => peer_service.filter(|_| core.cluster.leads()).ok_or_else(changing)?,
+        _ => peer_service.ok_or_else(|| {
             let member = core.cluster.me;
             Error::unavailable(format!("member {member}: does not serve {topic} now; try again"))
         })?,
     };
-    desk.answer(framed.slice(end + 2..)).await
+    peer_service.answer(framed.slice(end + 2..)).await
 }
 
 fn changing() -> Error {

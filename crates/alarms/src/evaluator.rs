@@ -1,6 +1,6 @@
 //! Compares the readings of one series with a rule, and decides which changes the actor hears of.
 //!
-//! Each message is a step of the actor's history, and may become a notice. So a lookout holds back a value that
+//! Each message is a step of the actor's history, and may become a notice. So an evaluator holds back a value that
 //! flutters, and a silence that a start of the realm explains. It forgets everything when another node leads. That
 //! delays news a little, and never repeats news.
 
@@ -73,7 +73,7 @@ impl Sight {
 
 /// Watches for one alarm.
 #[derive(Debug)]
-pub(crate) struct Lookout {
+pub(crate) struct RuleEvaluator {
     condition: Condition,
     /// The time of the reading that lay there at the first look.
     found_us: Option<u64>,
@@ -89,7 +89,7 @@ pub(crate) struct Lookout {
     relieved_ms: Option<u64>,
 }
 
-impl Lookout {
+impl RuleEvaluator {
     pub(crate) fn new(condition: Condition) -> Self {
         Self {
             condition,

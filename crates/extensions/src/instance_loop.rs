@@ -5,7 +5,7 @@ use crate::{
     placement::{Duty, lease_name},
     record::{Progress, Record},
     runner::Runner,
-    seat::Seat,
+    shared_state::SharedState,
 };
 use althing_neighbours::lease::{Lease, missing_grant};
 use althing_plugins::Level;
@@ -20,36 +20,37 @@ const LEASE_TTL: Duration = Duration::from_secs(10);
 /// Between two tries to get the lease or the progress.
 const PAUSE: Duration = Duration::from_millis(250);
 
-struct Tenure {
+struct InstanceLoop {
     extensions: Arc<Extensions>,
-    seat: Arc<Seat>,
+    shared_state: Arc<SharedState>,
 }
 
-pub(crate) async fn run(extensions: Arc<Extensions>, seat: Arc<Seat>) {
-    let (ended, tenure) = (seat.ended.clone(), Tenure { extensions, seat });
+pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedState>) {
+    let (ended, instance_loop) =
+        (shared_state.ended.clone(), InstanceLoop { extensions, shared_state });
     // A disabled extension needs no lease. Its last holder says that it has stopped.
     let is_called = |duty: Option<Duty>, record: &Record| {
         duty.filter(|duty| *duty != Duty::Single || record.running().is_some())
     };
-    while let Some(duty) = ended.run_until_cancelled(tenure.until(is_called)).await {
+    while let Some(duty) = ended.run_until_cancelled(instance_loop.until(is_called)).await {
         let served = match duty {
-            Duty::Single => Box::pin(tenure.serve_alone()).await,
-            _ => Box::pin(tenure.serve(duty, None)).await,
+            Duty::Single => Box::pin(instance_loop.serve_alone()).await,
+            _ => Box::pin(instance_loop.serve(duty, None)).await,
         };
         if let Err(error) = served {
-            tracing::debug!(extension = tenure.seat.name, %error, "an extension does not run here");
+            tracing::debug!(extension = instance_loop.shared_state.name, %error, "an extension does not run here");
             ended.run_until_cancelled(sleep(PAUSE)).await;
         }
     }
 }
 
-impl Tenure {
+impl InstanceLoop {
     /// Waits until `find` finds something in the duty of this node and the record.
     async fn until<T>(&self, find: impl Fn(Option<Duty>, &Record) -> Option<T>) -> T {
         let mut standing = self.extensions.standing.subscribe();
-        let mut records = self.seat.record.subscribe();
+        let mut records = self.shared_state.record.subscribe();
         loop {
-            let record = self.seat.record();
+            let record = self.shared_state.record();
             let duty = standing.borrow().duty(&record);
             if let Some(found) = find(duty, &record) {
                 return found;
@@ -64,30 +65,32 @@ impl Tenure {
     /// Returns when this node no longer has `duty`.
     async fn relieved(&self, duty: Duty) {
         let moved = self.until(|now, _| (now != Some(duty)).then_some(()));
-        self.seat.ended.run_until_cancelled(moved).await;
+        self.shared_state.ended.run_until_cancelled(moved).await;
     }
 
     /// The instance has ended before the lease does.
     async fn serve_alone(&self) -> Result<()> {
-        let (site, name) = (&self.extensions.site, lease_name(&self.seat.name));
+        let (site, name) = (&self.extensions.site, lease_name(&self.shared_state.name));
         if let Some(command) = missing_grant(site, &name) {
             return Err(Error::denied(command));
         }
         let take =
             Lease::take(site, &name, "the single instance of an extension", LEASE_TTL).boxed();
-        let Some(taken) = self.seat.ended.run_until_cancelled(take).await else { return Ok(()) };
+        let Some(taken) = self.shared_state.ended.run_until_cancelled(take).await else {
+            return Ok(());
+        };
         let lease = Arc::new(taken?);
-        *self.seat.lease.lock() = Arc::downgrade(&lease);
+        *self.shared_state.lease.lock() = Arc::downgrade(&lease);
         let served = select! {
             // A node that wakes from a long sleep must see its deadline first.
             biased;
             lost = lease.keep().boxed() => {
-                self.seat.note(Level::Warn, &format!("the instance was ended: {}", lost.message));
+                self.shared_state.note(Level::Warn, &format!("the instance was ended: {}", lost.message));
                 return Err(lost);
             }
             served = self.serve(Duty::Single, Some(Arc::clone(&lease))) => served,
         };
-        *self.seat.lease.lock() = std::sync::Weak::new();
+        *self.shared_state.lease.lock() = std::sync::Weak::new();
         if let Some(lease) = Arc::into_inner(lease) {
             lease.release().boxed().await;
         }
@@ -99,7 +102,7 @@ impl Tenure {
             progress = self.resume(duty).boxed() => progress?,
             () = self.relieved(duty) => return Ok(()),
         };
-        let runner = Runner::new(&self.extensions, &self.seat, duty, lease, progress);
+        let runner = Runner::new(&self.extensions, &self.shared_state, duty, lease, progress);
         runner.run(self.relieved(duty)).boxed().await;
         Ok(())
     }
@@ -107,7 +110,7 @@ impl Tenure {
     /// The progress from which this node goes on. The last holder of the duty may have been another node.
     async fn resume(&self, duty: Duty) -> Result<Progress> {
         let own = (duty == Duty::Each).then(|| self.extensions.realm().me());
-        let name = &self.seat.name;
+        let name = &self.shared_state.name;
         let both = self.extensions.look(Freshness::Linearizable, name, move |_, view, name| {
             Ok((Record::require(view, name)?, Progress::resumed(view, name, own)?))
         });

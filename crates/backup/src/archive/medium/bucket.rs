@@ -1,6 +1,6 @@
 //! Objects in a bucket of S3.
 
-use super::{Group, Object, Shelf};
+use super::{Group, Medium, Object};
 use crate::archive::{Place, Retry, S3};
 use althing_capsules::BucketOptions;
 use althing_protocol::{Backoff, Error, Result};
@@ -168,7 +168,7 @@ impl Drop for Bucket {
     }
 }
 
-impl Shelf for Bucket {
+impl Medium for Bucket {
     fn place(&self) -> &Place {
         &self.place
     }

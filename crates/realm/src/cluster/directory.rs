@@ -1,13 +1,13 @@
 //! A cache of the members and their addresses, so that a lookup need not read the state.
 
 use super::message::Members;
-use althing_peers::{Peer, Standing};
+use althing_peers::{Peer, PeerRole};
 use althing_protocol::{Error, PublicKey, Result, v1};
 use std::collections::{BTreeMap, BTreeSet, HashMap, btree_map::Entry};
 
 /// The members as of some entry.
 #[derive(Debug, Default)]
-pub(crate) struct Book {
+pub(crate) struct MemberDirectory {
     as_of: u64,
     members: BTreeMap<u64, v1::Member>,
     ids: HashMap<PublicKey, u64>,
@@ -16,7 +16,7 @@ pub(crate) struct Book {
     in_log: BTreeSet<u64>,
 }
 
-impl Book {
+impl MemberDirectory {
     /// Starts from `state`. If `told`, the list from another member, is of a later entry, it adds new members and
     /// overrides keys and addresses. Members in `state` keep their roles.
     pub(crate) fn new(state: Members, told: Members, in_log: BTreeSet<u64>) -> Self {
@@ -86,10 +86,10 @@ impl Book {
     ///
     /// # Errors
     /// `denied` for a removed member.
-    pub(crate) fn standing(&self, key: &PublicKey) -> Result<Standing> {
+    pub(crate) fn standing(&self, key: &PublicKey) -> Result<PeerRole> {
         match self.ids.get(key).and_then(|id| self.members.get(id)) {
-            None => Ok(Standing::Stranger),
-            Some(member) if self.is_here(member) => Ok(Standing::Member),
+            None => Ok(PeerRole::Stranger),
+            Some(member) if self.is_here(member) => Ok(PeerRole::Member),
             Some(member) => Err(Error::denied(format!(
                 "key {key}: was member {} until entry {}, and a removed key can never join again; \
                  join with an empty data directory, which gets a new key",
@@ -107,7 +107,7 @@ impl Book {
         member.is_current() || self.in_log.contains(&member.id)
     }
 
-    /// Whether this book was built for the Raft membership `in_log`.
+    /// Whether this directory was built for the Raft membership `in_log`.
     pub(crate) fn is_of(&self, in_log: &BTreeSet<u64>) -> bool {
         self.in_log == *in_log
     }
@@ -147,23 +147,23 @@ mod tests {
     fn what_was_told_adds_to_an_older_state() {
         let told = of(50, &[member(1, "one:1", 0), member(2, "two:1", 0), member(3, "", 40)]);
         let genesis = of(0, &[member(1, "", 0)]);
-        let book = Book::new(genesis, told.clone(), BTreeSet::new());
-        assert_eq!(book.as_of(), 50);
-        assert_eq!(book.peer(1).unwrap().address, "one:1");
-        assert_eq!(book.peer(2).unwrap().address, "two:1");
-        assert!(book.standing(&key(3)).is_err());
-        assert_eq!([1, 2, 3].map(|id| book.removed_at(id)), [None, None, Some(40)]);
+        let directory = MemberDirectory::new(genesis, told.clone(), BTreeSet::new());
+        assert_eq!(directory.as_of(), 50);
+        assert_eq!(directory.peer(1).unwrap().address, "one:1");
+        assert_eq!(directory.peer(2).unwrap().address, "two:1");
+        assert!(directory.standing(&key(3)).is_err());
+        assert_eq!([1, 2, 3].map(|id| directory.removed_at(id)), [None, None, Some(40)]);
         // A newer state overrides the addresses in `told`.
         let moved = of(80, &[member(1, "one:9", 0), member(2, "", 0), member(3, "", 40)]);
-        let book = Book::new(moved, told.clone(), BTreeSet::new());
-        assert_eq!(book.as_of(), 80);
-        assert_eq!([1, 2].map(|id| book.peer(id).unwrap().address), ["one:9", ""]);
+        let directory = MemberDirectory::new(moved, told.clone(), BTreeSet::new());
+        assert_eq!(directory.as_of(), 80);
+        assert_eq!([1, 2].map(|id| directory.peer(id).unwrap().address), ["one:9", ""]);
         let removed = of(80, &[member(1, "one:9", 0), member(2, "two:1", 77)]);
-        let book = Book::new(removed, told, BTreeSet::from([1]));
-        assert!(book.peer(2).is_err());
-        assert_eq!(book.current().count(), 1);
-        assert_eq!(book.gone().collect::<Vec<_>>(), [key(2)]);
-        assert_eq!([1, 2, 3].map(|id| book.removed_at(id)), [None, Some(77), None]);
+        let directory = MemberDirectory::new(removed, told, BTreeSet::from([1]));
+        assert!(directory.peer(2).is_err());
+        assert_eq!(directory.current().count(), 1);
+        assert_eq!(directory.gone().collect::<Vec<_>>(), [key(2)]);
+        assert_eq!([1, 2, 3].map(|id| directory.removed_at(id)), [None, Some(77), None]);
     }
 
     /// Addresses from `--meet` override the state for a while, and nodes may join meanwhile.
@@ -171,7 +171,7 @@ mod tests {
     fn who_joined_since_is_among_all_that_is_known() {
         let noted = of(90, &[member(1, "one:9", 0), member(2, "two:9", 0)]);
         let state = of(60, &[member(1, "one:1", 0), member(2, "", 55), member(3, "three:1", 0)]);
-        let known = Book::new(state, noted, BTreeSet::new()).into_members();
+        let known = MemberDirectory::new(state, noted, BTreeSet::new()).into_members();
         let expected = [member(1, "one:9", 0), member(2, "two:9", 55), member(3, "three:1", 0)];
         assert_eq!((known.as_of, known.members.as_slice()), (90, expected.as_slice()));
     }
@@ -185,25 +185,28 @@ mod tests {
         let promoted = v1::Member { priority, ..member(2, "", 0) };
         let state = [member(1, "one:1", 0), promoted.clone(), member(3, "three:1", 60)];
         for as_of in [60, 40] {
-            let book = Book::new(of(as_of, &state), joined.clone(), BTreeSet::new());
-            let current: Vec<_> = book.current().cloned().collect();
+            let directory =
+                MemberDirectory::new(of(as_of, &state), joined.clone(), BTreeSet::new());
+            let current: Vec<_> = directory.current().cloned().collect();
             assert_eq!(current, [member(1, "one:1", 0), promoted.clone()], "{as_of}");
-            assert_eq!(book.removed_at(3), Some(60), "{as_of}");
+            assert_eq!(directory.removed_at(3), Some(60), "{as_of}");
         }
     }
 
     #[test]
     fn a_removed_key_is_refused_and_an_unknown_one_is_a_stranger() {
         let members = vec![member(1, "a:1", 0), member(2, "b:1", 9)];
-        let book = Book::new(of(9, &members), Members::default(), BTreeSet::from([1]));
-        assert_eq!(book.standing(&key(1)), Ok(Standing::Member));
-        assert_eq!(book.standing(&key(3)), Ok(Standing::Stranger));
-        let refused = book.standing(&key(2)).unwrap_err();
+        let directory =
+            MemberDirectory::new(of(9, &members), Members::default(), BTreeSet::from([1]));
+        assert_eq!(directory.standing(&key(1)), Ok(PeerRole::Member));
+        assert_eq!(directory.standing(&key(3)), Ok(PeerRole::Stranger));
+        let refused = directory.standing(&key(2)).unwrap_err();
         assert!(refused.message.contains("until entry 9"), "{refused}");
-        assert_eq!((book.id(&key(1)), book.id(&key(2))), (Some(1), None));
-        let book = Book::new(of(9, &members), Members::default(), BTreeSet::from([1, 2]));
-        assert_eq!(book.standing(&key(2)), Ok(Standing::Member), "the log has it still");
-        assert_eq!((book.id(&key(2)), book.gone().count()), (Some(2), 0));
-        assert_eq!(book.current().count(), 1);
+        assert_eq!((directory.id(&key(1)), directory.id(&key(2))), (Some(1), None));
+        let directory =
+            MemberDirectory::new(of(9, &members), Members::default(), BTreeSet::from([1, 2]));
+        assert_eq!(directory.standing(&key(2)), Ok(PeerRole::Member), "the log has it still");
+        assert_eq!((directory.id(&key(2)), directory.gone().count()), (Some(2), 0));
+        assert_eq!(directory.current().count(), 1);
     }
 }

@@ -1,4 +1,4 @@
-//! The things that supervisor, runner, guest and desk share of one extension. Each member has a seat for each one.
+//! The things that supervisor, runner, guest and peer service share of one extension. Each member has a shared state for each one.
 
 use crate::{
     journal::Journal,
@@ -13,7 +13,7 @@ use std::sync::{Arc, Weak};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-pub(crate) struct Seat {
+pub(crate) struct SharedState {
     pub(crate) name: String,
     pub(crate) record: watch::Sender<Arc<Record>>,
     pub(crate) listening: watch::Sender<Listening>,
@@ -31,7 +31,7 @@ fn listening(record: &Record) -> Listening {
     record.running().map(|version| Arc::new(Interests::of(&version.manifest)))
 }
 
-impl Seat {
+impl SharedState {
     pub(crate) fn new(name: String, record: Record, ended: CancellationToken) -> Arc<Self> {
         Arc::new(Self {
             name,

@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 
 /// The spokes of a realm, and the hub of a node.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Standing {
+// Generated clients have the name of the schema.
+#[schemars(rename = "Standing")]
+pub struct SpokeList {
     /// The public key of the node that answers, in hexadecimal.
     pub key: String,
     /// Whether this node takes pushes.

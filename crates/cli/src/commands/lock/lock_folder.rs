@@ -1,7 +1,7 @@
 //! The sessions that `althing lock --key` keeps from run to run.
 //!
 //! COMMAND may need the key's kept session, and a new session for each run would push that session out of the
-//! realm. So each lock takes the first free seat: a folder beside the key, with a kept session of its own.
+//! realm. So each lock takes the first free lock folder: a folder beside the key, with a kept session of its own.
 
 use crate::context::Context;
 use althing_protocol::limits;
@@ -12,12 +12,12 @@ use std::{
 };
 
 /// A folder that this process alone uses.
-pub(super) struct Seat {
+pub(super) struct LockFolder {
     pub(super) session_file: PathBuf,
     _locked: File,
 }
 
-impl Seat {
+impl LockFolder {
     /// None without `--key`, and if no folder can be used.
     pub(super) fn take(context: &Context) -> Option<Self> {
         let key = context.globals.key.as_deref()?;

@@ -6,7 +6,7 @@
 
 use super::{clock::DIFFERENCE_US_MAX, forward::no_leader};
 use crate::{door::now_us, realm::Core};
-use althing_log::Standing;
+use althing_log::Leadership;
 use althing_protocol::{Error, Result};
 use futures::FutureExt;
 use std::{
@@ -20,7 +20,7 @@ use tokio::sync::Mutex as AsyncMutex;
 
 /// Whether this node may propose.
 #[derive(Debug, Default)]
-pub(super) struct Office {
+pub(super) struct LeaderReadiness {
     /// The term in which this node led and had applied all that was decided before.
     level_in: AtomicU64,
     taken: Mutex<Option<Taken>>,
@@ -50,7 +50,7 @@ impl Taken {
     }
 }
 
-impl Office {
+impl LeaderReadiness {
     fn is_taken(&self, now: &Taken) -> bool {
         let taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
         taken.as_ref().is_some_and(|taken| taken.holds(now))
@@ -69,30 +69,30 @@ impl Office {
 }
 
 impl Core {
-    /// The time for an entry. An envelope waits at the door after [`Self::take_office`], and the clock may jump
+    /// The time for an entry. An envelope waits at the door after [`Self::prepare_to_lead`], and the clock may jump
     /// meanwhile. No entry gets the new time until the voters were asked about it.
     pub(crate) fn entry_time_us(&self) -> u64 {
         // In this order, no jump falls between the check and the reading.
         let now_us = self.clock.now_us();
-        self.cluster.office.time_before_jump_us().unwrap_or(now_us)
+        self.cluster.readiness.time_before_jump_us().unwrap_or(now_us)
     }
 
     /// Makes sure that this node may propose. Usually an earlier check still holds.
     ///
     /// # Errors
     /// `unavailable` when this node does not lead, cannot catch up, or has a wrong clock.
-    pub(super) async fn take_office(self: &Arc<Self>) -> Result<()> {
-        let Standing { leads, term, members, .. } = self.cluster.standing()?;
+    pub(super) async fn prepare_to_lead(self: &Arc<Self>) -> Result<()> {
+        let Leadership { leads, term, members, .. } = self.cluster.standing()?;
         if !leads {
             return Err(no_leader());
         }
         self.check_clock_verdict()?;
-        let (office, asked) = (&self.cluster.office, Taken::now(term));
-        if office.is_taken(&asked) {
+        let (readiness, asked) = (&self.cluster.readiness, Taken::now(term));
+        if readiness.is_taken(&asked) {
             return Ok(());
         }
-        let mut failed = office.failed.lock().await;
-        if office.is_taken(&asked) {
+        let mut failed = readiness.failed.lock().await;
+        if readiness.is_taken(&asked) {
             return Ok(());
         }
         if let Some((at, error)) = &*failed
@@ -107,7 +107,7 @@ impl Core {
         let clock = self.check_clock(&members.voters).boxed();
         let seen_to = tokio::try_join!(level, clock).map(drop);
         match &seen_to {
-            Ok(()) => office.take(now),
+            Ok(()) => readiness.take(now),
             Err(error) => *failed = Some((Instant::now(), error.clone())),
         }
         seen_to
@@ -118,7 +118,7 @@ impl Core {
     /// # Errors
     /// `unavailable` when it does not lead.
     pub(super) async fn become_level(self: &Arc<Self>, term: u64) -> Result<()> {
-        let level_in = &self.cluster.office.level_in;
+        let level_in = &self.cluster.readiness.level_in;
         if level_in.load(Ordering::Relaxed) != term {
             let index = self.cluster.log()?.read_index().await?;
             self.reach(index).await?;
@@ -152,7 +152,7 @@ mod tests {
         let right_us = now_us();
         assert!(time_us() >= right_us);
         // The voters were asked when the clock showed a day less.
-        realm.core.cluster.office.take(Taken { wall_us: right_us - DAY_US, ..Taken::now(1) });
+        realm.core.cluster.readiness.take(Taken { wall_us: right_us - DAY_US, ..Taken::now(1) });
         assert!((right_us - DAY_US..right_us - DAY_US / 2).contains(&time_us()));
     }
 

@@ -16,7 +16,7 @@ const CHECK_WAIT: Duration = Duration::from_secs(1);
 const CHECK_LOOK: Duration = Duration::from_millis(25);
 
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(super) struct Standing {
+pub(super) struct RepairBacklog {
     pub(super) leads: bool,
     pub(super) to_check: u64,
     pub(super) to_obtain: u64,
@@ -53,7 +53,7 @@ impl FromIterator<Uuid> for Sample {
 
 impl Capsules {
     /// The standing once this node has noted the capsules up to entry `index`.
-    pub(super) async fn standing(self: &Arc<Self>, index: u64) -> Result<Standing> {
+    pub(super) async fn repair_backlog(self: &Arc<Self>, index: u64) -> Result<RepairBacklog> {
         self.catch_up(Freshness::AtLeast(index)).await?;
         self.queue_decisions().await?;
         let look = |this: &Self| {
@@ -73,7 +73,7 @@ impl Capsules {
         census.to_check.before(mark).chain(census.to_decide.before(mark)).next().is_some()
     }
 
-    fn standing_at(&self, mark: Mark) -> Standing {
+    fn standing_at(&self, mark: Mark) -> RepairBacklog {
         let (census, leads) = (&self.catalog.index().census, self.realm.leads());
         let jobs = |test: fn(&Job) -> bool| {
             census.to_obtain.iter().filter(|(_, job)| test(job)).map(|(id, _)| id).collect()
@@ -84,7 +84,7 @@ impl Capsules {
         let seen = progress.done_bytes as f64 / progress.began.elapsed().as_secs_f64();
         let limit = self.options.background_bytes_per_second.map(|limit| limit as f64);
         let rate = if progress.done_bytes > 0 { Some(seen) } else { limit }.filter(|_| !is_stuck);
-        Standing {
+        RepairBacklog {
             leads,
             to_check: census.to_check.before(mark).count() as u64,
             to_obtain: census.to_obtain.len(),

@@ -47,7 +47,7 @@ pub(crate) struct Batch<'a> {
 }
 
 /// Writes the messages of one account.
-pub(crate) struct Shelf {
+pub(crate) struct MessageWriter {
     capsules: Arc<Capsules>,
     context: Context,
     path: String,
@@ -72,7 +72,7 @@ pub(crate) fn progress(view: &View, path: &str, account: &str) -> Result<(Progre
     }))
 }
 
-impl Shelf {
+impl MessageWriter {
     /// The caller of `context` signs all writes.
     pub(crate) async fn open(
         capsules: &Arc<Capsules>,

@@ -1,6 +1,6 @@
 //! The objects of one backup in one file: a first line, the objects, their table, its length and its hash.
 
-use super::{Group, Object, Reserve, Shelf, failed, flush_folder, read_range};
+use super::{Group, Medium, Object, Reserve, failed, flush_folder, read_range};
 use crate::archive::{Place, Plan, manifest::MANIFEST_BYTES_MAX};
 use althing_protocol::{Error, Hash, Result};
 use parking_lot::{Mutex, MutexGuard};
@@ -155,7 +155,7 @@ impl Drop for OneFile {
     }
 }
 
-impl Shelf for OneFile {
+impl Medium for OneFile {
     fn place(&self) -> &Place {
         &self.place
     }

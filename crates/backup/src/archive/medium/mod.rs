@@ -39,7 +39,7 @@ pub(super) struct Object {
     pub(super) bytes: u64,
 }
 
-pub(super) trait Shelf: Send + Sync {
+pub(super) trait Medium: Send + Sync {
     fn place(&self) -> &Place;
 
     /// The objects in any order. Files of other people may be among them.
@@ -61,7 +61,7 @@ pub(super) trait Shelf: Send + Sync {
     fn is_running(&self, run: &str) -> Result<bool>;
 }
 
-pub(super) fn for_reading(place: &Place, retry: &Retry) -> Result<Arc<dyn Shelf>> {
+pub(super) fn for_reading(place: &Place, retry: &Retry) -> Result<Arc<dyn Medium>> {
     Ok(match place {
         Place::File(path) => Arc::new(file::OneFile::open(path)?),
         Place::Folder(path) => Arc::new(folder::Folder::open(path)?),
@@ -69,7 +69,7 @@ pub(super) fn for_reading(place: &Place, retry: &Retry) -> Result<Arc<dyn Shelf>
     })
 }
 
-pub(super) fn for_writing(place: &Place, retry: &Retry, plan: &Plan) -> Result<Arc<dyn Shelf>> {
+pub(super) fn for_writing(place: &Place, retry: &Retry, plan: &Plan) -> Result<Arc<dyn Medium>> {
     Ok(match place {
         Place::File(path) => Arc::new(file::OneFile::create(path, plan)?),
         Place::Folder(path) => Arc::new(folder::Folder::create(path, plan)?),

@@ -127,12 +127,12 @@ fn read<T>(
 
 /// Changes the keys of commands in the name of this node.
 #[derive(Clone)]
-pub(crate) struct Book {
+pub(crate) struct CommandStore {
     pub(crate) realm: Arc<Realm>,
     pub(crate) secret: SecretKey,
 }
 
-impl Book {
+impl CommandStore {
     pub(crate) async fn waiting(&self, node: &str) -> Result<Vec<Waiting>> {
         let (view, node) = (self.realm.view(Freshness::Local).await?, node.to_owned());
         blocking(move || waiting(&view, Some(&node))).await

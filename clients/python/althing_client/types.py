@@ -7181,6 +7181,7 @@ QueryAccessKeyV1Output = TypedDict(
         'except': list[str],
         'grants': list[QueryAccessKeyV1OutputGrant],
         'manages_node': bool,
+        'private': list[str],
     },
 )
 
@@ -9183,9 +9184,9 @@ class QueryCapsuleStatusV1OutputMemberAnswer(TypedDict):
     moving: int
     """Capsules on their way to another layout."""
     needs_import: bool
-    """Whether the realm has keys that no member can open. `althing keys import` brings them back."""
+    """Whether the realm has keys that no member can open. `althing realm-keys import` brings them back."""
     needs_rotation: bool
-    """Whether a former member has the newest realm key. `althing keys rotate` makes another one."""
+    """Whether a former member has the newest realm key. `althing realm-keys rotate` makes another one."""
     paths: int
     """Paths in the realm that hold a capsule. In a mount, each capsule counts once."""
     placed: int

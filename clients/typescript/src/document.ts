@@ -9915,6 +9915,8 @@ export interface components {
             }[];
             /** @description Whether the key is that of the caller, and the caller manages this node without a grant. */
             manages_node: boolean;
+            /** @description The folders that are closed to other readers, and that the key may list. */
+            private: string[];
         };
         /**
          * PathInput
@@ -12067,9 +12069,9 @@ export interface components {
                      * @default 0
                      */
                     moving: number;
-                    /** @description Whether the realm has keys that no member can open. `althing keys import` brings them back. */
+                    /** @description Whether the realm has keys that no member can open. `althing realm-keys import` brings them back. */
                     needs_import: boolean;
-                    /** @description Whether a former member has the newest realm key. `althing keys rotate` makes another one. */
+                    /** @description Whether a former member has the newest realm key. `althing realm-keys rotate` makes another one. */
                     needs_rotation: boolean;
                     /**
                      * Format: uint64

@@ -36,16 +36,19 @@ impl Capsules {
         .await
     }
 
-    /// If a folder of parts is gone or new, all capsules need a check. Blocks.
+    /// If a folder of parts is gone, new or back, all capsules need a check. Blocks.
     pub(super) fn notice_new_disk(&self) {
-        let birth =
-            |name| fs::metadata(self.options.dir.join(name)).ok().map(|it| it.created().ok());
-        let mut before = self.care.births.lock();
-        let now = FOLDERS.map(birth);
-        if before.iter().zip(&now).any(|(before, now)| before.is_some() && before != now) {
-            self.catalog.index().census.check_where(|_| true);
+        for (name, before) in FOLDERS.iter().zip(self.care.births.lock().iter_mut()) {
+            let folder = fs::metadata(self.options.dir.join(name)).ok();
+            let birth = folder.map(|it| it.created().unwrap_or(std::time::UNIX_EPOCH));
+            // A folder that comes back may bring parts that a running repair has not seen.
+            if before.is_some_and(|before| before != birth) {
+                self.catalog.index().census.check_where(|_| true);
+            }
+            if before.is_some() || birth.is_some() {
+                *before = Some(birth);
+            }
         }
-        *before = now;
     }
 
     /// Each new label is an entry of the log, so only a realm with a placement program pays for it. Blocks.

@@ -213,6 +213,8 @@ fn only_the_desktops_key_writes_processed_photos() {
     );
     user.says(&["revoke", &id, "--dry-run"]);
     user.says(&["revoke", &id]);
+    assert_eq!(user.fails(&["kv", "put", "/processed_photos/1", "x"]).1, "denied");
+    user.says(&["private", "open", "/processed_photos"]);
     user.says(&["kv", "put", "/processed_photos/1", "x"]);
     assert_eq!(user.fails(&["revoke", &id]).1, "not-found");
 

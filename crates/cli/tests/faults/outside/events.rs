@@ -89,6 +89,8 @@ async fn people_and_extensions_hear_the_topics_of_their_grants_at_semantics_1() 
         "door/key",
         "--exclusive",
     ]);
+    assert_eq!(guest.call(SUBSCRIBE, json!({"topic": "door", "after": 0}))["events"], json!([]));
+    machine.user.says(&["grant", "any", "node/events_subscribe|past", "--prefix", "door"]);
     let page = guest.call(SUBSCRIBE, json!({"topic": "door", "after": 0}));
     assert_eq!(payloads(page["events"].as_array().unwrap()), ["ring", "echo"]);
     guest.try_call(SUBSCRIBE, json!({})).refused(403, "node/events_subscribe");

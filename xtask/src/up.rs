@@ -17,7 +17,7 @@ use std::{
 const STEPS: &str = "\
 Althing, from its sources, in three steps:
   1. tools that build the page (Node.js)
-  2. althing: takes 10 to 15 minutes on 2 cores the first time, seconds from then on
+  2. althing: takes 8 to 15 minutes on 2 cores the first time, seconds from then on
   3. the node, which prints the address of its page, and then builds althing-models and the samples
 ";
 

@@ -1684,7 +1684,8 @@ pub struct Published {
 pub struct EventPage {
     /// The events, in the order of the log.
     pub events: Vec<Published>,
-    /// Whether the log has lost entries between `after` and `next`. They may have held events.
+    /// Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
+    /// caller's grant.
     pub gap: bool,
     /// The `after` of the next call, at any member.
     pub next: u64,

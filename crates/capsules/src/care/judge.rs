@@ -1,4 +1,4 @@
-//! Makes one health out of the layouts and the standings of the members.
+//! Makes one health out of the layouts and the backlogs of the members.
 
 use super::{
     Affected, Census, Drained, Fleet, Health, MemberHealth, Presence, Question, State, Warning,
@@ -19,7 +19,7 @@ use uuid::Uuid;
 /// Warnings that one answer shows.
 const WARNINGS_MAX: usize = 16;
 
-type Standings = BTreeMap<u64, Result<RepairBacklog>>;
+type Backlogs = BTreeMap<u64, Result<RepairBacklog>>;
 
 impl Capsules {
     /// Asks all members.
@@ -41,13 +41,13 @@ impl Capsules {
         self.catch_up(Freshness::AtLeast(index)).await?;
         // A move that ends while the members answer leaves a surplus that they have not seen yet.
         let was_moving = self.catalog.index().census.moving.len() > 0;
-        let standings: Standings = self.ask_members(Question::Standing { index }).await;
+        let backlogs: Backlogs = self.ask_members(Question::Standing { index }).await;
         blocking_with(self, move |this| {
             let census = &this.catalog.index().census;
-            let mut health = health(census, &standings);
+            let mut health = health(census, &backlogs);
             health.is_settled &= !was_moving;
             health.bytes_per_second_max = this.options.background_bytes_per_second;
-            let dependent = leaving.map_or(0, |member| dependent(census, &standings, member));
+            let dependent = leaving.map_or(0, |member| dependent(census, &backlogs, member));
             Ok(Drained { dependent, health })
         })
         .await
@@ -75,15 +75,14 @@ pub(super) fn state(fleet: &Fleet, shape: &Shape, has: &impl Fn(u64) -> bool) ->
     }
 }
 
-fn health(census: &Census, standings: &Standings) -> Health {
-    let answered = || standings.values().flatten();
+fn health(census: &Census, backlogs: &Backlogs) -> Health {
+    let answered = || backlogs.values().flatten();
     let sum = |field: fn(&RepairBacklog) -> u64| answered().map(field).sum::<u64>();
     let most = |field: fn(&RepairBacklog) -> u64| answered().map(field).max().unwrap_or(0);
-    let verdicts = Verdicts::new(census, standings);
+    let verdicts = Verdicts::new(census, backlogs);
 
-    let busy = answered().filter(|repair_backlog| repair_backlog.left_bytes > 0);
-    let seconds: Option<Vec<u64>> =
-        busy.map(|repair_backlog| repair_backlog.seconds_left).collect();
+    let busy = answered().filter(|backlog| backlog.left_bytes > 0);
+    let seconds: Option<Vec<u64>> = busy.map(|backlog| backlog.seconds_left).collect();
     let mut health = Health {
         capsules: census.count(|_| true),
         bytes: census.bytes,
@@ -98,7 +97,7 @@ fn health(census: &Census, standings: &Standings) -> Health {
         done_bytes: sum(|it| it.done_bytes),
         left_bytes: sum(|it| it.left_bytes),
         seconds_left: seconds.and_then(|all| all.into_iter().max()),
-        members: standings.iter().map(|(id, it)| member(&census.fleet, *id, it)).collect(),
+        members: backlogs.iter().map(|(id, it)| member(&census.fleet, *id, it)).collect(),
         warnings: warnings(census),
         ..Health::default()
     };
@@ -111,15 +110,15 @@ fn health(census: &Census, standings: &Standings) -> Health {
     health.state = worst.map_or(State::Whole, |(state, _)| state);
     let queued = health.to_check + health.to_decide + sum(|it| it.to_obtain);
     let work = queued + health.moving + health.surplus;
-    let is_decided = answered().any(|repair_backlog| repair_backlog.leads)
-        && census.fleet.roster.returning.is_empty();
+    let is_decided =
+        answered().any(|backlog| backlog.leads) && census.fleet.roster.returning.is_empty();
     health.is_settled =
         health.state == State::Whole && work == 0 && (is_decided || census.is_empty());
     health
 }
 
-fn member(fleet: &Fleet, member: u64, repair_backlog: &Result<RepairBacklog>) -> MemberHealth {
-    let (state, left_bytes, obstacle) = match repair_backlog {
+fn member(fleet: &Fleet, member: u64, backlog: &Result<RepairBacklog>) -> MemberHealth {
+    let (state, left_bytes, obstacle) = match backlog {
         Ok(it) if fleet.roster.leaving.contains_key(&member) => {
             (Presence::Leaving, it.left_bytes, it.obstacle.clone())
         }
@@ -140,19 +139,19 @@ struct Verdicts<'a> {
 }
 
 impl<'a> Verdicts<'a> {
-    fn new(census: &'a Census, standings: &Standings) -> Self {
-        let answers = |member| standings.get(&member).is_some_and(Result::is_ok);
+    fn new(census: &'a Census, backlogs: &Backlogs) -> Self {
+        let answers = |member| backlogs.get(&member).is_some_and(Result::is_ok);
         let by_shape =
             census.tally.keys().map(|shape| (&**shape, state(&census.fleet, shape, &answers)));
         let (by_members, unnamed) = Default::default();
         let mut verdicts = Self { census, by_shape: by_shape.collect(), by_members, unnamed };
-        for repair_backlog in standings.values().flatten() {
-            verdicts.add(State::BeingRepaired, &repair_backlog.repairing);
-            verdicts.add(State::Degraded, &repair_backlog.stuck);
-            verdicts.add(State::Lost, &repair_backlog.damaged);
+        for backlog in backlogs.values().flatten() {
+            verdicts.add(State::BeingRepaired, &backlog.repairing);
+            verdicts.add(State::Degraded, &backlog.stuck);
+            verdicts.add(State::Lost, &backlog.damaged);
             // If all members answer again, the next try will tell.
-            if standings.values().any(Result::is_err) {
-                verdicts.add(State::Lost, &repair_backlog.unreadable);
+            if backlogs.values().any(Result::is_err) {
+                verdicts.add(State::Lost, &backlog.unreadable);
             }
         }
         verdicts
@@ -218,12 +217,11 @@ fn warnings(census: &Census) -> Vec<Warning> {
 
 /// The capsules that are readable with the member `leaving`, and perhaps not without it. A member with work left
 /// counts as empty, because it does not name all capsules that it lacks.
-fn dependent(census: &Census, standings: &Standings, leaving: u64) -> u64 {
-    let answers = |member| standings.get(&member).is_some_and(Result::is_ok);
+fn dependent(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
+    let answers = |member| backlogs.get(&member).is_some_and(Result::is_ok);
     let is_done = |member| {
-        let repair_backlog =
-            standings.get(&member).and_then(|repair_backlog| repair_backlog.as_ref().ok());
-        member != leaving && repair_backlog.is_some_and(|it| it.to_check + it.to_obtain == 0)
+        let backlog = backlogs.get(&member).and_then(|backlog| backlog.as_ref().ok());
+        member != leaving && backlog.is_some_and(|it| it.to_check + it.to_obtain == 0)
     };
     let depends = |shape: &Shape| {
         // The default has left the member out already, and its other members may not have the data yet.

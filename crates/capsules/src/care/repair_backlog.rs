@@ -1,4 +1,4 @@
-//! The work that one node has left. Health is made of the standings of all members.
+//! The work that one node has left. Health is made of the backlogs of all members.
 
 use super::{census::Job, queue::Mark};
 use crate::Capsules;
@@ -9,9 +9,9 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
-/// Capsules of each kind that a standing names.
+/// Capsules of each kind that a backlog names.
 const NAMED_MAX: usize = 1_000;
-/// A standing waits so long for the checks and decisions that are due, and looks so often.
+/// A report waits so long for the checks and decisions that are due, and looks so often.
 const CHECK_WAIT: Duration = Duration::from_secs(1);
 const CHECK_LOOK: Duration = Duration::from_millis(25);
 
@@ -52,7 +52,7 @@ impl FromIterator<Uuid> for Sample {
 }
 
 impl Capsules {
-    /// The standing once this node has noted the capsules up to entry `index`.
+    /// The backlog once this node has noted the capsules up to entry `index`.
     pub(super) async fn repair_backlog(self: &Arc<Self>, index: u64) -> Result<RepairBacklog> {
         self.catch_up(Freshness::AtLeast(index)).await?;
         self.queue_decisions().await?;
@@ -65,7 +65,7 @@ impl Capsules {
         while self.has_due(mark) && Instant::now() < until {
             sleep(CHECK_LOOK).await;
         }
-        blocking_with(self, move |this| Ok(this.standing_at(mark))).await
+        blocking_with(self, move |this| Ok(this.backlog_at(mark))).await
     }
 
     fn has_due(&self, mark: Mark) -> bool {
@@ -73,7 +73,7 @@ impl Capsules {
         census.to_check.before(mark).chain(census.to_decide.before(mark)).next().is_some()
     }
 
-    fn standing_at(&self, mark: Mark) -> RepairBacklog {
+    fn backlog_at(&self, mark: Mark) -> RepairBacklog {
         let (census, leads) = (&self.catalog.index().census, self.realm.leads());
         let jobs = |test: fn(&Job) -> bool| {
             census.to_obtain.iter().filter(|(_, job)| test(job)).map(|(id, _)| id).collect()

@@ -187,7 +187,7 @@ impl<'a> JobTables<'a> {
 
 impl fmt::Debug for JobTables<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Books")
+        f.write_str("JobTables")
     }
 }
 

@@ -15,8 +15,8 @@ Then the node stops, and its data directory is of no more use. The machine can c
 member: it needs a new invitation and an empty data directory. If a machine is lost, run
 `althing member remove MEMBER` on another one.
 
-The machine still knows the realm keys. If the realm has capsules, run `althing realm-keys rotate` on a
-remaining member afterwards.
+The machine still knows the realm keys. If the realm has capsules, run `althing realm-keys rotate`
+on a remaining member afterwards.
 
 Examples:
   althing leave --dry-run

@@ -36,7 +36,7 @@ prepare() {
     cp -a "$1" trial
     cp -R "$here/trial" trial/trial
     cp "$package" trial/trial/althing.deb
-    cp "$here/../corpus/releases/6f6f575/data.tar.gz" trial/trial/released.tar.gz
+    cp "$here/../verify/corpus/releases/6f6f575/data.tar.gz" trial/trial/released.tar.gz
 }
 
 prepare empty

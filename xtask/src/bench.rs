@@ -9,7 +9,7 @@ use crate::{
 use std::{ffi::OsString, process::Command};
 
 /// Extism has a workspace of its own, so that its engine stays apart from ours.
-pub(crate) const EXTISM: &str = "bench/extism/Cargo.toml";
+pub(crate) const EXTISM: &str = "verify/bench/extism/Cargo.toml";
 
 /// Builds the programs, the guests and the bench, and runs the bench, which gets `args`.
 pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {

@@ -18,6 +18,11 @@ pub(crate) fn root() -> PathBuf {
     xtask.parent().unwrap_or(xtask).to_owned()
 }
 
+/// A place among the sources of the packages, such as `guests/counter`.
+pub(crate) fn package_source(path: &str) -> PathBuf {
+    root().join("packages").join(path)
+}
+
 /// The directory in which cargo builds the workspace.
 pub(crate) fn target_dir() -> PathBuf {
     let dir = env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from);

@@ -1,8 +1,8 @@
-//! The guests: `althing build` makes the package `target/guests/NAME.wasm` of `guests/NAME`.
+//! The guests: `althing build` makes the package `target/guests/NAME.wasm` of `packages/guests/NAME`.
 
 use crate::{
     Result,
-    checkout::{cargo, root},
+    checkout::{cargo, package_source, root},
     command::run,
     counts::Runner,
     node, transforms,
@@ -35,7 +35,7 @@ pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
 
 /// Builds one project, such as `guests/counter`.
 pub(crate) fn build_one(althing: &Path, project: &str) -> Result<PathBuf> {
-    let dir = root().join(project);
+    let dir = package_source(project);
     match project.split_once('/').filter(|_| dir.join("althing.toml").is_file()) {
         Some(("guests", _)) => package(althing, &dir, &out()),
         Some(("transforms", _)) => transforms::build_one(althing, &dir),
@@ -70,7 +70,7 @@ pub(crate) fn other_tests(althing: &Path) -> Result<Vec<(Runner, Command)>> {
     Ok(projects()?.into_iter().chain(plugins).filter_map(test).collect())
 }
 
-/// The scenarios of actors, `guests/NAME/tests/*.yaml`, each with its component.
+/// The scenarios of actors, `packages/guests/NAME/tests/*.yaml`, each with its component.
 pub(crate) fn scenarios() -> Result<Vec<(PathBuf, PathBuf)>> {
     let mut scenarios = Vec::new();
     for project in projects()? {
@@ -108,7 +108,7 @@ pub(crate) fn out_beside(folder: &str) -> Result<PathBuf> {
 /// Cargo in a workspace of guests, for this machine. All such workspaces share their compiled dependencies.
 pub(crate) fn cargo_in(workspace: &str) -> Command {
     let mut cargo = cargo();
-    cargo.current_dir(root().join(workspace)).env("CARGO_TARGET_DIR", out().join("native"));
+    cargo.current_dir(package_source(workspace)).env("CARGO_TARGET_DIR", out().join("native"));
     cargo
 }
 
@@ -129,9 +129,9 @@ fn projects() -> Result<Vec<PathBuf>> {
     projects_in("guests")
 }
 
-/// The projects in a folder of the checkout, by name.
+/// The projects in a folder of `packages/`, by name.
 pub(crate) fn projects_in(folder: &str) -> Result<Vec<PathBuf>> {
-    let guests = root().join(folder);
+    let guests = package_source(folder);
     let failed = |error| format!("{}: {error}", guests.display());
     let mut projects = Vec::new();
     for entry in fs::read_dir(&guests).map_err(failed)? {

@@ -1,4 +1,4 @@
-//! Tests and checks of what lies in `plugins/`, and of the part of the SDK for Python that belongs to it.
+//! Tests and checks of what lies in `packages/plugins/`, and of the part of the SDK for Python that belongs to it.
 
 mod templates;
 
@@ -16,7 +16,7 @@ const CHECKERS: [&str; 2] = ["mypy==2.5.0", "ruff==0.17.8"];
 
 /// The tests, each with its runner. They need no component.
 pub(crate) fn tests() -> Vec<(Runner, Command)> {
-    let plugins = root().join("plugins");
+    let plugins = root().join("packages/plugins");
     let mut python = Command::new("python3");
     python.args(["-m", "unittest"]).current_dir(&plugins).env("PYTHONDONTWRITEBYTECODE", "1");
     let mut rust = in_rust();
@@ -24,7 +24,7 @@ pub(crate) fn tests() -> Vec<(Runner, Command)> {
     vec![(Runner::Python, python), (Runner::Cargo, rust)]
 }
 
-/// Cargo for the plugin in Rust, whose files stay out of `plugins/`: the binary embeds that folder.
+/// Cargo for the plugin in Rust, whose files stay out of `packages/plugins/`: the binary embeds that folder.
 pub(crate) fn in_rust() -> Command {
     guests::cargo_in("plugins/bme280")
 }
@@ -34,7 +34,7 @@ pub(crate) fn lint() -> Result<()> {
     run(in_rust().args(["clippy", "--locked", "--all-targets", "--", "-D", "warnings"]))?;
 
     let bin = checkers()?;
-    let (plugins, sdk) = (root().join("plugins"), root().join("sdk/python"));
+    let (plugins, sdk) = (root().join("packages/plugins"), root().join("sdk/python"));
     let cache = root().join("target/tmp/checks");
     let scripts = scripts()?;
     run(Command::new(bin.join("mypy"))
@@ -47,7 +47,7 @@ pub(crate) fn lint() -> Result<()> {
         .arg(cache.join("mypy-sdk"))
         .args(["-p", "althing.plugin", "-p", "althing.extension"])
         .current_dir(&sdk))?;
-    let peer = root().join("bench/src/jobs/rq_peer.py");
+    let peer = root().join("verify/bench/src/jobs/rq_peer.py");
     run(Command::new(bin.join("mypy"))
         .args(["--strict", "--ignore-missing-imports", "--cache-dir"])
         .args([&cache.join("mypy-bench"), &peer]))?;
@@ -60,7 +60,7 @@ pub(crate) fn lint() -> Result<()> {
 
 /// The plugins that are one file each.
 fn scripts() -> Result<Vec<PathBuf>> {
-    let dir = root().join("plugins");
+    let dir = root().join("packages/plugins");
     let failed = |error| format!("{}: {error}", dir.display());
     let mut scripts = Vec::new();
     for entry in fs::read_dir(&dir).map_err(failed)? {

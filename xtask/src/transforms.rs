@@ -1,4 +1,4 @@
-//! The transforms: `target/transforms/NAME.wasm` is made of `transforms/NAME`.
+//! The transforms: `target/transforms/NAME.wasm` is made of `packages/transforms/NAME`.
 //!
 //! `althing build` knows the ones in Rust. The others are one file each, in C or in WebAssembly's own text,
 //! and `althing packages build` compiles them.
@@ -38,7 +38,7 @@ pub(crate) fn tests() -> [(Runner, Command); 2] {
     let mut native = guests::cargo_in("transforms");
     native.args(["test", "--locked", "--workspace"]);
     let mut modules = Command::new("node");
-    modules.arg("--test").arg(root().join("transforms/tests/modules.mjs"));
+    modules.arg("--test").arg(root().join("packages/transforms/tests/modules.mjs"));
     modules.env("PATH", node::path());
     [(Runner::Cargo, native), (Runner::Node, modules)]
 }

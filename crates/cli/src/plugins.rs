@@ -10,7 +10,7 @@ use std::{
     time::SystemTime,
 };
 
-static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../plugins");
+static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/plugins");
 
 /// The project of the interpreter that all plugins in Python share.
 pub(crate) const INTERPRETER: &str = "python";
@@ -69,7 +69,7 @@ pub(crate) fn projects() -> Vec<&'static str> {
 /// Those of the file system.
 pub(crate) fn open(name: &str, dir: &Path) -> Result<Project> {
     shipped::lay_out(&SOURCES, "plugins", &SKIPPED, dir)?;
-    Project::open(&dir.join("plugins").join(name))
+    Project::open(&dir.join(shipped::PACKAGES).join("plugins").join(name))
 }
 
 /// The folder of the plugins of one machine, `DATA/plugins`.

@@ -12,10 +12,13 @@ use althing_protocol::{Error, Result, v1};
 use include_dir::{Dir, include_dir};
 use std::{fs, path::Path};
 
-static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../guests");
-static TRANSFORMS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../transforms");
-static EXTENSION_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../extensions");
-static TASK_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../tasks");
+static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/guests");
+static TRANSFORMS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/transforms");
+static EXTENSION_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/extensions");
+static TASK_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/tasks");
+
+/// The sources name the SDKs by relative paths, so they lie as deep as in a checkout.
+pub(crate) const PACKAGES: &str = "packages";
 
 /// The extensions for users. The other folders among their sources serve tests.
 pub(crate) const EXTENSIONS: [&str; 3] = ["photos", "receipts", "vault"];
@@ -26,7 +29,7 @@ pub(crate) const TASKS: [&str; 1] = ["photo-thumbnails"];
 /// Shipped packages of one kind, which a command installs by their names.
 pub(crate) struct ShippedPackages {
     pub kind: &'static str,
-    /// The folder of this kind in a checkout, and in a bundle.
+    /// The folder of this kind in `packages/`, and in a bundle.
     pub folder: &'static str,
     pub names: &'static [&'static str],
     pub open: fn(&str, &Path) -> Result<Project>,
@@ -93,20 +96,20 @@ pub(crate) fn open(package: &Shipped, dir: &Path) -> Result<Project> {
 
 fn open_program(name: &str, dir: &Path) -> Result<Project> {
     lay_out(&SOURCES, "guests", &SKIPPED, dir)?;
-    Project::open(&dir.join("guests").join(name))
+    Project::open(&dir.join(PACKAGES).join("guests").join(name))
 }
 
 /// As [`open`], for the shipped extension `name`.
 pub(crate) fn open_extension(name: &str, dir: &Path) -> Result<Project> {
     lay_out(&EXTENSION_SOURCES, "extensions", &SKIPPED, dir)?;
-    Project::open(&dir.join("extensions").join(name))
+    Project::open(&dir.join(PACKAGES).join("extensions").join(name))
 }
 
 /// As [`open`], for the shipped task `name`. Tasks use a library that lies among the transforms.
 fn open_task(name: &str, dir: &Path) -> Result<Project> {
     lay_out(&TRANSFORMS, "transforms", &SKIPPED, dir)?;
     lay_out(&TASK_SOURCES, "tasks", &SKIPPED, dir)?;
-    Project::open(&dir.join("tasks").join(name))
+    Project::open(&dir.join(PACKAGES).join("tasks").join(name))
 }
 
 /// The image of the shipped transform `name`. Without a bundle, builds the image below `dir`. Blocks.
@@ -118,7 +121,7 @@ pub(crate) fn build_transform(name: &str, tools: &Tools, dir: &Path) -> Result<V
         return Ok(image);
     }
     lay_out(&TRANSFORMS, "transforms", &SKIPPED, dir)?;
-    let sources = dir.join("transforms").join(name);
+    let sources = dir.join(PACKAGES).join("transforms").join(name);
     if let Some(image) = compile_single_file(tools, &sources)? {
         return Ok(image);
     }
@@ -126,14 +129,14 @@ pub(crate) fn build_transform(name: &str, tools: &Tools, dir: &Path) -> Result<V
     fs::read(&built.component).map_err(|e| file_error(&built.component, &e))
 }
 
-/// Writes `sources` into the folder `name` below `dir`, with the SDKs and the worlds beside it. A file that
+/// Writes `sources` into `dir/packages/NAME`, and the SDKs and the worlds into `dir`. A file that
 /// is there already keeps its time, so that nothing is built twice.
 ///
 /// # Errors
 /// Those of the file system.
 pub(crate) fn lay_out(sources: &Dir<'_>, name: &str, skipped: &[&str], dir: &Path) -> Result<()> {
     let mut files = Vec::new();
-    gather(sources, Path::new(name), skipped, &mut files);
+    gather(sources, &Path::new(PACKAGES).join(name), skipped, &mut files);
     for language in Language::ALL {
         files.extend(template::support(Path::new(""), language)?);
     }

@@ -13,7 +13,7 @@ import {
 import { join } from "node:path";
 import { type Machine, REPOSITORY } from "./node.ts";
 
-const SHIPPED = join(REPOSITORY, "plugins");
+const SHIPPED = join(REPOSITORY, "packages/plugins");
 const BUILT = join(REPOSITORY, "target/plugins");
 
 /** Gives the machine the shipped plugins in Python, and `own` ones: names with their programs. */

@@ -149,7 +149,7 @@ export class Machine {
   async deploy(guest: string): Promise<void> {
     const component = join(GUESTS, `${guest}.wasm`);
     if (!existsSync(component)) throw new Error(`${component} is missing: cargo xtask guests`);
-    const manifest = join(REPOSITORY, "guests", guest, "althing.toml");
+    const manifest = join(REPOSITORY, "packages/guests", guest, "althing.toml");
     await this.run("deploy", component, "--manifest", manifest);
   }
 

@@ -12,7 +12,7 @@ import { REPOSITORY } from "./node.ts";
 import type { Paged } from "./world.ts";
 
 const COMPONENT = join(REPOSITORY, "target/extensions/receipts.wasm");
-const MANIFEST = join(REPOSITORY, "extensions/receipts/althing.toml");
+const MANIFEST = join(REPOSITORY, "packages/extensions/receipts/althing.toml");
 
 export class Office extends Shelf {
   protected override furnish(): Promise<void> {

@@ -20,8 +20,8 @@ use std::{
 const PAGE: [&str; 2] = ["preact", "uplot"];
 /// Tools that put an interpreter into a guest: registry, name, and the file that pins the version after this mark.
 const RUNTIMES: [(&str, &str, &str, &str); 2] = [
-    ("pypi", "componentize-py", "crates/packaging/src/python.rs", "=="),
-    ("npm", "componentize-qjs", "crates/packaging/src/js.rs", "@"),
+    ("pypi", "componentize-py", "crates/tools/packaging/src/python.rs", "=="),
+    ("npm", "componentize-qjs", "crates/tools/packaging/src/js.rs", "@"),
 ];
 const PRODUCT: &str = "althing";
 
@@ -50,7 +50,8 @@ pub(super) fn write_list(processor: Processor, version: &str, file: &Path) -> Re
         &processor.target(),
         &["--package", "althing-cli", "--package", "althing-models", "--no-default-features"],
     )?;
-    let workspaces = ["guests", "transforms", "extensions", "tasks"].map(|dir| root().join(dir));
+    let workspaces =
+        ["guests", "transforms", "extensions", "tasks"].map(crate::checkout::package_source);
     for dir in workspaces.into_iter().chain(guests::projects_in("plugins")?) {
         if dir.join("Cargo.lock").is_file() {
             parts.add_crates(&dir, "wasm32-unknown-unknown", &["--workspace"])?;

@@ -1,4 +1,4 @@
-//! Checks that all commands of cargo share one build: see `crates/one-build`.
+//! Checks that all commands of cargo share one build: see `crates/tools/one-build`.
 
 use crate::{Result, checkout::cargo, command::output, counts::Tested};
 use std::collections::BTreeSet;
@@ -18,7 +18,7 @@ pub(super) fn check() -> Result<Tested> {
             let wanted = Vec::from_iter(whole.iter().filter(|line| line.starts_with(&package)));
             return Err(format!(
                 "`cargo tree {}` has {other:?}, and the tests of the workspace have {wanted:?}; ask for these \
-                 features in crates/one-build/Cargo.toml, and name that crate among each member's dev-dependencies",
+                 features in crates/tools/one-build/Cargo.toml, and name that crate among each member's dev-dependencies",
                 selection.join(" ")
             ));
         }

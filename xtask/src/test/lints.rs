@@ -106,7 +106,7 @@ pub(super) fn patches() -> Result<Tested> {
     Ok(Tested::default())
 }
 
-/// The tree of the machine's dependencies holds nothing impure. `crates/machine/clippy.toml` does
+/// The tree of the machine's dependencies holds nothing impure. `crates/core/machine/clippy.toml` does
 /// the same for the standard library. Dependencies of tests, like chrono, do not count.
 pub(super) fn purity() -> Result<Tested> {
     let tree = |args: &[&str]| {

@@ -1,4 +1,4 @@
-//! The official client of MCP, unpatched, against a real node. The tests are in `crates/mcp/tests`.
+//! The official client of MCP, unpatched, against a real node. The tests are in `crates/features/mcp/tests`.
 
 use super::{
     s3::{lint, python_clients},
@@ -14,7 +14,7 @@ use std::process::Command;
 const CLIENT: &str = "mcp==2.4.1";
 
 pub(super) fn test() -> Result<Tested> {
-    let tests = root().join("crates/mcp/tests");
+    let tests = root().join("crates/features/mcp/tests");
     lint(&tests)?;
     let mut unittest = Command::new(python_clients(&[CLIENT], "mcp")?.join("python"));
     unittest.args(["-B", "-m", "unittest"]).env("ALTHING_BINARY", debug_althing()?);

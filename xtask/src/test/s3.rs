@@ -1,4 +1,4 @@
-//! The clients of S3, unpatched, against real nodes. The tests are in `crates/s3/tests`.
+//! The clients of S3, unpatched, against real nodes. The tests are in `crates/features/s3/tests`.
 
 use super::{clients::python_tools, tested};
 use crate::{
@@ -20,7 +20,7 @@ pub(super) fn test() -> Result<Tested> {
     if !DEBIAN.iter().all(|client| works(Command::new(client).arg("--help"))) {
         debian::provide(&DEBIAN, "the tests of S3 need rclone, restic and s3cmd; install them")?;
     }
-    let tests = root().join("crates/s3/tests");
+    let tests = root().join("crates/features/s3/tests");
     lint(&tests)?;
     let mut unittest = Command::new(python_clients(&PYTHON, "awscli, boto3")?.join("python"));
     unittest.args(["-B", "-m", "unittest"]).env("ALTHING_BINARY", debug_althing()?);

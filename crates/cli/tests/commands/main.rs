@@ -1,7 +1,7 @@
 //! The command line against real nodes, a file for each area.
 #![allow(clippy::expect_used, clippy::unwrap_used, dead_code, missing_docs)]
 
-#[path = "../../../machine/tests/common/account.rs"]
+#[path = "../../../core/machine/tests/common/account.rs"]
 mod account;
 mod actors;
 mod actors_seed;
@@ -12,7 +12,7 @@ mod cluster;
 #[path = "../common/mod.rs"]
 mod common;
 mod describe;
-#[path = "../../../sandbox/tests/common/mod.rs"]
+#[path = "../../../core/sandbox/tests/common/mod.rs"]
 mod guests;
 mod kill;
 #[path = "../faults/machine.rs"]

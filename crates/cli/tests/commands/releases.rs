@@ -1,12 +1,12 @@
 //! What was released goes on: its data opens whole, and its operations take and give what they did.
 //!
-//! `corpus/releases/` has the data directories of released versions, with what those versions said of them.
+//! `verify/corpus/releases/` has the data directories of released versions, with what those versions said of them.
 
 use crate::common::User;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fs, path::PathBuf, process::Command};
 
-const RELEASE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../corpus/releases/6f6f575");
+const RELEASE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../verify/corpus/releases/6f6f575");
 
 fn file(name: &str) -> PathBuf {
     PathBuf::from(RELEASE).join(name)

@@ -152,7 +152,8 @@ impl User {
     #[allow(dead_code)]
     pub(crate) fn give_sensor(&self) {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        let shipped = fs::read_dir(root.join("plugins")).unwrap().map(|file| file.unwrap().path());
+        let shipped =
+            fs::read_dir(root.join("packages/plugins")).unwrap().map(|file| file.unwrap().path());
         let names = shipped.map(|file| format!("{}\n", file.file_stem().unwrap().display()));
         self.write("data/plugins/installed-once", &names.collect::<String>());
         fs::copy(althing_testing::built("plugins/bme280"), self.path("data/plugins/bme280.wasm"))
@@ -185,7 +186,7 @@ fn toolchains() -> Vec<(&'static str, PathBuf)> {
 pub(crate) fn package(guest: &str) -> (PathBuf, PathBuf) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let component = althing_testing::built(&format!("guests/{guest}"));
-    (component, root.join("guests").join(guest).join("althing.toml"))
+    (component, root.join("packages/guests").join(guest).join("althing.toml"))
 }
 
 impl From<Output> for Ran {

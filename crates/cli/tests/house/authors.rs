@@ -48,7 +48,7 @@ impl Author {
         fs::create_dir_all(path("plugins/interpreters")).unwrap();
         let interpreter = checkout().join("target/plugins/python.wasm");
         symlink(interpreter, path("plugins/interpreters/python.wasm")).unwrap();
-        let shipped = fs::read_dir(checkout().join("plugins")).unwrap();
+        let shipped = fs::read_dir(checkout().join("packages/plugins")).unwrap();
         let names = shipped
             .map(|file| format!("{}\n", file.unwrap().path().file_stem().unwrap().display()));
         fs::write(path("plugins/installed-once"), names.collect::<String>()).unwrap();
@@ -108,7 +108,7 @@ fn check(language: &str) -> (Running, Author) {
 fn a_driver_in_python_keeps_its_state_and_shares_its_sensor() {
     let running = check("python");
     let author = &running.1;
-    let shipped = checkout().join("plugins/aht20.py");
+    let shipped = checkout().join("packages/plugins/aht20.py");
     fs::copy(shipped, author.user.path("data/plugins/aht20.py")).unwrap();
     let all = author.until("aht20/temperature", |it| it["value"].is_number());
     let value = |series: &str| all[series]["value"].as_f64().unwrap();

@@ -96,8 +96,9 @@ impl<'a> Host<'a> {
     /// Installs one shipped plugin as `cargo xtask guests` built it. The node would take minutes to build all.
     fn give_plugin(&self) {
         self.user.says(&["init"]);
-        let shipped =
-            fs::read_dir(root().join("plugins")).unwrap().map(|entry| entry.unwrap().path());
+        let shipped = fs::read_dir(root().join("packages/plugins"))
+            .unwrap()
+            .map(|entry| entry.unwrap().path());
         let names = shipped.map(|path| format!("{}\n", path.file_stem().unwrap().display()));
         self.user.write("data/plugins/installed-once", &names.collect::<String>());
         let built = root().join("target/plugins/bme280.wasm");

@@ -61,7 +61,8 @@ fn thumbnails_go_to_their_usual_place() {
     house.says(&format!("job install {}", package("photo-thumbnails")));
     for name in ["turned-6.jpg", "turned-6.png", "turned-6.heic"] {
         let file =
-            fs::read(format!("{ROOT}/tasks/photo-thumbnails/tests/pictures/{name}")).unwrap();
+            fs::read(format!("{ROOT}/packages/tasks/photo-thumbnails/tests/pictures/{name}"))
+                .unwrap();
         house.put(&format!("/photos/{name}"), file);
         house.says(&format!("job submit photo-thumbnails --input /photos/{name} --wait"));
         house.says(&format!("capsule get /processed_photos/{name}.jpg {name}"));

@@ -30,7 +30,7 @@ pub(crate) fn follow(page: &str) {
     for built in ["extensions", "guests", "models", "plugins", "tasks", "transforms"] {
         symlink(root().join("target").join(built), user.path("target").join(built)).unwrap();
     }
-    symlink(root().join("plugins"), user.path("target/plugin-sources")).unwrap();
+    symlink(root().join("packages/plugins"), user.path("target/plugin-sources")).unwrap();
     symlink(root().join("docs"), user.path("docs")).unwrap();
     fs::copy(root().join("docs/house.png"), user.path("photo.jpg")).unwrap();
     let commands = commands(&read(page)).join("\n");

@@ -1,7 +1,7 @@
 //! The documents that the extension keeps in the tree, as far as the commands read them.
 //!
 //! The extension is a guest, and a realm may run another version of it. So every field may be
-//! missing, and amounts, dates and states stay text. `extensions/receipts/src` has the writers.
+//! missing, and amounts, dates and states stay text. `packages/extensions/receipts/src` has the writers.
 
 use crate::answer::Answer;
 use althing_protocol::{Error, Result};

@@ -10,7 +10,7 @@ use althing_protocol::{Kind, Result};
 use althing_vdfs::Unread;
 use serde_json::json;
 
-/// The endings that the extension passes over; see `extensions/receipts/src/worker.rs`.
+/// The endings that the extension passes over; see `packages/extensions/receipts/src/worker.rs`.
 const OTHER_ENDINGS: [&str; 9] =
     ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
 const SEE_STATE: &str = "`althing extension list` shows the state of the extension";

@@ -1,7 +1,7 @@
 //! `althing zfs`: datasets with snapshots and clones.
 //!
 //! The commands for files are those of `althing capsule`, so the caller's grants and the policies at the paths
-//! hold. The other commands call the contract `guests/zfs`.
+//! hold. The other commands call the contract `packages/guests/zfs`.
 
 mod adopt;
 mod setup;

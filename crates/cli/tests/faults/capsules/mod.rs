@@ -21,7 +21,7 @@ use std::{
 };
 
 const MIB: usize = 1 << 20;
-const UPPERCASE: &str = include_str!("../../../../../transforms/uppercase/uppercase.wat");
+const UPPERCASE: &str = include_str!("../../../../../packages/transforms/uppercase/uppercase.wat");
 
 /// Bytes that neither shrink nor repeat.
 pub(crate) fn noise(seed: u64, length: usize) -> Vec<u8> {

@@ -1,4 +1,4 @@
-//! The host of extensions on real nodes. The guest is `extensions/probe`, which does what its settings say.
+//! The host of extensions on real nodes. The guest is `packages/extensions/probe`, which does what its settings say.
 
 mod authority;
 mod events;

@@ -1,4 +1,4 @@
-//! MCP: the tools of a token, the guard, and input that breaks the protocol. `crates/mcp/tests` has a real client.
+//! MCP: the tools of a token, the guard, and input that breaks the protocol. `crates/features/mcp/tests` has a real client.
 
 use crate::{
     capsules::alone,

@@ -33,7 +33,8 @@ fn mark(http: &Http, path: &str) -> Value {
 #[test]
 fn photos_and_vault_have_under_100_lines() {
     for name in ["photos", "vault"] {
-        let source = std::fs::read_to_string(format!("{ROOT}/extensions/{name}/src/lib.rs"));
+        let source =
+            std::fs::read_to_string(format!("{ROOT}/packages/extensions/{name}/src/lib.rs"));
         assert!(source.unwrap().lines().count() < 100, "{name}");
     }
 }

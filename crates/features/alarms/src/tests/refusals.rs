@@ -1,0 +1,145 @@
+//! Bad input, missing grants, and a program that is not ours.
+
+use super::*;
+use crate::actors::{ALARMS_MAX, INSTALL};
+use crate::data::Message;
+use crate::input::{SECONDS_MAX, UNIT_CHARS_MAX};
+use althing_protocol::{Kind, actor};
+
+#[track_caller]
+fn refused(answer: Result<Value>, reason: &str) {
+    let error = answer.unwrap_err();
+    assert!(error.message.contains(reason), "{error}");
+}
+
+fn grant(n: u8, method: &str, prefix: &str) -> v1::Instruction {
+    let (subject, program) = (format!("key:{}", key(n).public()), "sys".into());
+    sys::grant(&v1::Grant {
+        subject,
+        program,
+        method: method.into(),
+        prefix: prefix.into(),
+        ..v1::Grant::default()
+    })
+}
+
+#[tokio::test]
+async fn bad_input_is_named_and_sets_nothing() {
+    let world = World::new().await;
+    *world.inbox.lacks_broker.lock().unwrap() = true;
+    for (fields, reason) in [
+        (json!({"name": "Freezer"}), "use 1 to 64 of a-z"),
+        (json!({"name": "a/b"}), "is no name"),
+        (json!({"name": "--help"}), "is no name"),
+        (json!({"name": "x".repeat(65)}), "is no name"),
+        (json!({"series": "freezer"}), "is no NODE/PLUGIN/NAME"),
+        (json!({"series": "kitchen/dht22/temprature"}), "did you mean kitchen/dht22/temperature?"),
+        (json!({"needs": true}), "either needs, or a series"),
+        (json!({"series": ""}), "either needs, or a series"),
+        (json!({"above": null}), "has no condition"),
+        (json!({"above": "cold"}), "above \"cold\": is no number"),
+        (json!({"above": true}), "a limit wants a number"),
+        (json!({"below": 0}), "swap the limits"),
+        (json!({"for_seconds": SECONDS_MAX + 1}), "the limit is 31 days"),
+        (json!({"calm_seconds": 0}), "between 1 s and 31 days"),
+        (json!({"webhooks": ["a", "b", "c", "d", "e"]}), "the limit is 4"),
+        (json!({"webhooks": ["nowhere"]}), "credential nowhere"),
+        (json!({"mqtt": true}), "no broker"),
+    ] {
+        refused(world.set(fields).await, reason);
+    }
+    world.write(json!({"value": 1, "unit": "x".repeat(UNIT_CHARS_MAX + 1)})).await;
+    refused(world.set(json!({})).await, "its unit is no line");
+    assert!(world.actor().await.is_err());
+}
+
+#[tokio::test]
+async fn setting_takes_the_right_to_see_the_series_and_only_nodes_tell_the_actor() {
+    let world = World::new().await;
+    let set = async |fields| world.call_as(2, "action:alarm.set.v1", freezer(fields)).await;
+    refused(set(json!({})).await, "sys/alarm at freezer");
+    world.run(grant(2, "alarm|status", "")).await;
+    world.run(grant(2, "list", "/readings/kitchen/dht22/temperatur")).await;
+    refused(set(json!({})).await, "sys/list at /readings/kitchen/dht22/temperature");
+    refused(set(json!({"series": "kitchen/dht22/temperatur"})).await, "has no reading; `althing");
+    world.set(json!({})).await.unwrap();
+    assert_eq!(
+        world.call_as(2, "query:alarm.list.v1", json!({})).await.unwrap()["alarms"],
+        json!([])
+    );
+    refused(world.call_as(2, "query:alarm.show.v1", json!({"name": "freezer"})).await, "sys/list");
+    world.run(grant(2, "list", "/readings/kitchen")).await;
+    set(json!({})).await.unwrap();
+    let id = actors::id("freezer");
+    for instruction in [actor::send(&id, "{}"), actor::request(&id, "{}"), actor::stop(&id)] {
+        let error = world.realm.submit_as(&key(FOUNDER), vec![instruction]).await.unwrap_err();
+        assert_eq!(error.kind, Kind::Denied, "{error}");
+    }
+}
+
+#[tokio::test]
+async fn an_older_realm_is_told_each_command() {
+    let world = World::bare(Vec::new()).await;
+    refused(world.set(json!({})).await, "run: althing grant role:node '*/spawn|");
+    world.run(sys::grant(&crate::grants()[0])).await;
+    refused(world.set(json!({})).await, &format!("lacks the program alarm; run: {INSTALL}"));
+    world.deploy(DESCRIPTION).await;
+    world.set(json!({})).await.unwrap();
+}
+
+#[tokio::test]
+async fn another_program_of_the_same_name_gets_no_message() {
+    assert!(
+        include_str!("../../../../../packages/guests/alarm/althing.toml").contains(DESCRIPTION)
+    );
+    let world = World::new().await;
+    world.set(json!({})).await.unwrap();
+    world.deploy("Wakes me up").await;
+    let step = world.actor().await.unwrap()["step"].clone();
+    world.measure(0.0).await;
+    refused(world.set(json!({"above": 1})).await, "another program has the name alarm");
+    assert_eq!(world.alarms.list(Freshness::Local).await.unwrap().stalled, 1);
+    tokio::time::sleep(3 * crate::watch::LOOK).await;
+    assert_eq!(world.actor().await.unwrap()["step"], step);
+    world.remove().await.unwrap();
+    assert_eq!(world.alarms.list(Freshness::Linearizable).await.unwrap().stalled, 0);
+}
+
+#[tokio::test]
+async fn all_alarms_that_a_realm_may_have_fire_at_once() {
+    let world = World::new().await;
+    let spawn = async |n: usize| {
+        let rule = Rule { name: n.to_string(), receivers: vec!["webhook:phone".into()], ..rule(0) };
+        world.alarms.actors.spawn(&n.to_string(), &Message::Set { rule, at_ms: 0 }).await.unwrap();
+    };
+    futures::future::join_all((1..ALARMS_MAX).map(spawn)).await;
+    world.set(json!({})).await.unwrap();
+    refused(world.set(json!({"name": "more"})).await, "256 alarms, which is the limit");
+    world.set(json!({"above": -14})).await.unwrap();
+    world.measure(0.0).await;
+    assert_eq!(world.inbox.events("phone", ALARMS_MAX).await.len(), ALARMS_MAX);
+}
+
+#[tokio::test]
+async fn alarms_on_needs_take_the_right_to_see_the_house_a_free_name_and_room() {
+    let world = World::new().await;
+    let (subject, program, method) = ("role:node".into(), "sys".into(), "get|put|delete".into());
+    let prefix = "/.althing/nodes".into();
+    world
+        .run(sys::grant(&v1::Grant { subject, program, method, prefix, ..v1::Grant::default() }))
+        .await;
+    let set = async |name: &str| {
+        world.call_as(2, "action:alarm.set.v1", json!({"name": name, "needs": true})).await
+    };
+    world.run(grant(2, "alarm", "")).await;
+    refused(set("0").await, "sys/status");
+    world.run(grant(2, "status", "")).await;
+    world.set(json!({})).await.unwrap();
+    refused(set("freezer").await, "watches a series");
+    for n in 0..crate::needs::store::RECORDS_MAX {
+        set(&n.to_string()).await.unwrap();
+    }
+    refused(world.set(json!({"name": "0"})).await, "watches the needs");
+    refused(set("more").await, "which is the limit");
+    set("0").await.unwrap();
+}

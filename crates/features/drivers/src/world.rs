@@ -1,0 +1,233 @@
+//! The interfaces of `wit/driver`, over a board.
+
+use crate::{
+    instance_host::{Answer, InstanceHost},
+    permit::Access,
+};
+use althing_board as board;
+use althing_plugins::{Engine, Level, State};
+use wasmtime::component::{HasSelf, Linker};
+
+wasmtime::component::bindgen!({
+    path: "../../../wit/driver",
+    world: "python-plugin",
+});
+
+pub(crate) use althing::driver::types::{Fault, Measured, Quality, Reading};
+use althing::driver::{
+    buzzer, fan, gpio, i2c, leds, log, sensors, spi, system,
+    types::{self, Colour},
+    uart,
+};
+
+type Of = State<InstanceHost>;
+
+/// A linker with all interfaces. The world of the interpreter imports each of them.
+///
+/// # Errors
+/// When an interface is defined twice: a defect.
+pub(crate) fn linker(engine: &Engine) -> wasmtime::Result<Linker<Of>> {
+    let mut linker = engine.linker();
+    PythonPlugin::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
+    Ok(linker)
+}
+
+pub(crate) fn fault(fault: board::Fault) -> Fault {
+    match fault {
+        board::Fault::NoAnswer => Fault::NoAnswer,
+        board::Fault::Stuck => Fault::Stuck,
+        board::Fault::Absent(text) => Fault::Absent(text),
+        board::Fault::Invalid(text) => Fault::Invalid(text),
+        board::Fault::Broken(text) => Fault::Broken(text),
+    }
+}
+
+fn colour(colour: Colour) -> board::Colour {
+    board::Colour { red: colour.red, green: colour.green, blue: colour.blue }
+}
+
+impl types::Host for Of {}
+
+impl i2c::Host for Of {
+    fn run(&mut self, address: u8, steps: Vec<i2c::Step>) -> Answer<Vec<u8>> {
+        let step = |step| match step {
+            i2c::Step::Write(bytes) => board::Step::Write(bytes),
+            i2c::Step::Read(len) => board::Step::Read(len as usize),
+            i2c::Step::Delay(us) => board::Step::Delay(us),
+        };
+        let steps: Vec<_> = steps.into_iter().map(step).collect();
+        let instance_host = InstanceHost::of(self, "i2c")?;
+        let address = instance_host.address(address)?;
+        instance_host.measures(&Access::I2c(address))?.i2c(address, &steps).map_err(fault)
+    }
+}
+
+impl spi::Host for Of {
+    fn transfer(&mut self, data: Vec<u8>) -> Answer<Vec<u8>> {
+        InstanceHost::of(self, "spi")?.measures(&Access::Spi)?.spi(&data).map_err(fault)
+    }
+}
+
+impl uart::Host for Of {
+    fn read(&mut self, max_len: u32) -> Answer<Vec<u8>> {
+        InstanceHost::of(self, "uart")?
+            .measures(&Access::Uart)?
+            .uart_read(max_len as usize)
+            .map_err(fault)
+    }
+
+    fn write(&mut self, data: Vec<u8>) -> Answer<u32> {
+        let taken =
+            InstanceHost::of(self, "uart")?.may(&Access::Uart)?.uart_write(&data).map_err(fault)?;
+        Ok(u32::try_from(taken).unwrap_or(u32::MAX))
+    }
+
+    fn set_baud(&mut self, rate: u32) -> Answer<()> {
+        InstanceHost::of(self, "uart")?.may(&Access::Uart)?.uart_baud(rate).map_err(fault)
+    }
+}
+
+impl gpio::Host for Of {
+    fn read(&mut self, pin: u8) -> Answer<bool> {
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        instance_host.measures(&Access::Gpio(pin))?.gpio_read(pin).map_err(fault)
+    }
+
+    fn write(&mut self, pin: u8, high: bool) -> Answer<()> {
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        instance_host.may(&Access::Gpio(pin))?.gpio_write(pin, high).map_err(fault)
+    }
+
+    fn edges(&mut self, pin: u8, low_us: u32, window_us: u32) -> Answer<Vec<gpio::Edge>> {
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        let edges = instance_host.measures(&Access::Gpio(pin))?.gpio_edges(pin, low_us, window_us);
+        let edge = |edge: board::Edge| gpio::Edge { high: edge.high, at_us: edge.at_us };
+        edges.map(|edges| edges.into_iter().map(edge).collect()).map_err(fault)
+    }
+
+    fn dht22(&mut self, pin: u8) -> Answer<Option<gpio::Climate>> {
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        let climate = instance_host.measures(&Access::Gpio(pin))?.dht22(pin).map_err(fault)?;
+        Ok(climate.map(|board::Climate { celsius, humidity_percent }| gpio::Climate {
+            celsius,
+            humidity_percent,
+        }))
+    }
+
+    fn pwm(&mut self, pin: u8, frequency_hz: u32, duty: f64) -> Answer<()> {
+        let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
+        instance_host.may(&Access::Gpio(pin))?.gpio_pwm(pin, frequency_hz, duty).map_err(fault)
+    }
+}
+
+impl leds::Host for Of {
+    fn set(&mut self, index: u8, shown: Colour) -> Answer<()> {
+        InstanceHost::of(self, "leds")?.light(index.into(), colour(shown))
+    }
+
+    fn all(&mut self, shown: Colour) -> Answer<()> {
+        InstanceHost::of(self, "leds")?.light_all(colour(shown))
+    }
+
+    fn two(&mut self, first: Colour, second: Colour) -> Answer<()> {
+        let instance_host = InstanceHost::of(self, "leds")?;
+        instance_host.light(0, colour(first))?;
+        instance_host.light(1, colour(second))
+    }
+
+    fn clear(&mut self) -> Answer<()> {
+        InstanceHost::of(self, "leds")?.light_all(board::Colour::default())
+    }
+}
+
+impl system::Host for Of {
+    fn cpu_temperature(&mut self) -> Answer<f64> {
+        let temperature = InstanceHost::of(self, "system")?
+            .may(&Access::System)?
+            .cpu_temperature()
+            .map_err(fault);
+        self.data.is_simulated |= self.data.version.board.is_cpu_simulated();
+        temperature
+    }
+
+    fn load(&mut self) -> Answer<f64> {
+        InstanceHost::of(self, "system")?.may(&Access::System)?.load().map_err(fault)
+    }
+
+    fn memory(&mut self) -> Answer<system::MemoryUse> {
+        let memory =
+            InstanceHost::of(self, "system")?.may(&Access::System)?.memory().map_err(fault)?;
+        let board::Memory { total_bytes, available_bytes } = memory;
+        Ok(system::MemoryUse { total_bytes, available_bytes })
+    }
+
+    fn uptime(&mut self) -> Answer<u64> {
+        InstanceHost::of(self, "system")?.may(&Access::System)?.uptime().map_err(fault)
+    }
+}
+
+impl buzzer::Host for Of {
+    fn beep(&mut self, frequency_hz: u32, duration_ms: u32) -> Answer<()> {
+        let board = InstanceHost::of(self, "buzzer")?.may(&Access::Buzzer)?;
+        board.beep(frequency_hz, duration_ms).map_err(fault)
+    }
+}
+
+impl fan::Host for Of {
+    fn set(&mut self, speed: f64) -> Answer<()> {
+        let instance_host = InstanceHost::of(self, "fan")?;
+        instance_host.may(&Access::Fan)?;
+        instance_host.version.reach.shared.fan.wish(speed).map_err(fault)
+    }
+}
+
+impl sensors::Host for Of {
+    fn latest(&mut self) -> Vec<Measured> {
+        // The interface has no fault. The owner still sees the denial.
+        let may = InstanceHost::of(self, "sensors")
+            .and_then(|instance_host| instance_host.may(&Access::Sensors).map(drop));
+        may.map(|()| self.data.version.reach.shared.latest.all()).unwrap_or_default()
+    }
+}
+
+impl log::Host for Of {
+    fn log(&mut self, level: log::Level, message: String) {
+        let level = match level {
+            log::Level::Debug => Level::Debug,
+            log::Level::Info => Level::Info,
+            log::Level::Warn => Level::Warn,
+            log::Level::Error => Level::Error,
+        };
+        self.lines.add(level, &message);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use crate::instance_host::WORLDS;
+    use std::collections::BTreeSet;
+
+    /// The table has each world as `wit/driver` describes it.
+    #[test]
+    fn worlds_import_what_the_table_says() {
+        let mut resolve = wit_parser::Resolve::default();
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../wit/driver");
+        let (package, _) = resolve.push_dir(path).unwrap();
+        let worlds = &resolve.packages[package].worlds;
+        for (name, interfaces) in WORLDS {
+            let world = &resolve.worlds[worlds[*name]];
+            let names = world.imports.values().filter_map(|import| match import {
+                wit_parser::WorldItem::Interface { id, .. } => resolve.interfaces[*id].name.clone(),
+                _ => None,
+            });
+            let imported: BTreeSet<_> =
+                names.filter(|name| !["types", "log"].contains(&name.as_str())).collect();
+            let listed: BTreeSet<_> = interfaces.iter().map(|name| (*name).to_owned()).collect();
+            assert_eq!(imported, listed, "{name}");
+        }
+        let single =
+            worlds.keys().filter(|name| !["board", "python-plugin"].contains(&name.as_str()));
+        assert_eq!(single.count(), WORLDS.len(), "worlds without a row");
+    }
+}

@@ -1,0 +1,46 @@
+//! Gives tests the guests that they need, so that plain `cargo test` passes in a fresh clone.
+
+use std::{
+    env,
+    fs::{self, File},
+    io,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+/// The path of the package that is built of `project`, such as `guests/counter`. Builds the package if it is missing.
+/// After a change of a guest, `cargo xtask test` or `cargo xtask guests` renews the package.
+///
+/// # Panics
+/// If the build fails.
+pub fn built(project: &str) -> PathBuf {
+    let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let package = checkout.join("target").join(project).with_extension("wasm");
+    if !package.exists()
+        && let Err(error) = build(&checkout, project)
+    {
+        panic!("{project}: {error}; run `cargo xtask guests {project}`");
+    }
+    package
+}
+
+/// The bytes of [`built`].
+///
+/// # Panics
+/// As [`built`].
+pub fn component(project: &str) -> Vec<u8> {
+    fs::read(built(project)).unwrap_or_else(|error| panic!("{project}: {error}"))
+}
+
+fn build(checkout: &Path, project: &str) -> io::Result<()> {
+    // Tests run side by side, and two builds would install the same tools.
+    fs::create_dir_all(checkout.join("target"))?;
+    let turn = File::create(checkout.join("target/guests.lock"))?;
+    turn.lock()?;
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let built = cargo.args(["xtask", "guests", project]).current_dir(checkout).output()?;
+    match built.status.success() {
+        true => Ok(()),
+        false => Err(io::Error::other(String::from_utf8_lossy(&built.stderr))),
+    }
+}

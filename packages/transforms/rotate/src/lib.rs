@@ -1,0 +1,56 @@
+//! Moves each letter of ASCII on by `by` places in the alphabet: 0 to 25, and 13 if left out.
+//!
+//! This is the sample of ABI v1. Its errors reach the user as texts, and it is seekable.
+
+// The names of a component's exports mean nothing to a native linker.
+#![cfg(target_arch = "wasm32")]
+
+use exports::althing::transform::transformer::{Error, Guest};
+use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
+
+wit_bindgen::generate!({ path: "../../../wit/transform", world: "transform" });
+
+const LETTERS: u8 = 26;
+
+/// Each stream has an instance of its own, so a static belongs to one stream.
+static BY: AtomicU8 = AtomicU8::new(13);
+
+struct Rotate;
+
+impl Guest for Rotate {
+    fn configure(args: Vec<(String, String)>) -> Result<(), Error> {
+        for (name, value) in args {
+            if name != "by" {
+                return Err(Error::InvalidArgs(format!("`{name}` is unknown; there is only `by`")));
+            }
+            let by = value.parse().ok().filter(|by| *by < LETTERS);
+            let wrong = || Error::InvalidArgs(format!("`by` is `{value}`; use 0 to 25"));
+            BY.store(by.ok_or_else(wrong)?, Relaxed);
+        }
+        Ok(())
+    }
+
+    fn seekable() -> bool {
+        true
+    }
+
+    fn process(mut chunk: Vec<u8>) -> Result<Vec<u8>, Error> {
+        // No text has the bytes 0 to 6.
+        if chunk.iter().any(|byte| *byte < 7) {
+            let reason = "it is binary or UTF-16; use this transform only for text in UTF-8";
+            return Err(Error::InvalidInput(reason.into()));
+        }
+        let by = BY.load(Relaxed);
+        for letter in chunk.iter_mut().filter(|byte| byte.is_ascii_alphabetic()) {
+            let first = if letter.is_ascii_lowercase() { b'a' } else { b'A' };
+            *letter = first + (*letter - first + by) % LETTERS;
+        }
+        Ok(chunk)
+    }
+
+    fn finish() -> Result<Vec<u8>, Error> {
+        Ok(Vec::new())
+    }
+}
+
+export!(Rotate);

@@ -4,6 +4,7 @@ mod beside;
 mod clients;
 mod features;
 mod ignored;
+mod layers;
 mod lints;
 pub(crate) mod mail;
 mod mcp;
@@ -52,6 +53,7 @@ const QUICK: Tier = Tier {
             steps: &[("format", lints::format), ("lints", lints::workspace)],
             beside: &[
                 ("purity of the machine", lints::purity),
+                ("layers", layers::check),
                 ("one build for all commands", features::check),
             ],
             priority: Priority::Equal,

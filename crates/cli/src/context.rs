@@ -1,7 +1,7 @@
 //! What every command has: the global flags, where to print, and the node to talk to.
 
 use crate::{
-    answer,
+    answer::{self, Answer},
     commands::outbox,
     exit::{Outcome, Stop},
     output::Output,
@@ -13,11 +13,12 @@ use althing_client::{
     Client, Endpoint, Keystore, Options, Token,
     outbox::{Destination, Outbox},
 };
-use althing_operations::{Freshness, sys::TxnOutput};
+use althing_operations::{Freshness, Nothing, Op, sys::TxnOutput};
 use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey};
 use clap::Args;
 use etcetera::BaseStrategy as _;
-use serde::de::DeserializeOwned;
+use schemars::JsonSchema;
+use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use std::{
     path::{Path, PathBuf},
@@ -178,6 +179,16 @@ impl Context {
         Ok(self.remote().await?.ask(operation, input).await?)
     }
 
+    /// Runs the one replicated action of a command, unless [`Self::defer`] takes the action.
+    pub(crate) async fn perform<I: Serialize + JsonSchema, O: DeserializeOwned>(
+        &self,
+        op: Op<I, O>,
+        input: &I,
+    ) -> Result<Answer<O>, Stop> {
+        self.defer(op.name(), &op.encode(input)?)?;
+        Ok(self.remote().await?.answer(op, input).await?)
+    }
+
     /// Refuses `--later` for a `thing` that needs an answer of the node.
     pub(crate) fn refuse_later(&self, thing: &str) -> Result<()> {
         if !self.globals.later {
@@ -334,6 +345,36 @@ impl Remote {
     /// The operation's, and `unavailable`.
     pub(crate) async fn call(&self, operation: &str, input: Value) -> Result<Value> {
         self.client.call(operation, input, self.read).await
+    }
+
+    /// Runs an operation, and reads its output.
+    pub(crate) async fn send<I: Serialize + JsonSchema, O: DeserializeOwned>(
+        &self,
+        op: Op<I, O>,
+        input: &I,
+    ) -> Result<O> {
+        self.client.send(op, input, self.read).await
+    }
+
+    /// As [`Self::send`], for a command whose `--json` prints the answer.
+    pub(crate) async fn answer<I: Serialize + JsonSchema, O: DeserializeOwned>(
+        &self,
+        op: Op<I, O>,
+        input: &I,
+    ) -> Result<Answer<O>> {
+        let json = self.call(op.name(), op.encode(input)?).await?;
+        Ok(Answer { output: op.decode(&json)?, json })
+    }
+
+    /// Runs a query without input that the command can do without. If the query fails, gives none.
+    ///
+    /// # Errors
+    /// `internal`, when the answer does not have the shape of `O`.
+    pub(crate) async fn send_if_offered<O: DeserializeOwned>(
+        &self,
+        query: Op<Nothing, O>,
+    ) -> Result<Option<O>> {
+        self.call(query.name(), json!({})).await.ok().map(|json| query.decode(&json)).transpose()
     }
 
     /// Runs an operation whose output has the type `T`.

@@ -9,7 +9,7 @@ use crate::{
     stub::{self, Stub},
 };
 use althing_operations::{
-    Descriptor, Descriptors, Freshness, Operation, OperationKind, Registry, actions, session,
+    Descriptor, Descriptors, Freshness, Op, Operation, OperationKind, Registry, actions, session,
 };
 use althing_protocol::{
     Batch, Error, Kind, PublicKey, RealmId, Result, SecretKey, limits, sign, sys as instructions,
@@ -18,6 +18,8 @@ use althing_protocol::{
 use althing_rpc::{FROM, INDEX, from_status, v1 as rpc};
 use futures::{Stream, StreamExt, stream::BoxStream};
 use prost::Message;
+use schemars::JsonSchema;
+use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use std::{
     fmt,
@@ -138,6 +140,18 @@ impl Client {
         self.call_remote(operation, &input, read, again).await
     }
 
+    /// As [`call`](Self::call), with the operation's own types.
+    ///
+    /// # Errors
+    /// The operation's errors, and `internal` if the answer has another shape.
+    pub async fn send<I, O>(&self, op: Op<I, O>, input: &I, read: Freshness) -> Result<O>
+    where
+        I: Serialize + JsonSchema,
+        O: DeserializeOwned,
+    {
+        op.decode(&self.call(op.name(), op.encode(input)?, read).await?)
+    }
+
     async fn sign_and_run(&self, action: &Operation, input: Value) -> Result<Value> {
         debug_assert_eq!(action.descriptor().kind, OperationKind::Action);
         action.render(&self.submit(action.plan(input)?).await?)
@@ -203,7 +217,7 @@ impl Client {
             numbers.settle(Fate::Refused);
             return Err(error);
         }
-        let Tried { answer, is_refused } = self.send(&envelope).await;
+        let Tried { answer, is_refused } = self.send_envelope(&envelope).await;
         let answer = answer.and_then(|outcomes| counted(outcomes, count));
         match &answer {
             Ok(_) => numbers.settle(Fate::Decided),
@@ -214,7 +228,7 @@ impl Client {
     }
 
     /// Sends the same envelope until the node decides.
-    pub(crate) async fn send(&self, envelope: &v1::Envelope) -> Tried<Vec<v1::Outcome>> {
+    pub(crate) async fn send_envelope(&self, envelope: &v1::Envelope) -> Tried<Vec<v1::Outcome>> {
         let attempt = || async {
             let mut stub = self.stub.clone();
             let reply = self.answer(stub.submit(envelope.clone())).await?;
@@ -240,7 +254,7 @@ impl Client {
     /// # Errors
     /// As [`Self::submit`].
     pub async fn submit_envelope(&self, envelope: &v1::Envelope) -> Result<Vec<v1::Outcome>> {
-        self.send(envelope).await.answer
+        self.send_envelope(envelope).await.answer
     }
 
     /// Opens a stream with a session of its own, for many batches in flight.
@@ -394,7 +408,7 @@ impl Client {
             let sequence = self.sessions(&author).await?.next_open;
             let instructions = vec![instructions::session_open(label.as_str())];
             let batch = Batch { realm, author, session: 0, sequence, instructions };
-            match self.send(&sign(key, batch)).await.answer.and_then(opened) {
+            match self.send_envelope(&sign(key, batch)).await.answer.and_then(opened) {
                 Ok(number) => return Ok(Session::new(realm, author, number)),
                 Err(error) if error.kind == Kind::Conflict => last = Some(error),
                 Err(error) => return Err(error),

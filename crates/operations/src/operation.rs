@@ -1,7 +1,7 @@
 //! One operation: its descriptor and what it does.
 
 use crate::{
-    Context, Descriptor, GrantNeeded, Need, OperationKind,
+    Context, Descriptor, GrantNeeded, Need, Op, OperationKind,
     descriptor::{input_schema, output_schema},
 };
 use althing_protocol::{Error, Result, limits, v1};
@@ -30,7 +30,7 @@ impl Operation {
     /// A query. `need` says which grant this input needs; it is asked for before `run`. If only the state tells
     /// the grant, `need` gives none, and `run` must ask.
     pub fn query<I, N, O, F>(
-        name: &str,
+        name: impl Into<Op<I, O>>,
         summary: &str,
         grant: GrantNeeded,
         need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
@@ -42,13 +42,14 @@ impl Operation {
         N: Into<Option<Need>>,
         F: Future<Output = Result<O>> + Send + 'static,
     {
+        let name = name.into().name();
         let descriptor = describe::<I, O>(name, OperationKind::Query, false, summary, grant);
         Self { descriptor, body: direct(name, need, run) }
     }
 
     /// An action on this node only, never on the realm. `need` as for a query.
     pub fn local_action<I, N, O, F>(
-        name: &str,
+        name: impl Into<Op<I, O>>,
         summary: &str,
         grant: GrantNeeded,
         need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
@@ -60,6 +61,7 @@ impl Operation {
         N: Into<Option<Need>>,
         F: Future<Output = Result<O>> + Send + 'static,
     {
+        let name = name.into().name();
         let descriptor = describe::<I, O>(name, OperationKind::Action, false, summary, grant);
         Self { descriptor, body: direct(name, need, run) }
     }
@@ -67,7 +69,7 @@ impl Operation {
     /// A replicated action: `plan` makes instructions of the input, `render` makes the output of
     /// their outcomes. `render` sees successes only.
     pub fn action<I, O>(
-        name: &str,
+        name: impl Into<Op<I, O>>,
         summary: &str,
         grant: GrantNeeded,
         plan: impl Fn(I) -> Result<Vec<v1::Instruction>> + Send + Sync + 'static,
@@ -77,9 +79,9 @@ impl Operation {
         I: DeserializeOwned + JsonSchema + 'static,
         O: Serialize + JsonSchema + 'static,
     {
+        let name = name.into().name();
         let descriptor = describe::<I, O>(name, OperationKind::Action, true, summary, grant);
-        let name = name.to_owned();
-        let plan: Plan = Box::new(move |input| plan(decode(&name, input)?));
+        let plan: Plan = Box::new(move |input| plan(decode(name, input)?));
         let render: Render = Box::new(move |outcomes| encode(&render(outcomes)?));
         Self { descriptor, body: Body::Replicated { plan, render, renders_failures: false } }
     }
@@ -208,7 +210,7 @@ fn describe<I: JsonSchema, O: JsonSchema>(
 
 /// The grant is asked for before `run` is called, whatever `run` does.
 fn direct<I, N, O, F>(
-    name: &str,
+    name: &'static str,
     need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
     run: impl Fn(Context, I) -> F + Send + Sync + 'static,
 ) -> Body
@@ -218,9 +220,9 @@ where
     N: Into<Option<Need>>,
     F: Future<Output = Result<O>> + Send + 'static,
 {
-    let (name, run) = (name.to_owned(), Arc::new(run));
+    let run = Arc::new(run);
     Body::Direct(Box::new(move |context, input| {
-        let asked = decode::<I>(&name, input).and_then(|input| Ok((need(&input)?.into(), input)));
+        let asked = decode::<I>(name, input).and_then(|input| Ok((need(&input)?.into(), input)));
         let run = Arc::clone(&run);
         Box::pin(async move {
             let (need, input) = asked?;

@@ -172,7 +172,7 @@ impl Flush<'_> {
                 return Err(Error::from(&command.failure.clone().unwrap_or_default()));
             }
             State::Sent => {
-                let tried = self.client.send(&command.envelope).await;
+                let tried = self.client.send_envelope(&command.envelope).await;
                 // A refusal now says nothing about the try of the earlier flush.
                 self.judge(command, Tried { is_refused: false, ..tried }).await?
             }
@@ -208,7 +208,7 @@ impl Flush<'_> {
             command.envelope = session.sign(key, numbers.sequence, batch.instructions);
         }
         self.mark(place, command, State::Sent, None)?;
-        let tried = self.client.send(&command.envelope).await;
+        let tried = self.client.send_envelope(&command.envelope).await;
         numbers.settle(match &tried.answer {
             Ok(_) => Fate::Decided,
             Err(_) if tried.is_refused => Fate::Refused,

@@ -52,7 +52,7 @@ fn requests() -> [Operation; 2] {
 fn by_number(method: &str, summary: &str, build: fn(u64) -> v1::Instruction) -> [Operation; 2] {
     [
         Operation::action(
-            &format!("action:{method}.v1"),
+            &*format!("action:{method}.v1").leak(),
             summary,
             GrantNeeded::new(SYS, method),
             move |input: IdInput| Ok(vec![build(input.id)]),
@@ -60,7 +60,7 @@ fn by_number(method: &str, summary: &str, build: fn(u64) -> v1::Instruction) -> 
         )
         .example(json!({"id": 7})),
         Operation::action(
-            &format!("action:{method}_many.v1"),
+            &*format!("action:{method}_many.v1").leak(),
             &format!("Runs {method} for up to 256 jobs in one entry, with an outcome for each."),
             GrantNeeded::new(SYS, method),
             move |input: IdsInput| Ok(input.ids.into_iter().map(build).collect()),

@@ -69,7 +69,7 @@ fn need(input: &Input) -> Result<Need> {
     Ok(Need::new("sys", "get").at(input.key.as_str()))
 }
 
-fn get(name: &str, door: &Arc<Door>) -> Operation {
+fn get(name: &'static str, door: &Arc<Door>) -> Operation {
     let door = Arc::clone(door);
     Operation::query(name, "Measures a key.", grant(), need, move |_, input: Input| {
         *door.ran.lock().unwrap() += 1;
@@ -77,7 +77,7 @@ fn get(name: &str, door: &Arc<Door>) -> Operation {
     })
 }
 
-fn set(name: &str) -> Operation {
+fn set(name: &'static str) -> Operation {
     let plan = |input: Input| {
         let put = |text: &str| v1::Instruction::new("counter", "put", text.into());
         Ok(input.key.split(',').map(put).collect())

@@ -57,7 +57,7 @@ impl Extensions {
     /// An action for the owners of the realm.
     fn action<I, O, F>(
         self: &Arc<Self>,
-        name: &str,
+        name: &'static str,
         summary: &str,
         example: Value,
         run: impl Fn(Owner, I) -> F + Send + Sync + 'static,

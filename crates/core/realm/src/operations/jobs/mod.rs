@@ -74,7 +74,7 @@ where
     O: Serialize + JsonSchema + Send + 'static,
 {
     Operation::query(
-        &format!("query:jobs.{name}.v1"),
+        &*format!("query:jobs.{name}.v1").leak(),
         summary,
         on_sys(jobs::READ),
         |_: &I| need_sys(jobs::READ),

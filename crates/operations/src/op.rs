@@ -1,0 +1,184 @@
+//! The name of an operation, with the types of its input and its output.
+
+use crate::descriptor::input_schema;
+use althing_protocol::{Error, Result};
+use schemars::JsonSchema;
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::Value;
+use std::{fmt, marker::PhantomData};
+
+/// Names an operation that takes `I` and gives `O`. The node and its callers share one constant of this type, so a
+/// wrong name or field does not compile.
+pub struct Op<I, O> {
+    name: &'static str,
+    types: PhantomData<fn(I) -> O>,
+}
+
+impl<I, O> Op<I, O> {
+    /// `name` is like `query:kv.get.v1`.
+    pub const fn new(name: &'static str) -> Self {
+        Self { name, types: PhantomData }
+    }
+
+    /// The name that the registry knows.
+    pub const fn name(self) -> &'static str {
+        self.name
+    }
+
+    /// `input` as JSON, without the fields that have their defaults: an older node refuses a field that it lacks.
+    ///
+    /// # Errors
+    /// `invalid` if JSON cannot hold a value, such as a path that is no UTF-8.
+    pub fn encode(self, input: &I) -> Result<Value>
+    where
+        I: Serialize + JsonSchema,
+    {
+        without_defaults(self.name, serde_json::to_value(input), input_schema::<I>().as_value())
+    }
+
+    /// Reads the answer of a node.
+    ///
+    /// # Errors
+    /// `internal` if the answer does not have the shape of `O`.
+    pub fn decode(self, answer: &Value) -> Result<O>
+    where
+        O: DeserializeOwned,
+    {
+        O::deserialize(answer).map_err(|error| unknown_shape(self.name, &error))
+    }
+}
+
+impl<I, O> Clone for Op<I, O> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<I, O> Copy for Op<I, O> {}
+
+impl<I, O> fmt::Display for Op<I, O> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name)
+    }
+}
+
+impl<I, O> fmt::Debug for Op<I, O> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name)
+    }
+}
+
+/// An operation that no code in Rust calls needs no constant.
+impl<I, O> From<&'static str> for Op<I, O> {
+    fn from(name: &'static str) -> Self {
+        Self::new(name)
+    }
+}
+
+fn unknown_shape(operation: &str, error: &serde_json::Error) -> Error {
+    Error::internal(format!(
+        "answer to {operation}: has an unknown shape ({error}); use the version of althing that \
+         the node runs"
+    ))
+}
+
+fn without_defaults(name: &str, input: serde_json::Result<Value>, schema: &Value) -> Result<Value> {
+    let mut input = input.map_err(|error| Error::invalid(format!("input of {name}: {error}")))?;
+    drop_defaults(&mut input, schema);
+    Ok(input)
+}
+
+fn drop_defaults(value: &mut Value, schema: &Value) {
+    match value {
+        Value::Array(items) => {
+            items.iter_mut().for_each(|item| drop_defaults(item, &schema["items"]));
+        }
+        Value::Object(fields) => fields.retain(|name, value| {
+            let field = &schema["properties"][name];
+            // A field without a type takes any JSON, so its `null` is a value.
+            let is_typed = ["type", "enum", "anyOf"].iter().any(|key| field.get(key).is_some());
+            let is_default = match value {
+                Value::Null => is_typed,
+                _ => field.get("default") == Some(value),
+            };
+            let is_required =
+                schema["required"].as_array().is_some_and(|it| it.iter().any(|it| it == name));
+            drop_defaults(value, field);
+            is_required || !is_default
+        }),
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use serde::Deserialize;
+    use serde_json::json;
+
+    #[derive(Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+    struct Input {
+        key: String,
+        limit: Option<u64>,
+        #[serde(default)]
+        force: bool,
+        #[serde(default = "yes")]
+        wait: bool,
+        #[serde(
+            default,
+            deserialize_with = "crate::present",
+            skip_serializing_if = "Option::is_none"
+        )]
+        args: Option<Value>,
+        #[serde(default)]
+        parts: Vec<Part>,
+    }
+
+    #[derive(Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+    struct Part {
+        size: u64,
+        note: Option<String>,
+    }
+
+    fn yes() -> bool {
+        true
+    }
+
+    const OP: Op<Input, Part> = Op::new("action:x.v1");
+
+    #[test]
+    fn an_input_leaves_out_its_defaults_and_means_the_same() {
+        let args = json!({"force": false, "limit": null});
+        for (input, sent) in [
+            (Input { wait: true, ..Input::default() }, json!({"key": ""})),
+            (
+                Input { limit: Some(0), args: Some(Value::Null), ..Input::default() },
+                json!({"key": "", "limit": 0, "wait": false, "args": null}),
+            ),
+            (
+                Input {
+                    args: Some(args.clone()),
+                    parts: vec![Part::default()],
+                    ..Input::default()
+                },
+                json!({"key": "", "wait": false, "args": args, "parts": [{"size": 0}]}),
+            ),
+        ] {
+            assert_eq!(OP.encode(&input).unwrap(), sent);
+            assert_eq!(serde_json::from_value::<Input>(sent).unwrap(), input);
+        }
+    }
+
+    #[test]
+    fn an_answer_of_another_shape_is_an_error() {
+        for (json, reason) in [
+            (json!({"sise": 7}), "missing field `size`"),
+            (json!({"size": "7"}), "expected u64"),
+            (json!(null), "invalid type: null"),
+        ] {
+            let message = OP.decode(&json).unwrap_err().message;
+            assert!(message.contains("action:x.v1") && message.contains(reason), "{message}");
+        }
+    }
+}

@@ -97,9 +97,9 @@ fn drop_defaults(value: &mut Value, schema: &Value) {
             let field = &schema["properties"][name];
             // A field without a type takes any JSON, so its `null` is a value.
             let is_typed = ["type", "enum", "anyOf"].iter().any(|key| field.get(key).is_some());
-            let is_default = match value {
-                Value::Null => is_typed,
-                _ => field.get("default") == Some(value),
+            let is_default = match field.get("default") {
+                Some(default) => default == value && (is_typed || !value.is_null()),
+                None => is_typed && value.is_null(),
             };
             let is_required =
                 schema["required"].as_array().is_some_and(|it| it.iter().any(|it| it == name));
@@ -168,6 +168,13 @@ mod tests {
             assert_eq!(OP.encode(&input).unwrap(), sent);
             assert_eq!(serde_json::from_value::<Input>(sent).unwrap(), input);
         }
+    }
+
+    #[test]
+    fn a_null_stays_if_the_default_is_another_value() {
+        let schema = json!({"properties": {"days": {"type": ["integer", "null"], "default": 7}}});
+        let input = json!({"days": null});
+        assert_eq!(without_defaults("x", Ok(input.clone()), &schema).unwrap(), input);
     }
 
     #[test]

@@ -17,6 +17,7 @@ use crate::server::board::{self, Tickets};
 use crate::tokens;
 use crate::visitors::{Visitors, by_name};
 use crate::watch;
+use althing_extensions::api::EVENTS_SUBSCRIBE;
 use althing_operations::{Authority, Caller, Context, Freshness, Need, Registry};
 use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
 use althing_realm::{Realm, access::ReadCheck};
@@ -148,7 +149,7 @@ impl Host {
             let operation = resolved.clone()?;
             let (_permit, is_poll) = match name {
                 althing_operations::jobs::POLL => (self.admission.poll()?, true),
-                althing_extensions::SUBSCRIBE => (self.admission.stream()?, true),
+                _ if name == EVENTS_SUBSCRIBE.name() => (self.admission.stream()?, true),
                 _ => (self.admission.request()?, false),
             };
             self.rate(caller, &caller.key, 1)?;

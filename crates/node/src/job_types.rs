@@ -1,5 +1,6 @@
 //! The catalogue of job types: the host commands that workers offer, and the installed tasks.
 
+use crate::api;
 use althing_capsules::Capsules;
 use althing_operations::{
     Context, GrantNeeded, Need, Nothing, Operation,
@@ -22,7 +23,7 @@ type Offers = [(v1::JobOffer, bool)];
 
 pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
     Operation::query(
-        "query:jobs.types.v1",
+        api::JOBS_TYPES,
         "Lists the job types, with the schemas of their arguments and the labels of their workers.",
         GrantNeeded::new(SYS, jobs::READ),
         |_: &Nothing| Ok(Need::new(SYS, jobs::READ)),

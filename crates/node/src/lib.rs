@@ -15,6 +15,7 @@
 //! and shows the readings that the token may list. `/healthz` and `/readyz` take none.
 
 mod admission;
+pub mod api;
 mod callers;
 mod catalog;
 mod config;

@@ -1,5 +1,6 @@
 //! The node's own operation as a member: to leave.
 
+use crate::api;
 use crate::tokens::PROGRAM;
 use althing_operations::{GrantNeeded, Need, Nothing, Operation, task::spawn};
 use althing_protocol::{Error, Result};
@@ -21,7 +22,7 @@ pub struct Left {
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let realm = Arc::clone(realm);
     vec![Operation::local_action(
-        "action:node.leave.v1",
+        api::NODE_LEAVE,
         "Ends this node's membership, and its realm here with it.",
         GrantNeeded::new(PROGRAM, METHOD),
         |_: &Nothing| Ok(Need::new(PROGRAM, METHOD)),

@@ -3,6 +3,7 @@
 //! A machine says itself what it is called, so a name proves nothing. Two machines of one name are told
 //! apart by their numbers.
 
+use crate::api;
 use crate::callers::Callers;
 use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
 use crate::visitors;
@@ -43,7 +44,7 @@ pub struct Named {
 pub(crate) fn operations(realm: &Arc<Realm>, callers: &Arc<Callers>) -> Vec<Operation> {
     let (realm, callers) = (Arc::clone(realm), Arc::clone(callers));
     vec![Operation::query(
-        "query:name.list.v1",
+        api::NAME_LIST,
         "Lists the names that this node knows for public keys.",
         GrantNeeded::new(SYS, METHOD),
         |_: &Nothing| Ok(Need::new(SYS, METHOD)),

@@ -53,7 +53,8 @@ pub mod spokes {
 /// Outputs of `readings.*`.
 pub mod readings {
     pub use althing_readings::{
-        HistoryOutput, Imported, Keep, Kept, QualityShown, Reading, Readings,
+        HistoryOutput, Imported, Keep, KeepOutput, KeepOutput as Kept, QualityShown, Reading,
+        Readings,
     };
 }
 

@@ -1,5 +1,6 @@
 //! Tokens: the node's own, which these operations make and end, and those that every node takes.
 
+use crate::api;
 use crate::callers::Callers;
 use crate::visitors;
 use althing_operations::{GrantNeeded, Need, Nothing, Operation};
@@ -13,11 +14,12 @@ use std::sync::Arc;
 /// What grants name as the program of the node's own operations.
 pub(crate) const PROGRAM: &str = "node";
 
-#[derive(Deserialize, JsonSchema)]
+/// Names a token.
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Named {
+pub struct TokenInput {
     /// The caller's name.
-    name: String,
+    pub name: String,
 }
 
 /// A new token.
@@ -66,27 +68,27 @@ pub struct Listed {
 
 /// The operations on the tokens of `callers` and `realm`.
 pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Operation> {
-    let named = |method: &'static str| move |input: &Named| Ok(need(method, &input.name));
+    let named = |method: &'static str| move |input: &TokenInput| Ok(need(method, &input.name));
     let grant = |method: &str| GrantNeeded::new(PROGRAM, method).at("name");
     let [for_create, for_revoke, for_list] = [(); 3].map(|()| Arc::clone(callers));
     let realm = Arc::clone(realm);
     vec![
         Operation::local_action(
-            "action:token.create.v1",
+            api::TOKEN_CREATE,
             "Makes a token that this node alone takes, and a key that the node keeps and signs with for it.",
             grant("token_create"),
             named("token_create"),
-            move |_, input: Named| create(Arc::clone(&for_create), input.name),
+            move |_, input: TokenInput| create(Arc::clone(&for_create), input.name),
         ).example(json!({"name": "phone"})),
         Operation::local_action(
-            "action:token.revoke.v1",
+            api::TOKEN_REVOKE,
             "Forgets a caller, its token and its key.",
             grant("token_revoke"),
             named("token_revoke"),
-            move |_, input: Named| revoke(Arc::clone(&for_revoke), input.name),
+            move |_, input: TokenInput| revoke(Arc::clone(&for_revoke), input.name),
         ).example(json!({"name": "phone"})),
         Operation::query(
-            "query:token.list.v1",
+            api::TOKEN_LIST,
             "Lists the tokens that this node takes.",
             GrantNeeded::new(PROGRAM, "token_list"),
             |_: &Nothing| Ok(Need::new(PROGRAM, "token_list")),

@@ -8,7 +8,8 @@ use crate::{
     values,
 };
 use althing_backup::{
-    TAKE, Taken,
+    Taken,
+    api::BACKUP_TAKE,
     archive::{Archive, Backup, Place, S3},
     schedule::{FLAW, Flaw, Status},
 };
@@ -94,7 +95,8 @@ async fn take(context: &Context, args: Args) -> Outcome {
         }
         None => {}
     }
-    let taken: Answer<Taken> = context.patient_remote().await?.ask(TAKE, input).await?;
+    let taken: Answer<Taken> =
+        context.patient_remote().await?.ask(BACKUP_TAKE.name(), input).await?;
     for warning in &taken.warnings {
         context.out.note(warning);
     }

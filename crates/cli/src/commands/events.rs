@@ -6,7 +6,7 @@ use crate::{
     output::{printable, time},
     values::{self, Source},
 };
-use althing_extensions::{EventLogged, EventPage, Published, SUBSCRIBE};
+use althing_extensions::{EventLogged, EventPage, Published, api::EVENTS_SUBSCRIBE};
 use althing_protocol::{Kind, limits::VALUE_BYTES_MAX};
 use serde_json::json;
 use std::time::Duration;
@@ -70,7 +70,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 
 /// The cursor is here, so the subscription goes on across restarts and elections.
 async fn subscribe(context: &Context, remote: &Remote, args: &Subscribe) -> Outcome {
-    let start: EventPage = remote.ask(SUBSCRIBE, json!({ "topic": args.topic })).await?;
+    let start: EventPage =
+        remote.ask(EVENTS_SUBSCRIBE.name(), json!({ "topic": args.topic })).await?;
     let (mut after, wait_ms) =
         (args.after.unwrap_or(start.next), if args.no_wait { 0 } else { WAIT_MS });
     if args.after.is_none() {
@@ -81,7 +82,7 @@ async fn subscribe(context: &Context, remote: &Remote, args: &Subscribe) -> Outc
     }
     loop {
         let input = json!({ "topic": args.topic, "after": after, "wait_ms": wait_ms });
-        let page: EventPage = match remote.ask(SUBSCRIBE, input).await {
+        let page: EventPage = match remote.ask(EVENTS_SUBSCRIBE.name(), input).await {
             Err(error)
                 if !args.no_wait && matches!(error.kind, Kind::Unavailable | Kind::Exhausted) =>
             {

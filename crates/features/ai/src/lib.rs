@@ -12,6 +12,7 @@
 //!
 //! Does not know: receipts, extensions, tokens.
 
+pub mod api;
 mod embeddings;
 mod index;
 mod labels;

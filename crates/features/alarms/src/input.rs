@@ -5,7 +5,7 @@ use crate::receivers;
 use althing_operations::text::on_one_line;
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 pub(crate) const NAME_BYTES_MAX: usize = 64;
 pub(crate) const WEBHOOKS_MAX: usize = 4;
@@ -18,41 +18,43 @@ const NEEDS_SECONDS: u64 = 20;
 pub(crate) const UNIT_CHARS_MAX: usize = 32;
 
 /// An alarm's rule. It replaces the whole rule of an alarm of this name.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct SetInput {
+pub struct SetInput {
     /// The alarm's name: 1 to 64 of `a-z 0-9 - _`.
-    pub(crate) name: String,
+    pub name: String,
     /// The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`.
     #[serde(default)]
-    series: String,
+    pub series: String,
     /// Whether to send each need of the house. Such an alarm has no series and no limits.
     #[serde(default)]
-    needs: bool,
+    pub needs: bool,
     /// A greater value is trouble. The unit is the present unit of the series.
-    above: Option<Limit>,
+    pub above: Option<Limit>,
     /// A smaller value is trouble.
-    below: Option<Limit>,
+    pub below: Option<Limit>,
     /// Whether a series without values is trouble.
     #[serde(default)]
-    silent: bool,
+    pub silent: bool,
     /// Trouble must last so long before the alarm comes on. Default: 0, and 20 for needs.
-    for_seconds: Option<u64>,
+    pub for_seconds: Option<u64>,
     /// The series must be back for so long before the alarm ends. Default: 60, and 20 for needs.
-    calm_seconds: Option<u64>,
+    pub calm_seconds: Option<u64>,
     /// Names of up to four credentials, each with the address of a webhook.
     #[serde(default)]
-    webhooks: Vec<String>,
+    pub webhooks: Vec<String>,
     /// Whether to publish the alarm at the realm's MQTT broker.
     #[serde(default)]
-    mqtt: bool,
+    pub mqtt: bool,
 }
 
 /// A number, or a number as a person typed it, such as `-15,5`.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "a limit wants a number")]
-enum Limit {
+pub enum Limit {
+    /// The number.
     Number(f64),
+    /// The typed text.
     Text(String),
 }
 

@@ -15,6 +15,7 @@
 
 mod access;
 mod actors;
+pub mod api;
 #[path = "../../../../packages/guests/alarm/src/data.rs"]
 #[allow(unreachable_pub, dead_code, reason = "the guest exports and uses all of it")]
 mod data;

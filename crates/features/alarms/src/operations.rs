@@ -9,7 +9,7 @@ use crate::shown::{
     AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmTrial, DeliveryShown,
     DeliveryState, is_finished,
 };
-use crate::{Alarms, receivers, words};
+use crate::{Alarms, api, receivers, words};
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, text::on_one_line, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Series;
@@ -17,7 +17,7 @@ use althing_realm::access::ReadCheck;
 use althing_realm::{Freshness, blocking};
 use futures::future::join_all;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -29,11 +29,11 @@ const NEAR_MAX: usize = 3;
 const NEAR_SHARE: f64 = 0.5;
 
 /// Names an alarm.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Named {
+pub struct NameInput {
     /// The alarm's name.
-    name: String,
+    pub name: String,
 }
 
 /// Everything that can be done with alarms.
@@ -43,7 +43,7 @@ pub fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
     let freezer = json!({"name": "freezer"});
     vec![
         Operation::local_action(
-            "action:alarm.set.v1",
+            api::ALARM_SET,
             "Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those.",
             managing(),
             move |input: &SetInput| manage(&input.name),
@@ -54,23 +54,23 @@ pub fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
             "for_seconds": 600,
         })),
         Operation::local_action(
-            "action:alarm.try.v1",
+            api::ALARM_TRY,
             "Sends a trial to each receiver of an alarm, and tells which receivers took it.",
             managing(),
-            move |input: &Named| manage(&input.name),
+            move |input: &NameInput| manage(&input.name),
             with(alarms, send_trial),
         )
         .example(freezer.clone()),
         Operation::local_action(
-            "action:alarm.remove.v1",
+            api::ALARM_REMOVE,
             "Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices.",
             managing(),
-            move |input: &Named| manage(&input.name),
+            move |input: &NameInput| manage(&input.name),
             with(alarms, remove),
         )
         .example(freezer.clone()),
         Operation::query(
-            "query:alarm.list.v1",
+            api::ALARM_LIST,
             "Lists the alarms on needs, and those on the series that the caller may see.",
             GrantNeeded::new(SYS, SEE),
             |_: &Nothing| Ok(Need::new(SYS, SEE)),
@@ -78,10 +78,10 @@ pub fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
         )
         .example(json!({})),
         Operation::query(
-            "query:alarm.show.v1",
+            api::ALARM_SHOW,
             "Shows an alarm with its last notices. Also needs the grant to see its series.",
             GrantNeeded::new(SYS, SEE),
-            |_: &Named| Ok(Need::new(SYS, SEE)),
+            |_: &NameInput| Ok(Need::new(SYS, SEE)),
             with(alarms, show),
         )
         .example(freezer),
@@ -178,7 +178,7 @@ async fn unit(alarms: &Alarms, context: Context, series: Series) -> Result<Strin
 async fn remove(
     alarms: Arc<Alarms>,
     context: Context,
-    Named { name }: Named,
+    NameInput { name }: NameInput,
 ) -> Result<AlarmRemoved> {
     let actors = &alarms.actors;
     check_is_member(&alarms)?;
@@ -219,7 +219,7 @@ async fn sweep(alarms: &Alarms, roster: &Roster) -> Result<Arc<Roster>> {
 async fn send_trial(
     alarms: Arc<Alarms>,
     context: Context,
-    Named { name }: Named,
+    NameInput { name }: NameInput,
 ) -> Result<AlarmTrial> {
     check_is_member(&alarms)?;
     let roster = alarms.actors.roster(context.read).await?;
@@ -250,7 +250,7 @@ async fn list(alarms: Arc<Alarms>, context: Context, _: Nothing) -> Result<Alarm
 async fn show(
     alarms: Arc<Alarms>,
     context: Context,
-    Named { name }: Named,
+    NameInput { name }: NameInput,
 ) -> Result<AlarmDetails> {
     if let Some(record) = alarms.needs.all(context.read).await?.get(&name) {
         return Ok(record.details());

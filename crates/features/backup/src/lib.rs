@@ -10,6 +10,7 @@
 //!
 //! Does not know: HTTP, tokens, the settings of a node.
 
+pub mod api;
 pub mod archive;
 mod extract;
 pub mod files;
@@ -22,6 +23,6 @@ mod take;
 mod unpack;
 
 pub use extract::Extraction;
-pub use operation::{TAKE, operation};
+pub use operation::operation;
 pub use take::{Backups, Request, Taken};
 pub use unpack::{Source, Unpacked};

@@ -1,42 +1,40 @@
 //! The operation that takes a backup now.
 
 use crate::{
-    Backups, Request, Taken,
+    Backups, Request, Taken, api,
     archive::{Place, RETRY_TIME, S3},
 };
 use althing_operations::{Context, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use std::{path::Path, sync::Arc};
 
-/// The name of the operation.
-pub const TAKE: &str = "action:backup.take.v1";
 /// A backup needs the same grant as a snapshot.
 const METHOD: &str = "snapshot";
 
 /// A backup to take.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TakeInput {
+pub struct TakeInput {
     /// The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
     /// of the node's settings. Only the caller `local` may name a place.
-    to: Option<String>,
+    pub to: Option<String>,
     /// The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`.
-    s3: Option<S3>,
+    pub s3: Option<S3>,
     /// Leave out the chunks of capsules.
     #[serde(default)]
-    no_capsules: bool,
+    pub no_capsules: bool,
     /// Add the secret keys of the node and of its callers. Only for the caller `local`.
     #[serde(default)]
-    secrets: bool,
+    pub secrets: bool,
 }
 
 /// `operator` is the name of the caller on the node's own machine. `to` and `s3` come from the node's settings.
 pub fn operation(backups: &Arc<Backups>, operator: &'static str, to: String, s3: S3) -> Operation {
     let backups = Arc::clone(backups);
     Operation::local_action(
-        TAKE,
+        api::BACKUP_TAKE,
         "Writes a backup of the realm to a file or folder of this node's machine, or to a bucket.",
         GrantNeeded::new(SYS, METHOD),
         |_: &TakeInput| Ok(Need::new(SYS, METHOD)),

@@ -13,6 +13,7 @@
 //!   Drivers, page            what others may ask of all this
 //! ```
 
+pub mod api;
 mod command;
 mod cycle;
 mod drivers;

@@ -1,6 +1,7 @@
 //! Operations about this machine's board and plugins. They change the machine, never the realm.
 
 use crate::{
+    api,
     drivers::{Drivers, Shared, Told},
     latest::micros,
     shown::PluginShown,
@@ -58,14 +59,14 @@ pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
     let shared = Arc::new(drivers.map(|drivers| Arc::clone(&drivers.shared)));
     vec![
         Operation::query(
-            "query:device.list.v1",
+            api::DEVICE_LIST,
             "Shows the board of the machine that answers, its devices and its plugins.",
             GrantNeeded::new(SYS, "status"),
             |_: &Nothing| Ok(Need::new(SYS, "status")),
             with(&shared, |it, _, _| ready(Ok(it.as_deref().map(devices).unwrap_or_default()))),
         ),
         Operation::local_action(
-            "action:board.fault.v1",
+            api::BOARD_FAULT,
             "Makes a device of the simulated board fail, or mends it.",
             GrantNeeded::new(PROGRAM, "board_fault"),
             |_: &FaultInput| Ok(Need::new(PROGRAM, "board_fault")),
@@ -101,13 +102,13 @@ fn devices(shared: &Shared) -> Devices {
 }
 
 /// A device of the simulated board, and the fault that it is to show.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct FaultInput {
+pub struct FaultInput {
     /// Name of the device, as the list of devices has it.
-    device: String,
+    pub device: String,
     /// `unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null mends the device.
-    fault: Option<String>,
+    pub fault: Option<String>,
 }
 
 /// A device after a change of its fault.

@@ -14,6 +14,7 @@
 //! Does not know: any other operation, HTTP, tokens.
 
 mod acting;
+pub mod api;
 mod code;
 mod extensions;
 mod fence;
@@ -46,7 +47,7 @@ pub use instances::InstanceShown;
 pub use journal::{Audit, Called, LogLine, Logs};
 pub use letter::Published;
 pub use manifest::{Limits, Manifest, Placement, Request};
-pub use operations::{EventLogged, EventPage, ExtensionList, SUBSCRIBE, operations};
+pub use operations::{EventLogged, EventPage, ExtensionList, operations};
 pub use permit::Permit;
 pub use queue::Lag;
 pub use record::FOLDER;

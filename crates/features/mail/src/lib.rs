@@ -16,6 +16,7 @@
 //!
 //! Does not know: receipts, extensions as guests, tokens.
 
+pub mod api;
 mod fetch;
 mod follow;
 mod identity;

@@ -1,7 +1,7 @@
 //! Fetches mail, connects and disconnects accounts, and shows their states.
 
 use crate::{
-    AccountList, Fetched, Mail,
+    AccountList, Fetched, Mail, api,
     once::Once,
     parse,
     source::{self, Followed, Source, check_range},
@@ -12,11 +12,11 @@ use althing_neighbours::{
     credentials,
     stored::{delete_need, encode},
 };
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{sync::Arc, time::Duration};
 
@@ -33,7 +33,7 @@ pub fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
     let example = json!({"account": "home", "source": {"address": "imaps://127.0.0.1", "credential": "home"}});
     let mut all = vec![
         Operation::local_action(
-            "action:mail.fetch.v1",
+            api::MAIL_FETCH,
             "Stores the new messages of an IMAP mailbox as capsules, each once.",
             GrantNeeded::new("node", "mail_fetch"),
             |input: &FetchInput| {
@@ -44,7 +44,7 @@ pub fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
         )
         .example(example.clone()),
         Operation::local_action(
-            "action:mail.connect.v1",
+            api::MAIL_CONNECT,
             "Lets one node follow an IMAP mailbox from now on. Replaces an account of that name.",
             GrantNeeded::new(SYS, "put at /.althing/mail/ACCOUNT"),
             |input: &ConnectInput| Ok(write_need(&source::key(&input.account)?, input.sign)),
@@ -52,7 +52,7 @@ pub fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
         )
         .example(example),
         Operation::local_action(
-            "action:mail.disconnect.v1",
+            api::MAIL_DISCONNECT,
             "Forgets a mail account. Its messages and its credential stay.",
             GrantNeeded::new(SYS, "delete at /.althing/mail/ACCOUNT"),
             |input: &DisconnectInput| Ok(delete_need(&source::key(&input.account)?, input.sign)),
@@ -60,10 +60,10 @@ pub fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
         )
         .example(json!({"account": "home"})),
         Operation::query(
-            "query:mail.accounts.v1",
+            api::MAIL_ACCOUNTS,
             "Lists the mail accounts, with their states and the time when mail was last seen.",
             GrantNeeded::new(SYS, "list at /.althing/mail"),
-            |_: &AccountsInput| Ok(Need::new(SYS, "list").at("/.althing/mail")),
+            |_: &Nothing| Ok(Need::new(SYS, "list").at("/.althing/mail")),
             with(mail, accounts),
         ),
     ];
@@ -72,51 +72,47 @@ pub fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
 }
 
 /// A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct FetchInput {
+pub struct FetchInput {
     /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended.
-    account: String,
+    pub account: String,
     /// The mailbox, and the folder of the capsules.
-    source: Source,
+    pub source: Source,
     /// Look at this many new messages at most: 1 to 1000. Default: 1000.
-    limit: Option<u32>,
+    pub limit: Option<u32>,
     /// If no message is new, wait this many seconds for one: 0 to 300.
     #[serde(default)]
-    wait_s: u32,
+    pub wait_s: u32,
 }
 
 /// A mailbox to follow. `role:node` needs `sys/get` and `sys/put` at the path.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ConnectInput {
+pub struct ConnectInput {
     /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`.
-    account: String,
+    pub account: String,
     /// The mailbox, and the folder of the capsules.
-    source: Source,
+    pub source: Source,
     /// Seconds between two looks at all folders, which also test the connection: 1 to 1500. Default: 60.
-    poll_s: Option<u32>,
+    pub poll_s: Option<u32>,
     /// If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300.
-    lease_s: Option<u32>,
+    pub lease_s: Option<u32>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 /// The account to forget.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct DisconnectInput {
+pub struct DisconnectInput {
     /// The name of the account.
-    account: String,
+    pub account: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct AccountsInput {}
 
 async fn fetch(mail: Arc<Mail>, context: Context, input: FetchInput) -> Result<Fetched> {
     let FetchInput { account, source, limit, wait_s } = input;
@@ -158,6 +154,6 @@ async fn disconnect(
     capsules.conclude(&context, change, sign).await
 }
 
-async fn accounts(mail: Arc<Mail>, context: Context, _: AccountsInput) -> Result<AccountList> {
+async fn accounts(mail: Arc<Mail>, context: Context, _: Nothing) -> Result<AccountList> {
     mail.accounts(context.read).await
 }

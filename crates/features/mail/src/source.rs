@@ -29,27 +29,42 @@ pub const WRITER_METHODS: &str = "get|put";
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "MailSource")]
-pub(crate) struct Source {
+pub struct Source {
     /// `imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS.
-    pub(crate) address: String,
+    pub address: String,
     /// The credential with the password, or with the OAuth grant. It must be stored for `address`.
-    pub(crate) credential: String,
+    pub credential: String,
     /// The folders on the server. The server announces new mail of the first one only.
     #[serde(default = "inbox")]
-    pub(crate) folders: Vec<String>,
+    pub folders: Vec<String>,
     /// The folder of the capsules. Default: `/receipts/mail/ACCOUNT`.
     #[serde(default)]
-    pub(crate) path: String,
+    pub path: String,
     /// Pass over messages that arrived before this day: `YYYY-MM-DD`.
-    pub(crate) since: Option<String>,
+    pub since: Option<String>,
     /// Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
     #[serde(default)]
-    pub(crate) mark_read: bool,
+    pub mark_read: bool,
     /// The certificates of the issuers to trust, in PEM. Default: those of each machine.
-    pub(crate) ca: Option<String>,
+    pub ca: Option<String>,
     /// If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300.
     #[serde(default = "timeout_s")]
-    pub(crate) timeout_s: u32,
+    pub timeout_s: u32,
+}
+
+impl Default for Source {
+    fn default() -> Self {
+        Self {
+            address: String::new(),
+            credential: String::new(),
+            folders: inbox(),
+            path: String::new(),
+            since: None,
+            mark_read: false,
+            ca: None,
+            timeout_s: timeout_s(),
+        }
+    }
 }
 
 fn inbox() -> Vec<String> {

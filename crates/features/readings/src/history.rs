@@ -1,5 +1,6 @@
 //! The history of a series, as a chart.
 
+use crate::api;
 use crate::chart::{Chart, Stretch};
 use crate::cycle;
 use crate::run::{self, Head, Item, Point, Row, Run};
@@ -26,17 +27,17 @@ const POINTS_MAX: u64 = 5_000;
 const ROWS_MAX: usize = 1_000_000;
 
 /// Which part of which series.
-#[derive(Clone, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct HistoryInput {
+pub struct HistoryInput {
     /// `NODE/PLUGIN/NAME`.
-    series: String,
+    pub series: String,
     /// The beginning, in microseconds since the Unix epoch. Default: a day before the end.
-    from_us: Option<u64>,
+    pub from_us: Option<u64>,
     /// The end. Default: now.
-    to_us: Option<u64>,
+    pub to_us: Option<u64>,
     /// Values at most, up to 5,000, without those that mark a gap. Default: 600.
-    points: Option<u64>,
+    pub points: Option<u64>,
 }
 
 /// Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap.
@@ -64,7 +65,7 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let realm = Arc::clone(realm);
     vec![
         Operation::query(
-            "query:readings.history.v1",
+            api::READINGS_HISTORY,
             "Gives the history of a series as so many values as a chart has room for.",
             GrantNeeded::new(SYS, "list").at("series"),
             |input: &HistoryInput| {

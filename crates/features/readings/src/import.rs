@@ -8,7 +8,7 @@ use crate::measurement::{AHEAD_US_MAX, INTERVAL_US, UNIT_BYTES_MAX};
 use crate::newest::Reading;
 use crate::run::{Head, Row};
 use crate::series::{HOUR_US, MINUTE_US, Series, shown};
-use crate::{store, submit};
+use crate::{api, store, submit};
 use althing_operations::{Context, Freshness, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::Realm;
@@ -25,23 +25,23 @@ const VALUES_MAX: usize = 36_000;
 const HOURS_MAX: usize = 200;
 
 /// Values of one series. The lists have one length.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ImportInput {
+pub struct ImportInput {
     /// `NODE/PLUGIN/NAME`.
-    series: String,
+    pub series: String,
     /// The unit of all values.
     #[serde(default)]
-    unit: String,
+    pub unit: String,
     /// The usual time between two values, in microseconds. A chart shows a gap after three of them.
-    interval_us: u64,
+    pub interval_us: u64,
     /// Rising times, in microseconds since the Unix epoch: at most 36,000, in at most 200 different hours.
-    times_us: Vec<u64>,
+    pub times_us: Vec<u64>,
     /// The value at each time.
-    values: Vec<f64>,
+    pub values: Vec<f64>,
     /// The least and the greatest value at each time, if the values are means. Each time is a whole minute
     /// then, and a request has all values of its hours.
-    ranges: Option<Vec<[f64; 2]>>,
+    pub ranges: Option<Vec<[f64; 2]>>,
 }
 
 /// The result of an import.
@@ -72,7 +72,7 @@ struct Values {
 pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::local_action(
-        "action:readings.import.v1",
+        api::READINGS_IMPORT,
         "Adds past values to the history of a series. Values that are there stay as they are.",
         GrantNeeded::new(SYS, "put").at("series"),
         |input: &ImportInput| Ok(history_need("put", &input.series.parse()?)),

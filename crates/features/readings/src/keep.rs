@@ -1,5 +1,6 @@
 //! How long the history is kept: what the owner chose, and the keys whose time is over.
 
+use crate::api;
 use crate::series::{DAY_US, HISTORY, Level, Series};
 use crate::store::{self, Write};
 use althing_operations::{GrantNeeded, Need, Nothing, Operation};
@@ -39,7 +40,7 @@ impl Default for Keep {
 
 /// The answer to a change.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Kept {
+pub struct KeepOutput {
     /// Index of the log entry.
     pub index: u64,
 }
@@ -48,17 +49,17 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let realm = Arc::clone(realm);
     vec![
         Operation::action(
-            "action:readings.keep.v1",
+            api::READINGS_KEEP,
             "Says for how many days the history of readings is kept.",
             GrantNeeded::new(SYS, "put"),
             |keep: Keep| plan(keep),
             |outcomes: &[v1::Outcome]| {
-                Ok(Kept { index: outcomes.first().map_or(0, |outcome| outcome.index) })
+                Ok(KeepOutput { index: outcomes.first().map_or(0, |outcome| outcome.index) })
             },
         )
         .example(json!({"raw_days": 7, "minute_days": 90, "hour_days": null})),
         Operation::query(
-            "query:readings.keep.v1",
+            api::READINGS_KEEP_QUERY,
             "Tells for how many days the history of readings is kept.",
             GrantNeeded::new(SYS, "get"),
             |_: &Nothing| Ok(Need::new(SYS, "get").at(KEY)),

@@ -18,6 +18,7 @@
 //! `run` has the bytes of the history, `draft` the rule by which its keys change. Both know no realm.
 
 mod access;
+pub mod api;
 mod chart;
 mod claim;
 mod close;
@@ -52,7 +53,7 @@ pub use claim::{MQTT_IN, node_name};
 pub use feed::{Feed, NewReadings};
 pub use history::HistoryOutput;
 pub use import::Imported;
-pub use keep::{Keep, Kept};
+pub use keep::{Keep, KeepOutput};
 pub use list::{Readings, current, need};
 pub use lookup::{each_series, reading};
 pub use measurement::{Measurement, Quality};

@@ -1,5 +1,6 @@
 //! The newest readings, for people and programs.
 
+use crate::api;
 use crate::newest::{Newest, Reading};
 use crate::series::{READINGS, Series, is_name, shown};
 use crate::store;
@@ -20,11 +21,11 @@ use std::sync::Arc;
 const READINGS_MAX: usize = 10_000;
 
 /// Which readings.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// Only those of this node, of this plugin (`NODE/PLUGIN`), or of this series. Default: all.
-    prefix: Option<String>,
+    pub prefix: Option<String>,
 }
 
 /// Readings at one time.
@@ -45,7 +46,7 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let realm = Arc::clone(realm);
     vec![
         Operation::query(
-            "query:readings.list.v1",
+            api::READINGS_LIST,
             "Lists the newest reading of each series.",
             GrantNeeded::new(SYS, "list").at("prefix"),
             |input: &ListInput| input.prefix().map(need),

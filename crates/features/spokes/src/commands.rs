@@ -6,7 +6,9 @@ mod store;
 
 pub(crate) use obey::{carry_out, serve, sweep};
 pub(crate) use operations::operations;
-pub use operations::{CommandShown, Commands, Sent, Target};
+pub use operations::{
+    BeepInput, CommandShown, Commands, FanInput, LedInput, ListInput, Sent, ShowInput, Target,
+};
 pub(crate) use store::{CommandStore, Taken};
 
 use althing_protocol::{Error, PublicKey, Result, v1};

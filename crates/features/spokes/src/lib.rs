@@ -11,6 +11,7 @@
 //!
 //! `letter` has the bytes of pushes and answers. `commands/store` has the keys of commands.
 
+pub mod api;
 mod commands;
 mod hub;
 mod letter;
@@ -143,7 +144,7 @@ pub fn operations(spokes: &Arc<Spokes>) -> Vec<Operation> {
     let mut all = commands::operations(&spokes.realm, spokes.key);
     all.push(
         Operation::query(
-            "query:spoke.list.v1",
+            api::SPOKE_LIST,
             "Lists the spokes of this realm, and tells how this node reaches its own hub.",
             GrantNeeded::new(SYS, "status"),
             |_: &Nothing| Ok(Need::new(SYS, "status")),

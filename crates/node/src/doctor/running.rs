@@ -10,6 +10,7 @@ use super::{
     ports::{self, Maker},
 };
 use crate::{
+    api,
     config::Settings,
     house::{self, House, Reader},
     names,
@@ -72,14 +73,14 @@ pub(crate) fn operations(
     let realm = Arc::clone(realm);
     vec![
         Operation::query(
-            "query:doctor.check.v1",
+            api::DOCTOR_CHECK,
             "Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup.",
             GrantNeeded::new(SYS, names::METHOD),
             |_: &Nothing| Ok(house::need()),
             move |_, _: Nothing| Arc::clone(&doctor).diagnose(),
         ),
         Operation::local_action(
-            "action:node.accept_clock.v1",
+            api::NODE_ACCEPT_CLOCK,
             "Notes that this machine's clock is right, though the log's clock is ahead of it.",
             GrantNeeded::new(PROGRAM, ACCEPT),
             |_: &Nothing| Ok(Need::new(PROGRAM, ACCEPT)),

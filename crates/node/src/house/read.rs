@@ -1,6 +1,7 @@
 //! Collects the facts of the house, once for all readers.
 
 use super::{Facts, House, MemberFacts, private, report, unknown::Unknown};
+use crate::api;
 use crate::features::Features;
 use crate::names;
 use crate::observer::Observer;
@@ -32,7 +33,7 @@ pub(crate) fn need() -> Need {
 pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
     let reader = Arc::clone(reader);
     vec![Operation::query(
-        "query:house.show.v1",
+        api::HOUSE_SHOW,
         "Says in words whether anything needs a person, and how the machines are.",
         GrantNeeded::new(SYS, names::METHOD),
         |_: &Nothing| Ok(need()),

@@ -3,8 +3,8 @@
 mod search;
 mod text;
 
-pub use search::Embedded;
-pub use text::{Classified, Embedding, Providers};
+pub use search::{Embedded, IndexInput, SearchInput};
+pub use text::{Classified, ClassifyInput, EmbedInput, Embedding, Providers};
 
 use crate::{Ai, limits::TEXT_BYTES_MAX};
 use althing_operations::Operation;

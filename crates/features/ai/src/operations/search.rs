@@ -1,7 +1,7 @@
 //! Giving entries their embeddings, and searching by meaning. The grants of the tree decide.
 
 use super::check_text;
-use crate::{Ai, Indexed, index};
+use crate::{Ai, Indexed, api, index};
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_vdfs::similar::{NewEmbedding, Similar, Vector, check_count, folder_need};
@@ -15,7 +15,7 @@ const RESULTS_DEFAULT: usize = 10;
 pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
     [
         Operation::query(
-            "query:vdfs.search_similar.v1",
+            api::VDFS_SEARCH_SIMILAR,
             "Finds the indexed entries below a folder that are nearest in meaning to a text.",
             GrantNeeded::new(SYS, "get and list").at("path"),
             |input: &SearchInput| Ok(folder_need(&input.path)),
@@ -23,7 +23,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         )
         .example(json!({"path": "/receipts", "text": "something to eat"})),
         Operation::local_action(
-            "action:vdfs.index_entries.v1",
+            api::VDFS_INDEX_ENTRIES,
             "Gives new and changed files below a folder their embeddings, a page at a time.",
             GrantNeeded::new(SYS, "get, list and put").at("path"),
             |input: &IndexInput| Ok(folder_need(&input.path)),
@@ -42,20 +42,20 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
 }
 
 /// A search. Give one of `text`, `embedding` and `like`.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SearchInput {
+pub struct SearchInput {
     /// The folder, with all folders in it. Default: `/`.
     #[serde(default)]
-    path: String,
+    pub path: String,
     /// Words that describe the wanted entries.
-    text: Option<String>,
+    pub text: Option<String>,
     /// The numbers that `query:ai.generate_embedding.v1` gave.
-    embedding: Option<Vec<f32>>,
+    pub embedding: Option<Vec<f32>>,
     /// The UUID or the path of an indexed entry. That entry is not among the results.
-    like: Option<String>,
+    pub like: Option<String>,
     /// Most entries to return, up to 100. Default: 10.
-    limit: Option<usize>,
+    pub limit: Option<usize>,
 }
 
 async fn search(ai: Arc<Ai>, context: Context, input: SearchInput) -> Result<Similar> {
@@ -90,17 +90,17 @@ async fn vector(
 }
 
 /// A page of a folder.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct IndexInput {
+pub struct IndexInput {
     /// The folder, with all folders in it. Default: `/`.
     #[serde(default)]
-    path: String,
+    pub path: String,
     /// Index plain values too, and not only files.
     #[serde(default)]
-    values: bool,
+    pub values: bool,
     /// The `next` of the page before.
-    after: Option<String>,
+    pub after: Option<String>,
 }
 
 async fn index(ai: Arc<Ai>, context: Context, input: IndexInput) -> Result<Indexed> {

@@ -1,9 +1,9 @@
 //! Classifying a text, embedding a text, and telling where texts go.
 
 use super::{LOCAL, check_text};
-use crate::{Ai, PromptProvider, labels, prompts::Question};
+use crate::{Ai, PromptProvider, api, labels, prompts::Question};
 use althing_ocr::model::EMBEDDINGS;
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ const EMBED: &str = "ai_embed";
 pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
     [
         Operation::query(
-            "query:ai.classify_text.v1",
+            api::AI_CLASSIFY_TEXT,
             "Chooses a label for a text, or has a language model answer a prompt about it in JSON.",
             GrantNeeded::new(NODE, format!("{LABELS} or {PROMPT}")),
             |input: &ClassifyInput| {
@@ -28,7 +28,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         )
         .example(json!({"text": "Rye bread 3.40, butter 2.45", "labels": ["food", "travel"]})),
         Operation::query(
-            "query:ai.generate_embedding.v1",
+            api::AI_GENERATE_EMBEDDING,
             "Turns a text into numbers. Texts of similar meaning get similar numbers.",
             GrantNeeded::new(NODE, EMBED),
             |_: &EmbedInput| Ok(Need::new(NODE, EMBED)),
@@ -36,10 +36,10 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         )
         .example(json!({"text": "Rye bread"})),
         Operation::query(
-            "query:ai.providers.v1",
+            api::AI_PROVIDERS,
             "Says where a text with a prompt would go. Sends nothing to the endpoint.",
             GrantNeeded::new(NODE, PROMPT),
-            |_: &ProvidersInput| Ok(Need::new(NODE, PROMPT)),
+            |_: &Nothing| Ok(Need::new(NODE, PROMPT)),
             with(ai, providers),
         )
         .example(json!({})),
@@ -47,19 +47,19 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
 }
 
 /// A text, with either `labels` or a `prompt`.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ClassifyInput {
+pub struct ClassifyInput {
     /// The text, up to 256 KiB.
-    text: String,
+    pub text: String,
     /// 2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`.
-    labels: Option<Vec<String>>,
+    pub labels: Option<Vec<String>>,
     /// The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`.
-    prompt: Option<String>,
+    pub prompt: Option<String>,
     /// With a prompt: the JSON schema that the answer must match.
-    schema: Option<Value>,
+    pub schema: Option<Value>,
     /// If false, the call fails rather than send the text to an endpoint on another machine. Default: true.
-    may_leave: Option<bool>,
+    pub may_leave: Option<bool>,
 }
 
 /// The answer about a text.
@@ -94,11 +94,11 @@ async fn classify(ai: Arc<Ai>, context: Context, input: ClassifyInput) -> Result
 }
 
 /// A text.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct EmbedInput {
+pub struct EmbedInput {
     /// The text, up to 256 KiB. The model reads the first 256 tokens, which are about 190 English words.
-    text: String,
+    pub text: String,
 }
 
 /// The embedding of a text.
@@ -123,10 +123,6 @@ async fn embed(ai: Arc<Ai>, context: Context, input: EmbedInput) -> Result<Embed
     Ok(Embedding { embedding: meaning.numbers, truncated: meaning.is_cut, provider, model, member })
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct ProvidersInput {}
-
 /// The way of a text with a prompt.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Providers {
@@ -136,6 +132,6 @@ pub struct Providers {
     pub prompts: PromptProvider,
 }
 
-async fn providers(ai: Arc<Ai>, _: Context, _: ProvidersInput) -> Result<Providers> {
+async fn providers(ai: Arc<Ai>, _: Context, _: Nothing) -> Result<Providers> {
     Ok(Providers { member: ai.site.realm.me(), prompts: ai.prompts.provider().await? })
 }

@@ -8,7 +8,7 @@ pub use status::{FLAW, Flaw, LastBackup, SCHEDULE, Scheduled, Status, record};
 pub use time_of_day::TimeOfDay;
 
 use crate::{
-    Backups,
+    Backups, api,
     archive::{Place, Retention},
     recovery,
 };
@@ -90,7 +90,7 @@ impl Schedule {
     /// The query of the status.
     pub fn operation(self: &Arc<Self>) -> Operation {
         Operation::query(
-            "query:backup.status.v1",
+            api::BACKUP_STATUS,
             "Shows the last good backup of the realm, and the state of the schedule.",
             GrantNeeded::new(SYS, "status"),
             |_: &Nothing| Ok(Need::new(SYS, "status")),

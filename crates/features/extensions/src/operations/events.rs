@@ -1,7 +1,7 @@
 //! Publishing events at topics, and waiting for them.
 
 use crate::{
-    Extensions, Published,
+    Extensions, Published, api,
     fence::NODE,
     letter::{Cause, Interests},
     record::{decode, encode},
@@ -20,9 +20,6 @@ use tokio::{
     time::{Instant, timeout, timeout_at},
 };
 
-/// The operation that waits for events. The node admits it as a stream.
-pub const SUBSCRIBE: &str = "query:events.subscribe.v1";
-
 /// A payload as JSON, in bytes.
 const PAYLOAD_BYTES_MAX: usize = 64 << 10;
 /// Lists and objects within each other. Parsers have limits, and one event must not stop each subscriber.
@@ -35,7 +32,7 @@ const SEARCH_MAX: Duration = Duration::from_secs(10);
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
         Operation::local_action(
-            "action:events.publish.v1",
+            api::EVENTS_PUBLISH,
             "Writes an event into the log, for the subscribers of its topic.",
             GrantNeeded::new(NODE, topic::PUBLISH).at("topic"),
             |PublishInput { topic, .. }: &_| topic::checked_need(topic::PUBLISH, Some(topic)),
@@ -43,7 +40,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         )
         .example(json!({"topic": "door/opened", "payload": {"room": "hall"}})),
         Operation::query(
-            SUBSCRIBE,
+            api::EVENTS_SUBSCRIBE,
             "Gives the next events of a topic and of the topics below it. It can wait for them.",
             GrantNeeded::new(NODE, topic::SUBSCRIBE).at("topic"),
             |input: &SubscribeInput| topic::checked_need(topic::SUBSCRIBE, input.topic.as_deref()),
@@ -54,14 +51,14 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
 }
 
 /// An event.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct PublishInput {
+pub struct PublishInput {
     /// The topic: words of `a-z 0-9 - _ .` with `/` between them.
-    topic: String,
+    pub topic: String,
     /// Any JSON of at most 64 KiB.
     #[serde(default)]
-    payload: Value,
+    pub payload: Value,
 }
 
 /// The place of an event in the log.
@@ -72,18 +69,18 @@ pub struct EventLogged {
 }
 
 /// A topic, and a place in the log.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SubscribeInput {
+pub struct SubscribeInput {
     /// The topic. Default: all topics.
-    topic: Option<String>,
+    pub topic: Option<String>,
     /// Only events after this entry of the log: the `next` of the last answer. Default: events from now on.
-    after: Option<u64>,
+    pub after: Option<u64>,
     /// If there is no event, the call waits this long for one: 0 to 30,000. Default: 0.
     #[serde(default)]
-    wait_ms: u64,
+    pub wait_ms: u64,
     /// The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000.
-    limit: Option<usize>,
+    pub limit: Option<usize>,
 }
 
 /// The next events of a subscriber.

@@ -2,7 +2,7 @@
 
 use super::{Edit, Owner};
 use crate::{
-    Extension, Extensions, Permit,
+    Extension, Extensions, Permit, api,
     limits::PERMITS_MAX,
     record::Record,
     signer::{Signer, grants_of},
@@ -10,17 +10,17 @@ use crate::{
 use althing_operations::{Context, Freshness, Nothing, Operation};
 use althing_protocol::{Error, Result, limits::BATCH_PAYLOADS_MAX, v1};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeSet, sync::Arc};
 
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     let example = || json!({"name": "notes", "grants": [{"program": "sys", "method": "put", "prefix": "/notes"}]});
     vec![
-        extensions.action("action:extension.grant.v1", "Gives grants to an extension. The caller also needs sys/grant.", example(), grant),
-        extensions.action("action:extension.revoke.v1", "Takes away each grant of an extension that lies within the named ones. `*` names all.", example(), revoke),
+        extensions.action(api::EXTENSION_GRANT, "Gives grants to an extension. The caller also needs sys/grant.", example(), grant),
+        extensions.action(api::EXTENSION_REVOKE, "Takes away each grant of an extension that lies within the named ones. `*` names all.", example(), revoke),
         extensions.action(
-            "action:extension.rekey.v1",
+            api::EXTENSION_REKEY,
             "Moves the grants of all extensions to their newest keys, if a rotation could not do that.",
             json!({}),
             |Owner { extensions, context }, _: Nothing| async move { extensions.rekey(&context).await.map(|()| Nothing {}) },
@@ -29,13 +29,13 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
 }
 
 /// An extension, and some grants.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct GrantsInput {
+pub struct GrantsInput {
     /// The name of the extension.
-    name: String,
+    pub name: String,
     /// The grants.
-    grants: Vec<Permit>,
+    pub grants: Vec<Permit>,
 }
 
 async fn grant(owner: Owner, input: GrantsInput) -> Result<Extension> {

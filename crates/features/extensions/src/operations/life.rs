@@ -1,8 +1,8 @@
 //! Activating, reloading, rolling back, disabling and removing an extension.
 
-use super::{Edit, Named, Owner};
+use super::{Edit, NameInput, Owner};
 use crate::{
-    Extension, Extensions, Permit,
+    Extension, Extensions, Permit, api,
     peer_service::Question,
     record::{Progress, Record, Version},
 };
@@ -10,7 +10,7 @@ use althing_neighbours::credentials;
 use althing_operations::{Freshness, Nothing, Operation};
 use althing_protocol::{Error, Kind, Result};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::timeout;
@@ -23,12 +23,12 @@ const ID_DIGITS_MIN: usize = 8;
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     let notes = || json!({"name": "notes"});
     vec![
-        extensions.action("action:extension.activate.v1", "Runs the staged version. If it does not start, the active version stays.", notes(), activate),
-        extensions.action("action:extension.reload.v1", "Replaces the instance, perhaps with other settings. If that fails, the old instance stays.", notes(), reload),
-        extensions.action("action:extension.rollback.v1", "Runs an earlier version. The grants stay as they are.", notes(), rollback),
-        extensions.action("action:extension.disable.v1", "Stops an extension. Its events wait in the log.", notes(), |owner, named| switch(owner, named, true)),
-        extensions.action("action:extension.enable.v1", "Lets a disabled extension run again.", notes(), |owner, named| switch(owner, named, false)),
-        extensions.action("action:extension.remove.v1", "Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay.", notes(), remove),
+        extensions.action(api::EXTENSION_ACTIVATE, "Runs the staged version. If it does not start, the active version stays.", notes(), activate),
+        extensions.action(api::EXTENSION_RELOAD, "Replaces the instance, perhaps with other settings. If that fails, the old instance stays.", notes(), reload),
+        extensions.action(api::EXTENSION_ROLLBACK, "Runs an earlier version. The grants stay as they are.", notes(), rollback),
+        extensions.action(api::EXTENSION_DISABLE, "Stops an extension. Its events wait in the log.", notes(), |owner, named| switch(owner, named, true)),
+        extensions.action(api::EXTENSION_ENABLE, "Lets a disabled extension run again.", notes(), |owner, named| switch(owner, named, false)),
+        extensions.action(api::EXTENSION_REMOVE, "Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay.", notes(), remove),
     ]
 }
 
@@ -98,19 +98,19 @@ impl Edit {
 }
 
 /// The owner's answer to a staged version.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ActivateInput {
+pub struct ActivateInput {
     /// The name of the extension.
-    name: String,
+    pub name: String,
     /// The `id` of the staged version, to say that the owner has seen its `waits_for`.
-    accept: Option<String>,
+    pub accept: Option<String>,
     /// The grants to add, from the `requests` of the version.
     #[serde(default)]
-    grants: Vec<Permit>,
+    pub grants: Vec<Permit>,
     /// The settings to change. `null` brings a default back.
     #[serde(default)]
-    settings: BTreeMap<String, Option<String>>,
+    pub settings: BTreeMap<String, Option<String>>,
 }
 
 async fn activate(owner: Owner, input: ActivateInput) -> Result<Extension> {
@@ -141,14 +141,14 @@ async fn activate(owner: Owner, input: ActivateInput) -> Result<Extension> {
 }
 
 /// An extension, and changes of its settings.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ReloadInput {
+pub struct ReloadInput {
     /// The name of the extension.
-    name: String,
+    pub name: String,
     /// The settings to change. `null` brings a default back.
     #[serde(default)]
-    settings: BTreeMap<String, Option<String>>,
+    pub settings: BTreeMap<String, Option<String>>,
 }
 
 async fn reload(owner: Owner, input: ReloadInput) -> Result<Extension> {
@@ -159,13 +159,13 @@ async fn reload(owner: Owner, input: ReloadInput) -> Result<Extension> {
 }
 
 /// An earlier version.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RollbackInput {
+pub struct RollbackInput {
     /// The name of the extension.
-    name: String,
+    pub name: String,
     /// Its `version`, or at least 8 digits of its `id`. Default: the version that was active last.
-    to: Option<String>,
+    pub to: Option<String>,
 }
 
 async fn rollback(owner: Owner, RollbackInput { name, to }: RollbackInput) -> Result<Extension> {
@@ -185,12 +185,16 @@ async fn rollback(owner: Owner, RollbackInput { name, to }: RollbackInput) -> Re
     edit.run(new).await
 }
 
-async fn switch(owner: Owner, Named { name }: Named, is_disabled: bool) -> Result<Extension> {
+async fn switch(
+    owner: Owner,
+    NameInput { name }: NameInput,
+    is_disabled: bool,
+) -> Result<Extension> {
     let edit = owner.edit(&name).await?;
     edit.run(Record { is_disabled, ..edit.draft()? }).await
 }
 
-async fn remove(owner: Owner, Named { name }: Named) -> Result<Nothing> {
+async fn remove(owner: Owner, NameInput { name }: NameInput) -> Result<Nothing> {
     let edit = owner.edit(&name).await?;
     if edit.old.running().is_some() {
         return Err(Error::conflict(format!(

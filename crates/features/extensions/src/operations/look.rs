@@ -1,6 +1,6 @@
 //! Queries about extensions.
 
-use crate::{Audit, Extension, Extensions, Logs, peer_service::Question};
+use crate::{Audit, Extension, Extensions, Logs, api, peer_service::Question};
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Result, SYS};
 use schemars::JsonSchema;
@@ -11,14 +11,14 @@ use std::sync::Arc;
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:extension.list.v1",
+            api::EXTENSION_LIST,
             "Lists the extensions, with their states, instances, lags, versions and grants.",
             GrantNeeded::new(SYS, "programs"),
             |_: &ListInput| Ok(Need::new(SYS, "programs")),
             with(extensions, list),
         ),
         Operation::query(
-            "query:extension.audit.v1",
+            api::EXTENSION_AUDIT,
             "Gives the last calls of an extension, from the journal of the node that runs it.",
             GrantNeeded::new(SYS, "log_read"),
             |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
@@ -28,7 +28,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         )
         .example(json!({"name": "receipts"})),
         Operation::query(
-            "query:extension.logs.v1",
+            api::EXTENSION_LOGS,
             "Gives the last lines that an extension logged on the node that runs it.",
             GrantNeeded::new(SYS, "log_read"),
             |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
@@ -41,21 +41,21 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
 }
 
 /// All extensions, or one.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// Only this extension. If the realm does not have it, the answer is `not-found`.
-    name: Option<String>,
+    pub name: Option<String>,
 }
 
 /// An instance of an extension.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct InstanceInput {
+pub struct InstanceInput {
     /// The name of the extension.
-    name: String,
+    pub name: String,
     /// The id of the member to ask. Default: a member that runs the extension, this node first.
-    member: Option<u64>,
+    pub member: Option<u64>,
 }
 
 /// Extensions of the realm.

@@ -6,12 +6,15 @@ mod life;
 mod look;
 mod stage;
 
-pub use events::{EventLogged, EventPage, SUBSCRIBE};
-pub use look::ExtensionList;
+pub use events::{EventLogged, EventPage, PublishInput, SubscribeInput};
+pub use grants::GrantsInput;
+pub use life::{ActivateInput, ReloadInput, RollbackInput};
+pub use look::{ExtensionList, InstanceInput, ListInput};
+pub use stage::{Signature, StageInput};
 
 use crate::{Extension, Extensions, record::Record};
 use althing_capsules::{path::RESERVED, write_need};
-use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
+use althing_operations::{Context, Freshness, GrantNeeded, Op, Operation, with};
 use althing_protocol::{Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -31,11 +34,11 @@ pub fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
 }
 
 /// An extension.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Named {
+pub struct NameInput {
     /// Its name.
-    name: String,
+    pub name: String,
 }
 
 /// An owner of the realm, during one action.
@@ -57,7 +60,7 @@ impl Extensions {
     /// An action for the owners of the realm.
     fn action<I, O, F>(
         self: &Arc<Self>,
-        name: &'static str,
+        op: Op<I, O>,
         summary: &str,
         example: Value,
         run: impl Fn(Owner, I) -> F + Send + Sync + 'static,
@@ -70,7 +73,7 @@ impl Extensions {
         let grant = GrantNeeded::new(SYS, format!("put at {RESERVED}"));
         let need = |_: &I| Ok(write_need(RESERVED, false));
         let run = move |extensions, context, input| run(Owner { extensions, context }, input);
-        Operation::local_action(name, summary, grant, need, with(self, run)).example(example)
+        Operation::local_action(op, summary, grant, need, with(self, run)).example(example)
     }
 }
 

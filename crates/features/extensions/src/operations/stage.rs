@@ -1,8 +1,8 @@
 //! The first step of an install: the realm takes a package, and runs none of it.
 
-use super::{Named, Owner};
+use super::{NameInput, Owner};
 use crate::{
-    Extension, Extensions, Manifest,
+    Extension, Extensions, Manifest, api,
     limits::EXTENSIONS_MAX,
     permit,
     record::{FOLDER, Record, Version},
@@ -14,20 +14,20 @@ use althing_protocol::{Error, Hash, ImageClaim, Result, limits::IMAGE_BYTES_MAX,
 use althing_realm::{View, blocking};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
         extensions.action(
-            "action:extension.stage.v1",
+            api::EXTENSION_STAGE,
             "Checks and keeps a package. It waits for action:extension.activate.v1.",
             json!({"manifest": {"name": "notes"}, "upload": {"name": "first", "size": 1024}}),
             stage,
         ),
         extensions.action(
-            "action:extension.discard.v1",
+            api::EXTENSION_DISCARD,
             "Deletes the staged version of an extension.",
             json!({"name": "notes"}),
             discard,
@@ -36,25 +36,25 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
 }
 
 /// A package.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct StageInput {
+pub struct StageInput {
     /// The manifest.
-    manifest: Manifest,
+    pub manifest: Manifest,
     /// The component, as an upload for the path `/.althing/extensions`.
-    upload: Upload,
+    pub upload: Upload,
     /// The output of `althing sign`.
-    signature: Option<Signature>,
+    pub signature: Option<Signature>,
 }
 
 /// A publisher's signature of name, component and version.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Signature {
+pub struct Signature {
     /// The publisher's public key, in hexadecimal.
-    publisher: String,
+    pub publisher: String,
     /// The signature, in hexadecimal.
-    signature: String,
+    pub signature: String,
 }
 
 impl Signature {
@@ -116,7 +116,7 @@ fn old_or_new(capsules: &Capsules, view: &View, name: &str) -> Result<Record> {
     }
 }
 
-async fn discard(owner: Owner, Named { name }: Named) -> Result<Nothing> {
+async fn discard(owner: Owner, NameInput { name }: NameInput) -> Result<Nothing> {
     let edit = owner.edit(&name).await?;
     if edit.old.active.is_none() {
         edit.retire().await?;

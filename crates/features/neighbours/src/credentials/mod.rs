@@ -10,6 +10,7 @@
 //!   operations, shown          the operations, and a credential without its secret
 //! ```
 
+pub mod api;
 mod endpoint;
 mod keeper;
 mod oauth;

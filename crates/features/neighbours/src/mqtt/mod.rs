@@ -11,6 +11,7 @@
 //! All work of the holder is one task. So when the task drops that work, the node has stopped talking.
 
 mod address;
+pub mod api;
 mod connection;
 mod discovery;
 mod holder;

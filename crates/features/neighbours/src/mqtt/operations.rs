@@ -1,7 +1,7 @@
 //! Sets the broker and the inputs, and shows their state.
 
 use super::{
-    Address, Broker, Input, Status, input,
+    Address, Broker, Input, Status, api, input,
     settings::{BROKER, Settings},
     status,
 };
@@ -11,11 +11,11 @@ use crate::{
     stored::{self, delete_need, quoted},
 };
 use althing_capsules::{Change, Concluded, write_need};
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{Freshness, kv};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -27,14 +27,14 @@ const INTERVAL_S: u32 = 3_600;
 pub(crate) fn all(site: &Arc<Site>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:mqtt.show.v1",
+            api::MQTT_SHOW,
             "Shows the MQTT broker of the realm, the inputs, and the state of the connection.",
             GrantNeeded::new(SYS, "list at /.althing/mqtt"),
-            |_: &ShowInput| Ok(Need::new(SYS, "list").at("/.althing/mqtt")),
+            |_: &Nothing| Ok(Need::new(SYS, "list").at("/.althing/mqtt")),
             with(site, show),
         ),
         Operation::local_action(
-            "action:mqtt.set.v1",
+            api::MQTT_SET,
             "Names the MQTT broker that gets all readings of the realm. Replaces all earlier settings.",
             GrantNeeded::new(SYS, "put at /.althing/mqtt/broker"),
             |input: &SetInput| Ok(write_need(BROKER, input.sign)),
@@ -42,14 +42,14 @@ pub(crate) fn all(site: &Arc<Site>) -> Vec<Operation> {
         )
         .example(json!({"address": "mqtt://127.0.0.1:1883"})),
         Operation::local_action(
-            "action:mqtt.off.v1",
+            api::MQTT_OFF,
             "Ends the connection to the MQTT broker, and forgets the broker. The inputs stay.",
             GrantNeeded::new(SYS, "delete at /.althing/mqtt/broker"),
             |input: &OffInput| Ok(delete_need(BROKER, input.sign)),
             with(site, off),
         ),
         Operation::local_action(
-            "action:mqtt.add.v1",
+            api::MQTT_ADD,
             "Makes the messages of a topic the series mqtt-in/DEVICE/NAME. Replaces an input of that name.",
             GrantNeeded::new(SYS, "put at /.althing/mqtt/inputs/NAME"),
             |input: &AddInput| Ok(write_need(&input::key(input::short(&input.name))?, input.sign)),
@@ -57,7 +57,7 @@ pub(crate) fn all(site: &Arc<Site>) -> Vec<Operation> {
         )
         .example(json!({"name": "freezer/temperature", "topic": "zigbee2mqtt/freezer", "field": "temperature"})),
         Operation::local_action(
-            "action:mqtt.remove.v1",
+            api::MQTT_REMOVE,
             "Removes an input. The history of its series stays.",
             GrantNeeded::new(SYS, "delete at /.althing/mqtt/inputs/NAME"),
             |input: &RemoveInput| Ok(delete_need(&input::key(input::short(&input.name))?, input.sign)),
@@ -67,74 +67,70 @@ pub(crate) fn all(site: &Arc<Site>) -> Vec<Operation> {
     ]
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct ShowInput {}
-
 /// A broker.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SetInput {
+pub struct SetInput {
     /// `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS.
-    address: String,
+    pub address: String,
     /// The name of the user at the broker.
-    user: Option<String>,
+    pub user: Option<String>,
     /// The credential with the user's password. It must be stored for `address`.
-    credential: Option<String>,
+    pub credential: Option<String>,
     /// The certificates of the issuers to trust, in PEM. Default: those of each machine.
-    ca: Option<String>,
+    pub ca: Option<String>,
     /// The base topic. Default: `althing/` and the first eight digits of the realm's id.
-    topic: Option<String>,
+    pub topic: Option<String>,
     /// The topic below which Home Assistant looks for sensors. Default: `homeassistant`.
-    discovery: Option<String>,
+    pub discovery: Option<String>,
     /// If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90.
-    lease_s: Option<u32>,
+    pub lease_s: Option<u32>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 /// The signer of the change.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct OffInput {
+pub struct OffInput {
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 /// A topic, and the series that it becomes.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AddInput {
+pub struct AddInput {
     /// `DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`.
-    name: String,
+    pub name: String,
     /// One topic, without wildcards.
-    topic: String,
+    pub topic: String,
     /// If the messages are JSON: the field with the value. Dots lead into objects and arrays.
-    field: Option<String>,
+    pub field: Option<String>,
     /// The unit of the values.
     #[serde(default)]
-    unit: String,
+    pub unit: String,
     /// The time between two messages, in seconds. Default: 3600.
-    interval_s: Option<u32>,
+    pub interval_s: Option<u32>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 /// An input.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RemoveInput {
+pub struct RemoveInput {
     /// `DEVICE/NAME`.
-    name: String,
+    pub name: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
-async fn show(site: Arc<Site>, context: Context, _: ShowInput) -> Result<Status> {
+async fn show(site: Arc<Site>, context: Context, _: Nothing) -> Result<Status> {
     status::read(&site, context.read).await
 }
 

@@ -3,7 +3,7 @@
 use super::obey::{RECORD_AGE_US_MAX, RECORDS_MAX};
 use super::store::{self, Asked, Record, Waiting};
 use super::{Command, CommandState, ROOT, missing_grants};
-use crate::time_of_entry;
+use crate::{api, time_of_entry};
 use althing_operations::{Context, GrantNeeded, Need, Operation, text::on_one_line, with};
 use althing_protocol::{Error, PublicKey, Result, SYS, sys, v1};
 use althing_readings::transfer::{self, is_name};
@@ -24,63 +24,63 @@ const REPORT_US_MAX: u64 = 30_000_000;
 const LISTED_MAX: usize = 100;
 
 /// A sound for the buzzer.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct BeepInput {
+pub struct BeepInput {
     /// The machine: a member with a board, or a spoke.
-    node: String,
+    pub node: String,
     /// The pitch, 20 to 20,000. Default: 880.
-    frequency_hz: Option<u32>,
+    pub frequency_hz: Option<u32>,
     /// The length, 1 to 10,000. Default: 200.
-    duration_ms: Option<u32>,
+    pub duration_ms: Option<u32>,
     /// If the command comes later, the machine drops it. An hour at most. Default: 30,000.
-    within_ms: Option<u64>,
+    pub within_ms: Option<u64>,
 }
 
 /// A speed for the fan.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct FanInput {
+pub struct FanInput {
     /// The machine: a member with a board, or a spoke.
-    node: String,
+    pub node: String,
     /// From 0, off, to 1. Null gives the fan back to the plugins.
-    speed: Option<f64>,
+    pub speed: Option<f64>,
     /// If the command comes later, the machine drops it. An hour at most. Default: 30,000.
-    within_ms: Option<u64>,
+    pub within_ms: Option<u64>,
 }
 
 /// A colour for one LED.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct LedInput {
+pub struct LedInput {
     /// The machine: a member with a board, or a spoke.
-    node: String,
+    pub node: String,
     /// The place of the LED in its row, from 0.
-    index: u8,
+    pub index: u8,
     /// Like `#ff8000`. Null gives the LED back to the plugins.
-    colour: Option<String>,
+    pub colour: Option<String>,
     /// If the command comes later, the machine drops it. An hour at most. Default: 30,000.
-    within_ms: Option<u64>,
+    pub within_ms: Option<u64>,
 }
 
 /// One command.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ShowInput {
+pub struct ShowInput {
     /// The machine.
-    node: String,
+    pub node: String,
     /// `buzzer`, `fan` or `led/INDEX`.
-    device: String,
+    pub device: String,
     /// The id that the sender got.
-    id: u64,
+    pub id: u64,
 }
 
 /// Which commands.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// Only the commands for this machine. Default: all.
-    node: Option<String>,
+    pub node: Option<String>,
 }
 
 /// A command that waits for its machine.
@@ -139,20 +139,14 @@ pub(crate) fn operations(realm: &Arc<Realm>, key: PublicKey) -> Vec<Operation> {
     let sent =
         |outcomes: &[v1::Outcome]| Ok(Sent { id: outcomes.first().map_or(0, |it| it.index) });
     vec![
-        Operation::action(
-            "action:command.beep.v1",
-            "Sounds the buzzer of a machine.",
-            put(),
-            beep,
-            sent,
-        )
-        .example(json!({"node": "kitchen", "frequency_hz": 880, "duration_ms": 200})),
-        Operation::action("action:command.fan.v1", "Sets the fan of a machine.", put(), fan, sent)
+        Operation::action(api::COMMAND_BEEP, "Sounds the buzzer of a machine.", put(), beep, sent)
+            .example(json!({"node": "kitchen", "frequency_hz": 880, "duration_ms": 200})),
+        Operation::action(api::COMMAND_FAN, "Sets the fan of a machine.", put(), fan, sent)
             .example(json!({"node": "kitchen", "speed": 0.5})),
-        Operation::action("action:command.led.v1", "Sets one LED of a machine.", put(), led, sent)
+        Operation::action(api::COMMAND_LED, "Sets one LED of a machine.", put(), led, sent)
             .example(json!({"node": "kitchen", "index": 0, "colour": "#ff8000"})),
         Operation::query(
-            "query:command.show.v1",
+            api::COMMAND_SHOW,
             "Tells the result of a command, to each caller that may send such a command.",
             put(),
             |input: &ShowInput| {
@@ -162,7 +156,7 @@ pub(crate) fn operations(realm: &Arc<Realm>, key: PublicKey) -> Vec<Operation> {
         )
         .example(json!({"node": "kitchen", "device": "buzzer", "id": 17})),
         Operation::query(
-            "query:command.list.v1",
+            api::COMMAND_LIST,
             "Lists the machines that take commands, and the last commands.",
             GrantNeeded::new(SYS, "list"),
             |input: &ListInput| match &input.node {

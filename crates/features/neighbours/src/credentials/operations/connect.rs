@@ -16,32 +16,32 @@ use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result};
 use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The answer that a provider gave to a browser, and the settings of the account.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(super) struct ConnectInput {
+pub struct ConnectInput {
     /// 1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced.
-    pub(super) name: String,
+    pub name: String,
     /// The only addresses that may receive the access token, such as `imaps://imap.example.com`.
-    receivers: Vec<String>,
+    pub receivers: Vec<String>,
     /// The user that goes with the token. IMAP needs the user.
-    user: Option<String>,
+    pub user: Option<String>,
     /// The registered program.
-    client: OauthClient,
+    pub client: OauthClient,
     /// Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint.
-    client_secret: Option<String>,
+    pub client_secret: Option<String>,
     /// The authorization code.
-    code: String,
+    pub code: String,
     /// The verifier of PKCE.
-    verifier: String,
+    pub verifier: String,
     /// The address to which the provider sent the code.
-    redirect_uri: String,
+    pub redirect_uri: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 pub(super) async fn connect(

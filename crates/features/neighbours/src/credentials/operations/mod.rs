@@ -3,8 +3,11 @@
 mod connect;
 mod store;
 
+pub use connect::ConnectInput;
+pub use store::StoreInput;
+
 use super::{
-    CredentialKind, CredentialList, NODE, Secret, get_need, is_own, key, need, own_prefix,
+    CredentialKind, CredentialList, NODE, Secret, api, get_need, is_own, key, need, own_prefix,
     sealed::{self, OWN},
     secret, shown,
 };
@@ -13,12 +16,12 @@ use althing_capsules::{Change, Concluded, write_need};
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{Freshness, kv};
-use connect::{ConnectInput, connect};
+use connect::connect;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
-use store::{StoreInput, store};
+use store::store;
 
 /// The method of `node` that stores, lists and deletes the credentials named `EXTENSION/NAME`.
 const STORE: &str = "credential_store";
@@ -27,7 +30,7 @@ pub(crate) fn all(site: &Arc<Site>) -> Vec<Operation> {
     let or_own = |grant: &str| format!("{grant}, or {NODE}/{STORE} at ext:EXTENSION/NAME");
     vec![
         Operation::local_action(
-            "action:credentials.store.v1",
+            api::CREDENTIALS_STORE,
             "Keeps the address of a webhook, a password or an API key, encrypted with the realm keys.",
             GrantNeeded::new(SYS, or_own("put at /.althing/credentials/NAME")),
             |input: &StoreInput| change_need(&input.name, input.sign, write_need),
@@ -35,7 +38,7 @@ pub(crate) fn all(site: &Arc<Site>) -> Vec<Operation> {
         )
         .example(json!({"name": "phone", "secret": "http://127.0.0.1:8123/api/webhook/abc"})),
         Operation::local_action(
-            "action:credentials.connect.v1",
+            api::CREDENTIALS_CONNECT,
             "Exchanges an authorization code of OAuth 2 for tokens, and keeps the tokens as a credential.",
             GrantNeeded::new(NODE, "credential_connect at NAME, and sys/put at /.althing/credentials/NAME"),
             |input: &ConnectInput| need("credential_connect", &input.name),
@@ -47,7 +50,7 @@ pub(crate) fn all(site: &Arc<Site>) -> Vec<Operation> {
             "code": "CODE", "verifier": "VERIFIER", "redirect_uri": "http://127.0.0.1:8400/",
         })),
         Operation::local_action(
-            "action:credentials.delete.v1",
+            api::CREDENTIALS_DELETE,
             "Deletes a credential.",
             GrantNeeded::new(SYS, or_own("delete at /.althing/credentials/NAME")),
             |input: &DeleteInput| change_need(&input.name, input.sign, stored::delete_need),
@@ -55,14 +58,14 @@ pub(crate) fn all(site: &Arc<Site>) -> Vec<Operation> {
         )
         .example(json!({"name": "phone"})),
         Operation::query(
-            "query:credentials.list.v1",
+            api::CREDENTIALS_LIST,
             "Lists the names, kinds and states of the credentials, without their secrets.",
             GrantNeeded::new(SYS, or_own("list at /.althing/credentials")),
             list_need,
             with(site, list),
         ),
         Operation::query(
-            "query:credentials.get.v1",
+            api::CREDENTIALS_GET,
             "Gives the secret of a credential. An access token near its end is refreshed first.",
             GrantNeeded::new(NODE, "credential_get at NAME"),
             |input: &GetInput| get_need(&input.name),
@@ -93,14 +96,14 @@ async fn conclude(
 }
 
 /// A credential.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct DeleteInput {
+pub struct DeleteInput {
     /// Its name.
-    name: String,
+    pub name: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn delete(site: Arc<Site>, context: Context, input: DeleteInput) -> Result<Concluded> {
@@ -115,11 +118,12 @@ async fn delete(site: Arc<Site>, context: Context, input: DeleteInput) -> Result
     conclude(&site, &context, &input.name, change.await?, input.sign).await
 }
 
-#[derive(Deserialize, JsonSchema)]
+/// The credentials of people, or those of one extension.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// List only the credentials that this extension has stored.
-    extension: Option<String>,
+    pub extension: Option<String>,
 }
 
 fn list_need(input: &ListInput) -> Result<Need> {
@@ -139,11 +143,11 @@ async fn list(site: Arc<Site>, context: Context, input: ListInput) -> Result<Cre
 }
 
 /// A password, an API key or an account with OAuth.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct GetInput {
+pub struct GetInput {
     /// The name of the credential.
-    name: String,
+    pub name: String,
 }
 
 /// The secret of a credential. It has no `Debug`, so no log can show it.

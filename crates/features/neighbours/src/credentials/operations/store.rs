@@ -15,7 +15,7 @@ use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};
 use reqwest::header::HeaderName;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Credentials that one extension stores.
@@ -27,28 +27,28 @@ const STEERING: [&str; 6] =
     ["host", "connection", "content-length", "transfer-encoding", "upgrade", "accept-encoding"];
 
 /// A secret, and the places that may receive it.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(super) struct StoreInput {
+pub struct StoreInput {
     /// 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced.
-    pub(super) name: String,
+    pub name: String,
     /// With receivers, a password or an API key. Without receivers, the address of a webhook.
-    secret: String,
+    pub secret: String,
     /// The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
     #[serde(default)]
-    receivers: Vec<String>,
+    pub receivers: Vec<String>,
     /// One more of the `receivers`.
-    receiver: Option<String>,
+    pub receiver: Option<String>,
     /// The user that goes with the password.
-    user: Option<String>,
+    pub user: Option<String>,
     /// The secret is an API key, which a request carries as `Authorization: Bearer KEY`.
     #[serde(default)]
-    api_key: bool,
+    pub api_key: bool,
     /// The secret is an API key, which a request carries bare in this header.
-    header: Option<String>,
+    pub header: Option<String>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    pub(super) sign: bool,
+    pub sign: bool,
 }
 
 pub(super) async fn store(

@@ -1,0 +1,34 @@
+//! The node's own operations, with their inputs and outputs. The modules have the operations of the parts of a node.
+
+pub use crate::{
+    doctor::{ClockAccepted, Diagnosis},
+    house::House,
+    membership::Left,
+    names::Names,
+    tokens::{List, Revoked, Shown, TokenInput},
+};
+pub use althing_drivers::api as drivers;
+pub use althing_operations::jobs::JobTypes;
+pub use althing_readings::api as readings;
+pub use althing_spokes::api as spokes;
+
+use althing_operations::{Nothing, Op};
+
+/// Checks the node and its realm.
+pub const DOCTOR_CHECK: Op<Nothing, Diagnosis> = Op::new("query:doctor.check.v1");
+/// Notes that this machine's clock is right.
+pub const NODE_ACCEPT_CLOCK: Op<Nothing, ClockAccepted> = Op::new("action:node.accept_clock.v1");
+/// Ends this node's membership.
+pub const NODE_LEAVE: Op<Nothing, Left> = Op::new("action:node.leave.v1");
+/// Says whether anything needs a person.
+pub const HOUSE_SHOW: Op<Nothing, House> = Op::new("query:house.show.v1");
+/// Lists the job types.
+pub const JOBS_TYPES: Op<Nothing, JobTypes> = Op::new("query:jobs.types.v1");
+/// Lists the names of public keys.
+pub const NAME_LIST: Op<Nothing, Names> = Op::new("query:name.list.v1");
+/// Makes a token for this node.
+pub const TOKEN_CREATE: Op<TokenInput, Shown> = Op::new("action:token.create.v1");
+/// Forgets a token.
+pub const TOKEN_REVOKE: Op<TokenInput, Revoked> = Op::new("action:token.revoke.v1");
+/// Lists the tokens.
+pub const TOKEN_LIST: Op<Nothing, List> = Op::new("query:token.list.v1");

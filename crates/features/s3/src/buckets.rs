@@ -1,10 +1,10 @@
 //! Buckets. A bucket exists while its folder holds a capsule, if only the empty one that marks the folder.
 
 use crate::{
-    api::Call,
     attributes::modified,
     conditions::Conditions,
     delete,
+    functions::Call,
     list::page_size,
     payload::Payload,
     place::{Place, RAW_SUFFIX},

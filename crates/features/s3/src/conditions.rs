@@ -1,8 +1,8 @@
 //! `If-Match` and its relatives, for reads and for writes.
 
 use crate::{
-    api::Call,
     attributes::modified,
+    functions::Call,
     get::Object,
     place::Place,
     refusal::{Answer, Refusal, except},

@@ -2,9 +2,9 @@
 //! transforms.
 
 use crate::{
-    api::Call,
     attributes,
     conditions::{Conditions, Write},
+    functions::Call,
     get::Object,
     payload::Payload,
     place::Place,

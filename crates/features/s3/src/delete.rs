@@ -1,8 +1,8 @@
 //! Deleting objects. As in S3, deleting a missing object succeeds.
 
 use crate::{
-    api::Call,
     conditions::{Conditions, Write},
+    functions::Call,
     limits::DELETE_KEYS_MAX,
     payload::Payload,
     place::Place,

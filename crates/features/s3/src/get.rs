@@ -1,9 +1,9 @@
 //! Reading an object.
 
 use crate::{
-    api::Call,
     attributes, body,
     conditions::Conditions,
+    functions::Call,
     place::Place,
     refusal::{Answer, Refusal},
     screen::text,

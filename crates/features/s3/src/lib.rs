@@ -1,7 +1,7 @@
 //! S3 over capsules. Bucket `NAME` is the folder `/NAME/`, and bucket `NAME--raw` has its originals.
 //!
 //! ```text
-//!   request ─> service, screen ─> s3s: signature, XML ─> api: admission ─> capsules
+//!   request ─> service, screen ─> s3s: signature, XML ─> functions: admission ─> capsules
 //!                                  └─> credentials
 //!
 //!   buckets, list, get, put, copy, delete, multipart/    the functions of S3
@@ -10,7 +10,6 @@
 //!
 //! Does not know: sockets, TLS, the realm, how a node checks a token.
 
-mod api;
 mod attributes;
 mod body;
 mod buckets;
@@ -18,6 +17,7 @@ mod conditions;
 mod copy;
 mod credentials;
 mod delete;
+mod functions;
 mod get;
 mod keep_alive;
 mod limits;

@@ -1,9 +1,9 @@
 //! Lists of objects, in both versions.
 
 use crate::{
-    api::Call,
     attributes::modified,
     buckets,
+    functions::Call,
     limits::MEASURE_WAIT_MAX,
     place::Place,
     refusal::{Answer, Refusal, except},

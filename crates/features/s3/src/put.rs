@@ -1,9 +1,9 @@
 //! Writing an object.
 
 use crate::{
-    api::Call,
     attributes,
     conditions::{Conditions, Write},
+    functions::Call,
     payload::{Digests, Payload, with_checksum},
     place::Place,
     refusal::Answer,

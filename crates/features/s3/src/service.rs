@@ -1,9 +1,9 @@
 //! From a request of HTTP to its response.
 
 use crate::{
-    api::Api,
     body::{self, Backlog},
     credentials::Secrets,
+    functions::Api,
     keep_alive,
     limits::XML_BYTES_MAX,
     multipart::Uploads,

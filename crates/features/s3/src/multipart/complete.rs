@@ -2,8 +2,8 @@
 
 use super::uploads::{Name, Part};
 use crate::{
-    api::Call,
     conditions::{Conditions, Write},
+    functions::Call,
     payload::{Algorithm, Payload, mismatch},
     refusal::{Answer, Refusal},
 };

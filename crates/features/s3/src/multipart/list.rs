@@ -2,7 +2,7 @@
 
 use super::uploads::{self, Name};
 use crate::{
-    api::Call,
+    functions::Call,
     list::{Encoding, page_size},
     payload::with_checksum,
     refusal::Answer,

@@ -8,8 +8,8 @@ pub(crate) use complete::complete;
 pub(crate) use uploads::Uploads;
 
 use crate::{
-    api::Call,
     attributes, copy,
+    functions::Call,
     limits::PART_NUMBER_MAX,
     payload::{Algorithm, Payload, with_checksum},
     place::Place,

@@ -6,7 +6,10 @@ use crate::{
     exit::Outcome,
     output::table,
 };
-use althing_mcp::{PICK, Server, TOOLS, Tool, Tools};
+use althing_mcp::{
+    Server,
+    api::{MCP_PICK, MCP_TOOLS, Tool, Tools},
+};
 use althing_protocol::{Error, Result};
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
@@ -61,12 +64,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         None => Ok(serve(context).await?),
         Some(Command::Tools { all }) => {
             let listed: Answer<Tools> =
-                context.remote().await?.ask(TOOLS, json!({ "all": all })).await?;
+                context.remote().await?.ask(MCP_TOOLS.name(), json!({ "all": all })).await?;
             context.out.show(&listed, || shown(&listed))
         }
         Some(Command::Pick(Pick { tools, default, none, read_only })) => {
             let input = json!({ "tools": (!default).then_some(tools), "read_only": read_only });
-            let index = context.remote().await?.change(PICK, input).await?;
+            let index = context.remote().await?.change(MCP_PICK.name(), input).await?;
             context.out.show(&json!({ "index": index }), || match none {
                 true => "tools: none is offered now".to_owned(),
                 false => "tools: picked; `althing mcp tools` shows them".to_owned(),

@@ -13,12 +13,13 @@
 //!
 //! Does not know: any other operation, listeners, tokens.
 
+pub mod api;
 mod names;
 mod operations;
 mod picks;
 mod reach;
 mod server;
 
-pub use operations::{PICK, TOOLS, Tool, Tools, operations};
+pub use operations::operations;
 pub use picks::Picks;
 pub use server::{Node, Server};

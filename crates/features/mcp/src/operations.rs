@@ -1,7 +1,7 @@
 //! Lists the tools of a caller, and sets the owner's picks.
 
 use crate::{
-    Picks,
+    Picks, api,
     names::{self, Catalog},
     picks::{self, KEY, SHOWN_CHARS_MAX},
     reach::Reach,
@@ -17,11 +17,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::{Arc, OnceLock};
 
-/// The operation that lists the caller's tools.
-pub const TOOLS: &str = "query:mcp.tools.v1";
-/// The operation that sets the picks.
-pub const PICK: &str = "action:mcp.pick.v1";
-
 struct Toolbox {
     capsules: Arc<Capsules>,
     listed: Arc<OnceLock<Vec<Arc<Descriptor>>>>,
@@ -35,7 +30,7 @@ pub fn operations(
     let toolbox = Arc::new(Toolbox { capsules: Arc::clone(capsules), listed: Arc::clone(listed) });
     vec![
         Operation::query(
-            TOOLS,
+            api::MCP_TOOLS,
             "Lists the tools for assistants that the owner has picked and the caller's grants reach.",
             GrantNeeded::none(),
             |_: &ToolsInput| Ok(None::<Need>),
@@ -43,7 +38,7 @@ pub fn operations(
         )
         .example(json!({"name": "kv_get"})),
         Operation::local_action(
-            PICK,
+            api::MCP_PICK,
             "Picks the tools that the realm offers to assistants. Replaces the earlier picks.",
             GrantNeeded::new(SYS, format!("put at {KEY}")),
             |input: &PickInput| Ok(write_need(KEY, input.sign)),
@@ -54,14 +49,14 @@ pub fn operations(
 }
 
 /// A choice among the tools.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ToolsInput {
+pub struct ToolsInput {
     /// Only this tool, whatever the caller's grants are. If the tool is not picked, the answer is `not-found`.
-    name: Option<String>,
+    pub name: Option<String>,
     /// Also list the tools that the owner has not picked.
     #[serde(default)]
-    all: bool,
+    pub all: bool,
 }
 
 /// The tools of one caller.
@@ -89,17 +84,17 @@ pub struct Tool {
 }
 
 /// The owner's picks.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct PickInput {
+pub struct PickInput {
     /// Names of tools. `vdfs_*` stands for all names that begin so. Default: the tools of a new realm.
-    tools: Option<Vec<String>>,
+    pub tools: Option<Vec<String>>,
     /// Of these tools, offer only the reading ones.
     #[serde(default)]
-    read_only: bool,
+    pub read_only: bool,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 impl Toolbox {

@@ -1,6 +1,6 @@
 //! The protocol: `tools/list` and `tools/call`, on standard input and output or over HTTP.
 
-use crate::{TOOLS, Tool, Tools};
+use crate::api::{MCP_TOOLS, Tool, ToolsInput};
 use althing_protocol::{Error, Kind, Result};
 use data_encoding::BASE64;
 use futures::future::BoxFuture;
@@ -20,7 +20,7 @@ use schemars::{
     Schema,
     transform::{RecursiveTransform, Transform},
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::sync::Arc;
 
 const INSTRUCTIONS: &str = "Althing keeps keys, files and readings in one tree of paths like \
@@ -75,16 +75,17 @@ impl Server {
         StreamableHttpService::new(move || Ok(self.clone()), Arc::default(), config)
     }
 
-    async fn tools(&self, input: Value) -> Result<Vec<Tool>> {
-        let listed: Tools = serde_json::from_value(self.0.call(TOOLS, input).await?)
-            .map_err(|error| Error::internal(format!("answer to {TOOLS}: {error}")))?;
-        Ok(listed.tools)
+    async fn tools(&self, name: Option<String>) -> Result<Vec<Tool>> {
+        let input = MCP_TOOLS.encode(&ToolsInput { name, all: false })?;
+        Ok(MCP_TOOLS.decode(&self.0.call(MCP_TOOLS.name(), input).await?)?.tools)
     }
 
     /// Clients show a failed result to the model, which can act on it. Only an unknown tool breaks the protocol.
     async fn run(&self, request: CallToolRequestParams) -> Result<CallToolResult, ErrorData> {
-        let tool = self.tools(json!({"name": request.name})).await.and_then(|mut tools| {
-            tools.pop().ok_or_else(|| Error::internal(format!("answer to {TOOLS}: has no tool")))
+        let tool = self.tools(Some(request.name.into())).await.and_then(|mut tools| {
+            tools
+                .pop()
+                .ok_or_else(|| Error::internal(format!("answer to {MCP_TOOLS}: has no tool")))
         });
         let input = Value::Object(request.arguments.unwrap_or_default());
         let output = match tool {
@@ -113,7 +114,7 @@ impl ServerHandler for Server {
         _: Option<PaginatedRequestParams>,
         _: RequestContext<RoleServer>,
     ) -> Result<ListToolsResult, ErrorData> {
-        let tools = self.tools(json!({})).await;
+        let tools = self.tools(None).await;
         let tools = tools.map_err(|error| ErrorData::internal_error(error.to_string(), None))?;
         let list = ListToolsResult::with_all_items(tools.into_iter().map(describe).collect());
         // The list belongs to one token, and each grant may change it.
@@ -163,6 +164,7 @@ fn portable(mut schema: Schema) -> Arc<JsonObject> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn bytes_that_are_text_come_as_text_too() {

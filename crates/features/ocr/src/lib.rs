@@ -13,6 +13,7 @@
 //!
 //! Does not know: receipts, extensions, tokens.
 
+pub mod api;
 mod cache;
 pub mod elsewhere;
 mod fetch;

@@ -2,9 +2,9 @@
 //!
 //! A request carries a signature and not the secret. So the realm keeps the secret, sealed with the realm keys.
 
-use crate::{Gate, refusal::Refusal};
+use crate::{Gate, api, refusal::Refusal};
 use althing_capsules::{Capsules, Concluded, path::SECRETS, write_need};
-use althing_operations::{Context, Freshness, GrantNeeded, Operation};
+use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, PublicKey, Result, SYS};
 use s3s::{
     S3Error, S3Result,
@@ -12,32 +12,31 @@ use s3s::{
     s3_error,
 };
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
 const SECRET_BYTES_MAX: usize = 128;
 
 /// A token that is to work over S3 too.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SealInput {
+pub struct SealInput {
     /// A token that every node takes.
-    token: String,
+    pub token: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 /// The operation that makes credentials. It works also on a node that does not serve S3.
 pub fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
-    let capsules = Arc::clone(capsules);
     vec![Operation::local_action(
-        "action:token.seal.v1",
+        api::TOKEN_SEAL,
         "Keeps the secret of a token in the realm, sealed, so that every node takes it as credentials for S3.",
         GrantNeeded::new(SYS, "put at /.althing"),
         |input: &SealInput| Ok(write_need(SECRETS, input.sign)),
-        move |context, input: SealInput| seal(Arc::clone(&capsules), context, input),
+        with(capsules, seal),
     ).example(json!({"token": "althing_..."}))]
 }
 

@@ -10,6 +10,7 @@
 //!
 //! Does not know: sockets, TLS, the realm, how a node checks a token.
 
+pub mod api;
 mod attributes;
 mod body;
 mod buckets;

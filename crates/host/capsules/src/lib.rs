@@ -20,6 +20,7 @@
 //! Does not know: HTTP, S3 as a server, tokens, WebAssembly.
 
 mod access;
+pub mod api;
 mod archived;
 pub mod attached;
 pub mod backup;

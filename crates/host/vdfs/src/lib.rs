@@ -11,6 +11,7 @@
 //!
 //! Does not know: extensions as guests, HTTP, chunks.
 
+pub mod api;
 mod entry;
 mod events;
 mod ids;

@@ -1,7 +1,7 @@
 //! The operations of OCR and of the models.
 
-mod models;
-mod ocr;
+pub(crate) mod models;
+pub(crate) mod ocr;
 
 pub use models::{ListedModel, Models};
 

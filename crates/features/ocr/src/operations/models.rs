@@ -1,7 +1,7 @@
 //! Operations that install, list and remove models.
 
 use crate::{
-    Runner,
+    Runner, api,
     model::{self, ALL, LICENCE, OCR},
     reader::interrupted,
     service::READERS,
@@ -20,7 +20,7 @@ pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
     let uploads = OCR.files.each_ref().map(|file| json!({"name": "first", "size": file.size}));
     [
         Operation::local_action(
-            "action:models.install.v1",
+            api::MODELS_INSTALL,
             "Keeps a model in the realm. The files must have the pinned hashes.",
             of_owner(),
             |input: &InstallModelInput| Ok(write_need(RESERVED, input.sign)),
@@ -28,7 +28,7 @@ pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
         )
         .example(json!({"name": OCR.name, "uploads": uploads})),
         Operation::local_action(
-            "action:models.remove.v1",
+            api::MODELS_REMOVE,
             "Removes a model from the realm.",
             of_owner(),
             |input: &RemoveModelInput| Ok(write_need(RESERVED, input.sign)),
@@ -36,7 +36,7 @@ pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
         )
         .example(json!({"name": OCR.name})),
         Operation::query(
-            "query:models.list.v1",
+            api::MODELS_LIST,
             "Lists the models that this node can run, and says whether the realm has them.",
             GrantNeeded::none(),
             |_: &ListModelsInput| Ok(None::<Need>),
@@ -47,16 +47,16 @@ pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
 }
 
 /// A model and its files.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct InstallModelInput {
+pub struct InstallModelInput {
     /// The name of the model: `ocr` or `embeddings`.
-    name: String,
+    pub name: String,
     /// An upload for each of the `paths` that `query:models.list.v1` gives, in the same order.
-    uploads: Vec<Upload>,
+    pub uploads: Vec<Upload>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn install(
@@ -81,14 +81,14 @@ async fn install(
 }
 
 /// A model of the realm.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RemoveModelInput {
+pub struct RemoveModelInput {
     /// The name of the model: `ocr` or `embeddings`.
-    name: String,
+    pub name: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn remove(
@@ -102,9 +102,11 @@ async fn remove(
     capsules.conclude(&context, change, input.sign).await
 }
 
-#[derive(Deserialize, JsonSchema)]
+/// The list takes no input.
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListModelsInput {}
+#[schemars(description = "")]
+pub struct ListModelsInput {}
 
 /// The models that this node can run.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]

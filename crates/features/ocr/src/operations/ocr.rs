@@ -1,7 +1,7 @@
-//! `query:ai.ocr.v1`.
+//! The operation that reads the text of a file.
 
 use crate::{
-    Ocr, OcrOutput, OcrPages,
+    Ocr, OcrOutput, OcrPages, api,
     limits::FILE_BYTES_MAX,
     service::{Question, need},
 };
@@ -9,13 +9,13 @@ use althing_capsules::{Upload, collect, path::SCRATCH};
 use althing_operations::{Context, GrantNeeded, Operation, text, with};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operation(ocr: &Arc<Ocr>) -> Operation {
     Operation::query(
-        "query:ai.ocr.v1",
+        api::AI_OCR,
         "Reads the text of a picture or PDF, in rows as printed.",
         GrantNeeded::new("node", "ocr"),
         |_: &OcrInput| Ok(need()),
@@ -25,17 +25,17 @@ pub(super) fn operation(ocr: &Arc<Ocr>) -> Operation {
 }
 
 /// A JPEG, PNG, WebP or PDF. Give one of `path`, `data_base64` and `upload`.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct OcrInput {
+pub struct OcrInput {
     /// The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first.
-    path: Option<String>,
+    pub path: Option<String>,
     /// The bytes, in base64.
-    data_base64: Option<String>,
+    pub data_base64: Option<String>,
     /// Bytes that the caller has sent for the path `/.althing/scratch`.
-    upload: Option<Upload>,
+    pub upload: Option<Upload>,
     /// The pages to read, at most 50. Default: all pages.
-    pages: Option<OcrPages>,
+    pub pages: Option<OcrPages>,
 }
 
 async fn read(ocr: Arc<Ocr>, context: Context, input: OcrInput) -> Result<OcrOutput> {

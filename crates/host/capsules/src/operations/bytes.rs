@@ -1,7 +1,9 @@
 //! The bytes of capsules in JSON, piece by piece: for callers without HTTP, such as extensions.
 
 use super::{capsule::Uploaded, on_sys, with};
-use crate::{Announced, Capsules, Found, UploadId, access::need, body_of, collect, path::rooted};
+use crate::{
+    Announced, Capsules, Found, UploadId, access::need, api, body_of, collect, path::rooted,
+};
 use althing_operations::{Context, Need, Operation, text};
 use althing_protocol::{Result, limits::within};
 use schemars::JsonSchema;
@@ -15,7 +17,7 @@ pub const PIECE_BYTES_MAX: usize = 1 << 20;
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:capsule.read.v1",
+            api::CAPSULE_READ,
             "Reads a piece of a capsule, after the transforms of its policy.",
             on_sys("get").at("path"),
             |input: &ReadInput| Ok(need("get", &rooted(&input.path))),
@@ -35,16 +37,16 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 }
 
 /// A piece of a capsule.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ReadInput {
+pub struct ReadInput {
     /// The path of the capsule.
-    path: String,
+    pub path: String,
     /// The first byte. Default: 0.
     #[serde(default)]
-    offset: u64,
+    pub offset: u64,
     /// Most bytes to return, up to 1 MiB, which is the default.
-    length: Option<usize>,
+    pub length: Option<usize>,
 }
 
 /// Some bytes of a capsule or a sidecar.

@@ -4,6 +4,7 @@ use super::{on_sys, with};
 use crate::{
     Attributes, Capsule, Capsules, Concluded, Selection, Upload, UploadId,
     access::{SEAL, need, write_need},
+    api,
     limits::PATHS_SHOWN_MAX,
     path::rooted,
 };
@@ -17,7 +18,7 @@ use std::{collections::BTreeMap, sync::Arc};
 pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:capsule.stat.v1",
+            api::CAPSULE_STAT,
             "Describes a capsule, and names its paths.",
             on_sys("get").at("path"),
             |input: &StatInput| Ok(need("get", &rooted(&input.path))),
@@ -25,7 +26,7 @@ pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::query(
-            "query:capsule.list.v1",
+            api::CAPSULE_LIST,
             "Lists capsules and folders under a prefix, in order, a page at a time.",
             on_sys("list").at("prefix"),
             |input: &ListInput| Ok(need("list", &rooted(&input.prefix))),
@@ -47,7 +48,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
     let writes = |input: &CopyInput| Ok(write_need(&rooted(&input.to), input.sign));
     vec![
         Operation::local_action(
-            "action:capsule.put.v1",
+            api::CAPSULE_PUT,
             "Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent.",
             on_sys("put").at("path"),
             |input: &PutInput| Ok(write_need(&rooted(&input.path), input.sign)),
@@ -55,7 +56,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"path": "/photos/a.jpg", "upload": "first", "size": 1024})),
         Operation::local_action(
-            "action:capsule.copy.v1",
+            api::CAPSULE_COPY,
             "Gives a capsule one more path. The caller must be allowed to read the original.",
             on_sys("put").at("to"),
             writes,
@@ -63,7 +64,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"from": "/photos/a.jpg", "to": "/best/a.jpg"})),
         Operation::local_action(
-            "action:capsule.move.v1",
+            api::CAPSULE_MOVE,
             "Copies a capsule and removes its old path, in one transaction.",
             on_sys("put").at("to"),
             writes,
@@ -71,7 +72,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"from": "/photos/a.jpg", "to": "/photos/b.jpg"})),
         Operation::local_action(
-            "action:capsule.remove.v1",
+            api::CAPSULE_REMOVE,
             "Removes one path of a capsule.",
             on_sys("delete").at("path"),
             |input: &RemoveInput| {
@@ -81,7 +82,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::local_action(
-            "action:capsule.confirm.v1",
+            api::CAPSULE_CONFIRM,
             "Ends a change that the client has signed. Success says that the node kept the chunks until now.",
             on_sys("sessions"),
             |_: &ConfirmInput| Ok(need("sessions", "")),
@@ -91,11 +92,11 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
 }
 
 /// A capsule.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct StatInput {
+pub struct StatInput {
     /// Its path, or its UUID.
-    path: String,
+    pub path: String,
 }
 
 /// A capsule with all its paths.
@@ -120,19 +121,19 @@ async fn stat(capsules: Arc<Capsules>, context: Context, input: StatInput) -> Re
 }
 
 /// A page of capsules.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
     #[serde(default)]
-    prefix: String,
+    pub prefix: String,
     /// List the capsules of deeper folders too, and no folders.
     #[serde(default)]
-    recursive: bool,
+    pub recursive: bool,
     /// The `next` of the page before.
-    after: Option<String>,
+    pub after: Option<String>,
     /// Most capsules and folders to return, up to 1,000. Default: 100.
-    limit: Option<usize>,
+    pub limit: Option<usize>,
 }
 
 /// Capsules and folders, each in the order of their paths.
@@ -183,25 +184,25 @@ async fn upload(capsules: Arc<Capsules>, context: Context, input: UploadInput) -
 }
 
 /// An upload that is complete, and the attributes of its capsule.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct PutInput {
+pub struct PutInput {
     /// The path for which the bytes were sent.
-    path: String,
+    pub path: String,
     /// The name of the upload.
-    upload: String,
+    pub upload: String,
     /// The number of bytes that were sent. If the node has another number, nothing is written.
-    size: u64,
+    pub size: u64,
     /// The media type. Default: by the ending of the path.
-    content_type: Option<String>,
+    pub content_type: Option<String>,
     /// Names and values to keep with the capsule.
     #[serde(default)]
-    metadata: BTreeMap<String, String>,
+    pub metadata: BTreeMap<String, String>,
     /// Write only while the path has this revision. 0 stands for a free path.
-    if_revision: Option<u64>,
+    pub if_revision: Option<u64>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Result<Concluded> {
@@ -216,18 +217,18 @@ async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Resu
 }
 
 /// A capsule, and its new path.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct CopyInput {
+pub struct CopyInput {
     /// The path of the capsule.
-    from: String,
+    pub from: String,
     /// The new path. A value that is there is replaced.
-    to: String,
+    pub to: String,
     /// Write only while the new path has this revision. 0 stands for a free path.
-    if_revision: Option<u64>,
+    pub if_revision: Option<u64>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn copy(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> Result<Concluded> {
@@ -243,16 +244,16 @@ async fn rename(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> 
 }
 
 /// The path to remove.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RemoveInput {
+pub struct RemoveInput {
     /// The path of a capsule.
-    path: String,
+    pub path: String,
     /// Remove only while the path has this revision.
-    if_revision: Option<u64>,
+    pub if_revision: Option<u64>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn remove(
@@ -266,11 +267,11 @@ async fn remove(
 }
 
 /// A change whose transaction the client has submitted.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ConfirmInput {
+pub struct ConfirmInput {
     /// The ticket that came with the transaction.
-    ticket: String,
+    pub ticket: String,
 }
 
 async fn confirm(capsules: Arc<Capsules>, _: Context, input: ConfirmInput) -> Result<Nothing> {

@@ -1,7 +1,7 @@
 //! Operations on the realm keys.
 
 use super::{of_owner, with};
-use crate::{Capsules, Concluded, access::write_need, keys::Secret, path::RESERVED};
+use crate::{Capsules, Concluded, access::write_need, api, keys::Secret, path::RESERVED};
 use althing_operations::{Context, Nothing, Operation};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::Freshness;
@@ -13,21 +13,21 @@ use std::sync::Arc;
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::local_action(
-            "action:keys.rotate.v1",
+            api::KEYS_ROTATE,
             "Makes a new realm key that only the members of now get. A realm without keys stays as it is.",
             of_owner(),
             |input: &RotateInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, rotate),
         ),
         Operation::local_action(
-            "action:keys.export.v1",
+            api::KEYS_EXPORT,
             "Gives the realm keys in the clear. With them, anybody can read the chunks of this realm.",
             of_owner(),
             |_: &Nothing| Ok(write_need(RESERVED, false)),
             with(capsules, export),
         ),
         Operation::local_action(
-            "action:keys.import.v1",
+            api::KEYS_IMPORT,
             "Gives exported realm keys to the members, and rotates the keys.",
             of_owner(),
             |input: &ImportInput| Ok(write_need(RESERVED, input.sign)),
@@ -38,12 +38,12 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 }
 
 /// The signer of the rotation.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RotateInput {
+pub struct RotateInput {
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn rotate(
@@ -75,14 +75,14 @@ async fn export(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Expor
 }
 
 /// Keys to bring back.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ImportInput {
+pub struct ImportInput {
     /// The output of `action:keys.export.v1`.
-    export: Export,
+    pub export: Export,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn import(

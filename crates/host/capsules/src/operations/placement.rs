@@ -4,6 +4,7 @@ use super::{on_sys, with};
 use crate::{
     CapsuleFacts, Capsules, Decision, Facts, Found, Labels, Layout, NodeFacts, Selection,
     access::{self, need},
+    api,
     decide::{Draw, Placed, Recorded},
     layout::Form,
     path::{has_policy, rooted},
@@ -28,7 +29,7 @@ const MEMBERS: &str = "members";
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:capsule.explain.v1",
+            api::CAPSULE_EXPLAIN,
             "Says where a capsule lies and why, and runs the decision again. Needs sys/members too.",
             on_sys("get").at("path"),
             |input: &ExplainInput| Ok(need("get", &rooted(&input.path))),
@@ -36,7 +37,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::query(
-            "query:placement.test.v1",
+            api::PLACEMENT_TEST,
             "Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too.",
             on_sys("stage"),
             |_: &TestInput| Ok(need("stage", "")),
@@ -72,11 +73,11 @@ impl From<Placed> for Run {
 }
 
 /// A capsule.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ExplainInput {
+pub struct ExplainInput {
     /// Its path, or its UUID.
-    path: String,
+    pub path: String,
 }
 
 /// Where a capsule lies, and why.
@@ -229,20 +230,20 @@ fn count(forms: Vec<Vec<Form>>) -> BTreeMap<String, u64> {
 }
 
 /// An image, and a page of capsules.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TestInput {
+pub struct TestInput {
     /// BLAKE3 of a placement program that was uploaded to this node.
-    image: String,
+    pub image: String,
     /// Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
     #[serde(default)]
-    prefix: String,
+    pub prefix: String,
     /// The arguments. Default: those in the policy of each capsule.
-    args: Option<Labels>,
+    pub args: Option<Labels>,
     /// The `next` of the page before.
-    after: Option<String>,
+    pub after: Option<String>,
     /// Most capsules to return, up to 1,000. Default: 100.
-    limit: Option<usize>,
+    pub limit: Option<usize>,
 }
 
 /// The decisions for a page of capsules.

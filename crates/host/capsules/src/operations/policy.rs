@@ -4,6 +4,7 @@ use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Concluded, Found, Rule, UploadId, WHOLE,
     access::{self, GET_RAW, need, write_need},
+    api,
     path::{self, IMAGES, POLICIES, RESERVED, rooted},
     pin::{self, Pinned},
 };
@@ -24,7 +25,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     let example = json!({"prefix": "/videos", "policy": {"compression": "none"}});
     vec![
         Operation::local_action(
-            "action:policy.set.v1",
+            api::POLICY_SET,
             "Sets the policy of a prefix, and pins its modules.",
             of_owner(),
             |input: &SetInput| Ok(write_need(RESERVED, input.sign)),
@@ -32,7 +33,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(example.clone()),
         Operation::local_action(
-            "action:policy.test.v1",
+            api::POLICY_TEST,
             "Shows the changes that a policy would make. The policy is not set.",
             of_owner(),
             |input: &SetInput| Ok(write_need(RESERVED, input.sign)),
@@ -40,7 +41,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(example),
         Operation::local_action(
-            "action:policy.remove.v1",
+            api::POLICY_REMOVE,
             "Removes the policy of a prefix.",
             of_owner(),
             |input: &RemoveInput| Ok(write_need(RESERVED, input.sign)),
@@ -48,7 +49,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"prefix": "/videos"})),
         Operation::query(
-            "query:policy.get.v1",
+            api::POLICY_GET,
             "Gives the policy that holds for a path.",
             on_sys("get").at("path"),
             |input: &GetInput| Ok(need("get", &rooted(&input.path))),
@@ -56,7 +57,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::query(
-            "query:policy.list.v1",
+            api::POLICY_LIST,
             "Lists all policies.",
             on_sys("list at /.althing/policies"),
             |_: &Nothing| Ok(need("list", POLICIES)),
@@ -66,19 +67,19 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 }
 
 /// A policy for a prefix.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SetInput {
+pub struct SetInput {
     /// The policy holds at this path and below it, unless a longer prefix has a policy.
-    prefix: String,
+    pub prefix: String,
     /// The policy.
-    policy: Policy,
+    pub policy: Policy,
     /// For each `file://` image of the policy, the name of an upload for the path `/.althing/images`.
     #[serde(default)]
-    uploads: BTreeMap<String, String>,
+    pub uploads: BTreeMap<String, String>,
     /// Whether the client signs with its own key.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn pinned(capsules: &Arc<Capsules>, context: &Context, input: &SetInput) -> Result<Pinned> {
@@ -169,14 +170,14 @@ fn reach(
 }
 
 /// The policy to remove.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RemoveInput {
+pub struct RemoveInput {
     /// The prefix for which the policy was set.
-    prefix: String,
+    pub prefix: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn remove(
@@ -198,11 +199,11 @@ async fn remove(
 }
 
 /// A place in the tree.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct GetInput {
+pub struct GetInput {
     /// The path of a capsule or a folder. It need not exist.
-    path: String,
+    pub path: String,
 }
 
 async fn get(capsules: Arc<Capsules>, context: Context, input: GetInput) -> Result<Rule> {

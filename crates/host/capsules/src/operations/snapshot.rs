@@ -6,7 +6,7 @@ use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Change, Concluded,
     access::{need, write_need},
-    json,
+    api, json,
     limits::SNAPSHOTS_MAX,
     mount,
     path::{self, RESERVED, rooted},
@@ -29,7 +29,7 @@ const KEEP_DEFAULT: usize = 30;
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::local_action(
-            "action:folder.snapshot.v1",
+            api::FOLDER_SNAPSHOT,
             "Keeps the present files of a folder under a name. The folder stays where it is.",
             of_owner(),
             |input: &TakeInput| Ok(write_need(RESERVED, input.sign)),
@@ -37,7 +37,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"folder": "/photos", "name": "monday"})),
         Operation::local_action(
-            "action:folder.remove_snapshot.v1",
+            api::FOLDER_REMOVE_SNAPSHOT,
             "Removes a snapshot of a folder, and the old versions that only this snapshot keeps.",
             of_owner(),
             |input: &RemoveInput| Ok(write_need(RESERVED, input.sign)),
@@ -45,7 +45,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"folder": "/photos", "name": "monday"})),
         Operation::local_action(
-            "action:folder.schedule_snapshots.v1",
+            api::FOLDER_SCHEDULE_SNAPSHOTS,
             "Sets or ends the schedule for the snapshots of a folder.",
             of_owner(),
             |input: &ScheduleInput| Ok(write_need(RESERVED, input.sign)),
@@ -53,7 +53,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"folder": "/photos", "every_seconds": 86_400})),
         Operation::query(
-            "query:folder.snapshots.v1",
+            api::FOLDER_SNAPSHOTS,
             "Lists the snapshots and schedules of the folders at, above and below a path.",
             on_sys("list").at("path"),
             |input: &ListInput| Ok(need("list", &rooted(&input.path))),
@@ -94,16 +94,16 @@ fn check_folder(capsules: &Capsules, view: &View, folder: &str) -> Result<()> {
 }
 
 /// A snapshot to take.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TakeInput {
+pub struct TakeInput {
     /// The folder.
-    folder: String,
+    pub folder: String,
     /// The name. Default: the time.
-    name: Option<String>,
+    pub name: Option<String>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn take(capsules: Arc<Capsules>, context: Context, input: TakeInput) -> Result<Concluded> {
@@ -124,16 +124,16 @@ async fn take(capsules: Arc<Capsules>, context: Context, input: TakeInput) -> Re
 }
 
 /// The snapshot to remove.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RemoveInput {
+pub struct RemoveInput {
     /// The folder.
-    folder: String,
+    pub folder: String,
     /// The name.
-    name: String,
+    pub name: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn remove(
@@ -152,18 +152,18 @@ async fn remove(
 }
 
 /// The schedule of a folder.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ScheduleInput {
+pub struct ScheduleInput {
     /// The folder.
-    folder: String,
+    pub folder: String,
     /// The time between two snapshots. Without it, the schedule ends, and its snapshots stay.
-    every_seconds: Option<u64>,
+    pub every_seconds: Option<u64>,
     /// The number of its own snapshots that the schedule keeps. Default: as before, or 30.
-    keep: Option<usize>,
+    pub keep: Option<usize>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn schedule(
@@ -196,12 +196,12 @@ async fn schedule(
 }
 
 /// A place in the tree.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// A file or a folder. Default: `/`.
     #[serde(default)]
-    path: String,
+    pub path: String,
 }
 
 /// Snapshots and schedules, in the order of their folders.

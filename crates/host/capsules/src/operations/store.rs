@@ -4,6 +4,7 @@ use super::{on_sys, with};
 use crate::{
     Capsules, Checked, Collected, Drained, Health, Report,
     access::{may, need},
+    api,
     care::Question,
     path,
 };
@@ -24,21 +25,21 @@ const REPORT_WAIT: Duration = Duration::from_secs(3);
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:capsule.status.v1",
+            api::CAPSULE_STATUS,
             "Says which members keep capsules, and how far their copies are.",
             on_sys("status"),
             |_: &Nothing| Ok(need("status", "")),
             with(capsules, status),
         ),
         Operation::query(
-            "query:capsule.health.v1",
+            api::CAPSULE_HEALTH,
             "Says whether all capsules are whole, names those that are not, and gives the progress of repairs.",
             on_sys("status"),
             |_: &Nothing| Ok(need("status", "")),
             with(capsules, health),
         ),
         Operation::local_action(
-            "action:capsule.drain.v1",
+            api::CAPSULE_DRAIN,
             "Moves the data of a member to other members, for as long as it is called once a minute.",
             GrantNeeded::new(NODE, "leave, or sys/member_remove for another member"),
             |input: &DrainInput| match input.member {
@@ -48,14 +49,14 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             with(capsules, drain),
         ),
         Operation::local_action(
-            "action:capsule.verify.v1",
+            api::CAPSULE_VERIFY,
             "Has every keeper read its chunks, and replace damaged ones from other members.",
             on_sys("verify").at("prefix"),
             |input: &VerifyInput| Ok(need("verify", &path::rooted(&input.prefix))),
             with(capsules, verify),
         ),
         Operation::local_action(
-            "action:capsule.gc.v1",
+            api::CAPSULE_GC,
             "Has every member delete the chunks that no capsule and no saved snapshot needs.",
             on_sys("gc"),
             |_: &Nothing| Ok(need("gc", "")),
@@ -126,11 +127,11 @@ fn hide_paths(context: &Context, health: &mut Health) {
 }
 
 /// The member whose membership is about to end.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct DrainInput {
+pub struct DrainInput {
     /// The number of the member. Default: this node.
-    member: Option<u64>,
+    pub member: Option<u64>,
 }
 
 async fn drain(capsules: Arc<Capsules>, context: Context, input: DrainInput) -> Result<Drained> {
@@ -143,12 +144,12 @@ async fn drain(capsules: Arc<Capsules>, context: Context, input: DrainInput) -> 
 }
 
 /// The capsules to check.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct VerifyInput {
+pub struct VerifyInput {
     /// A capsule or a folder. Default: all capsules.
     #[serde(default)]
-    prefix: String,
+    pub prefix: String,
 }
 
 async fn verify(

@@ -4,6 +4,7 @@ use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Change, Concluded, Selection,
     access::{need, write_need},
+    api,
     limits::PATHS_SHOWN_MAX,
     path::{RESERVED, rooted},
     trash::{Choice, Filter, Snapshots},
@@ -19,7 +20,7 @@ use std::{collections::HashSet, sync::Arc};
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:trash.list.v1",
+            api::TRASH_LIST,
             "Lists the deleted and replaced versions of a file or a folder, a page at a time.",
             on_sys("list").at("path"),
             |input: &TrashListInput| Ok(need("list", &rooted(&input.path))),
@@ -27,7 +28,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"path": "/photos"})),
         Operation::local_action(
-            "action:trash.undelete.v1",
+            api::TRASH_UNDELETE,
             "Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get.",
             on_sys("put").at("path"),
             |input: &UndeleteInput| Ok(write_need(&rooted(&input.path), input.sign)),
@@ -35,7 +36,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         )
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::local_action(
-            "action:trash.empty.v1",
+            api::TRASH_EMPTY,
             "Destroys the versions of a file or a folder that lie in the trash.",
             of_owner(),
             |input: &EmptyInput| Ok(write_need(RESERVED, input.sign)),
@@ -46,21 +47,21 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 }
 
 /// A page of the trash.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TrashListInput {
+pub struct TrashListInput {
     /// A file or a folder. Default: `/`.
     #[serde(default)]
-    path: String,
+    pub path: String,
     /// Leave out the paths below `path`.
     #[serde(default)]
-    exact: bool,
+    pub exact: bool,
     /// List the files of this snapshot that have lost their paths since.
-    snapshot: Option<String>,
+    pub snapshot: Option<String>,
     /// The `next` of the page before.
-    after: Option<String>,
+    pub after: Option<String>,
     /// Most versions to return, up to 1,000. Default: 100.
-    limit: Option<usize>,
+    pub limit: Option<usize>,
 }
 
 /// A capsule that has lost its path. Times are microseconds since the Unix epoch.
@@ -158,25 +159,25 @@ pub struct TrashStep {
 }
 
 /// The versions to bring back. By default, the newest one of each free path.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct UndeleteInput {
+pub struct UndeleteInput {
     /// A file or a folder.
-    path: String,
+    pub path: String,
     /// Replace the present values too. Capsules among them go to the trash.
     #[serde(default)]
-    replace: bool,
+    pub replace: bool,
     /// Only the version of the file `path` whose UUID begins so.
-    version: Option<String>,
+    pub version: Option<String>,
     /// Of each path, the first version that was deleted or replaced at this time or later.
-    since_us: Option<u64>,
+    pub since_us: Option<u64>,
     /// The versions of this snapshot.
-    snapshot: Option<String>,
+    pub snapshot: Option<String>,
     /// The `next` of the call before.
-    after: Option<String>,
+    pub after: Option<String>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn undelete(
@@ -209,25 +210,25 @@ async fn undelete(
 }
 
 /// The versions to destroy.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct EmptyInput {
+pub struct EmptyInput {
     /// A file or a folder; `/` for the whole trash.
-    path: String,
+    pub path: String,
     /// Leave out the paths below `path`.
     #[serde(default)]
-    exact: bool,
+    pub exact: bool,
     /// Destroy the versions that snapshots of folders have too, also under the earlier paths of these capsules.
     #[serde(default)]
-    snapshots: bool,
+    pub snapshots: bool,
     /// Only count all these versions.
     #[serde(default)]
-    dry_run: bool,
+    pub dry_run: bool,
     /// The `next` of the call before.
-    after: Option<String>,
+    pub after: Option<String>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> Result<TrashStep> {

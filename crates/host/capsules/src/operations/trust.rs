@@ -4,6 +4,7 @@ use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Change, Concluded,
     access::{need, write_need},
+    api,
     path::{PUBLISHERS, RESERVED},
     pin::trusted_keys,
 };
@@ -20,21 +21,21 @@ const NAME_BYTES_MAX: usize = 128;
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::local_action(
-            "action:trust.add.v1",
+            api::TRUST_ADD,
             "Trusts a publisher of transforms.",
             of_owner(),
             |input: &AddInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, add),
         ).example(json!({"key": "ab".repeat(32), "name": "workshop"})),
         Operation::local_action(
-            "action:trust.remove.v1",
+            api::TRUST_REMOVE,
             "Ends the trust in a publisher. Policies with a signature of this publisher stop running.",
             of_owner(),
             |input: &RemoveInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, remove),
         ).example(json!({"key": "ab".repeat(32)})),
         Operation::query(
-            "query:trust.list.v1",
+            api::TRUST_LIST,
             "Lists the trusted publishers.",
             on_sys("list at /.althing/publishers"),
             |_: &Nothing| Ok(need("list", PUBLISHERS)),
@@ -44,17 +45,17 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 }
 
 /// A publisher to trust.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AddInput {
+pub struct AddInput {
     /// The publisher's public key, in hexadecimal.
-    key: String,
+    pub key: String,
     /// A name for people.
     #[serde(default)]
-    name: String,
+    pub name: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn add(capsules: Arc<Capsules>, context: Context, input: AddInput) -> Result<Concluded> {
@@ -69,14 +70,14 @@ async fn add(capsules: Arc<Capsules>, context: Context, input: AddInput) -> Resu
 }
 
 /// A publisher that the realm trusts.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RemoveInput {
+pub struct RemoveInput {
     /// The publisher's public key, in hexadecimal.
-    key: String,
+    pub key: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
-    sign: bool,
+    pub sign: bool,
 }
 
 async fn remove(

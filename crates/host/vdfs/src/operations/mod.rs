@@ -1,9 +1,9 @@
 //! The operations on entries. An input names an entry by its UUID or by its path.
 
-mod read;
-mod sidecars;
-mod unread;
-mod write;
+pub(crate) mod read;
+pub(crate) mod sidecars;
+pub(crate) mod unread;
+pub(crate) mod write;
 
 pub use read::EntryPage;
 pub use sidecars::{Sidecar, Sidecars};
@@ -27,11 +27,11 @@ pub fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
 }
 
 /// An entry.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct EntryInput {
+pub struct EntryInput {
     /// Its UUID, or its path.
-    entry: String,
+    pub entry: String,
 }
 
 /// An entry after a change.

@@ -2,7 +2,7 @@
 
 use super::{EntryInput, by_place, on_sys};
 use crate::{
-    Entry, Metadata,
+    Entry, Metadata, api,
     tree::{Tree, need},
     walk::{Walk, folder},
 };
@@ -17,7 +17,7 @@ use std::sync::Arc;
 pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:vdfs.get_entry.v1",
+            api::VDFS_GET_ENTRY,
             "Describes an entry of the tree.",
             on_sys("get", "entry"),
             by_place,
@@ -33,7 +33,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         )
         .example(json!({"path": "/receipts"})),
         Operation::query(
-            "query:vdfs.search.v1",
+            api::VDFS_SEARCH,
             "Finds entries below a folder by text, type and metadata, a page at a time.",
             on_sys("list", "path"),
             |input: &SearchInput| Ok(need("list", &folder(&input.path))),
@@ -85,24 +85,24 @@ async fn list(tree: Arc<Tree>, context: Context, input: ListInput) -> Result<Ent
 }
 
 /// A page of the entries that meet all conditions.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SearchInput {
+pub struct SearchInput {
     /// The folder, with all folders in it. Default: `/`.
     #[serde(default)]
-    path: String,
+    pub path: String,
     /// Text in the name, in the path or in a text of the metadata, in any letter case.
     #[serde(default)]
-    text: String,
+    pub text: String,
     /// The type.
-    entry_type: Option<String>,
+    pub entry_type: Option<String>,
     /// Namespaces that the entry has, each with the fields that must be equal.
     #[serde(default)]
-    metadata: Metadata,
+    pub metadata: Metadata,
     /// The `next` of the page before.
-    after: Option<String>,
+    pub after: Option<String>,
     /// Most entries to return, up to 1,000. Default: 100.
-    limit: Option<usize>,
+    pub limit: Option<usize>,
 }
 
 async fn search(tree: Arc<Tree>, context: Context, input: SearchInput) -> Result<EntryPage> {

@@ -5,12 +5,13 @@
 
 use super::{Changed, EntryInput, by_place, on_sys, receive};
 use crate::{
+    api,
     entry::{Loaded, SIDECARS, check_name},
     events::writer,
     limits::SIDECARS_MAX,
     tree::Tree,
 };
-use althing_capsules::{Capsules, Found, Upload, attached, operations::bytes::Piece};
+use althing_capsules::{Capsules, Found, Upload, api::Piece, attached};
 use althing_operations::{Context, Operation, text, with};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};
@@ -22,7 +23,7 @@ use std::sync::Arc;
 pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
     vec![
         Operation::local_action(
-            "action:vdfs.write_sidecar.v1",
+            api::VDFS_WRITE_SIDECAR,
             "Writes the caller's sidecar of this name. Sidecars of other writers stay.",
             on_sys("get and put", "entry"),
             by_place,
@@ -30,7 +31,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         )
         .example(json!({"entry": "/receipts/new.eml", "name": "note.txt", "data": "paid"})),
         Operation::query(
-            "query:vdfs.read_sidecar.v1",
+            api::VDFS_READ_SIDECAR,
             "Reads a sidecar, a piece at a time.",
             on_sys("get", "entry"),
             by_place,
@@ -38,7 +39,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         )
         .example(json!({"entry": "/receipts/new.eml", "name": "note.txt"})),
         Operation::query(
-            "query:vdfs.list_sidecars.v1",
+            api::VDFS_LIST_SIDECARS,
             "Lists the sidecars of an entry, of all writers.",
             on_sys("get", "entry"),
             by_place,
@@ -108,20 +109,20 @@ async fn list(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Si
 }
 
 /// A piece of a sidecar.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ReadInput {
+pub struct ReadInput {
     /// The UUID or the path of the entry.
-    entry: String,
+    pub entry: String,
     /// The name of the sidecar.
-    name: String,
+    pub name: String,
     /// `extension:NAME` or `key:HEX`. Default: the caller.
-    writer: Option<String>,
+    pub writer: Option<String>,
     /// The first byte. Default: 0.
     #[serde(default)]
-    offset: u64,
+    pub offset: u64,
     /// Most bytes to return, up to 1 MiB, which is the default.
-    length: Option<usize>,
+    pub length: Option<usize>,
 }
 
 async fn read(tree: Arc<Tree>, context: Context, input: ReadInput) -> Result<Piece> {
@@ -132,7 +133,7 @@ async fn read(tree: Arc<Tree>, context: Context, input: ReadInput) -> Result<Pie
     let Some((_, found)) = named.iter().find(|(sidecar, _)| sidecar.writer == wanted) else {
         let writers: Vec<_> = named.iter().map(|(sidecar, _)| sidecar.writer.as_str()).collect();
         let remedy = match writers.is_empty() {
-            true => "query:vdfs.list_sidecars.v1 shows the sidecars".to_owned(),
+            true => format!("{} shows the sidecars", api::VDFS_LIST_SIDECARS),
             false => format!("set writer to {}", writers.join(" or ")),
         };
         return Err(Error::not_found(format!(
@@ -143,21 +144,21 @@ async fn read(tree: Arc<Tree>, context: Context, input: ReadInput) -> Result<Pie
 }
 
 /// A sidecar with its bytes.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct WriteInput {
+pub struct WriteInput {
     /// The UUID or the path of the entry.
-    entry: String,
+    pub entry: String,
     /// Any name.
-    name: String,
+    pub name: String,
     /// The bytes, as text.
-    data: Option<String>,
+    pub data: Option<String>,
     /// The bytes, in base64.
-    data_base64: Option<String>,
+    pub data_base64: Option<String>,
     /// The bytes, as an upload for the path of the entry with `/.vdfs` behind it.
-    upload: Option<Upload>,
+    pub upload: Option<Upload>,
     /// Write only while the entry's content has this revision.
-    if_revision: Option<u64>,
+    pub if_revision: Option<u64>,
 }
 
 async fn write(tree: Arc<Tree>, context: Context, input: WriteInput) -> Result<Changed> {

@@ -4,6 +4,7 @@
 
 use super::on_sys;
 use crate::{
+    api,
     entry::Loaded,
     mirror::{Facts, Mirror},
     tree::{Tree, need},
@@ -24,7 +25,7 @@ use std::{
 pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:vdfs.count_unread.v1",
+            api::VDFS_COUNT_UNREAD,
             "Counts the entries below a folder whose hash is not the field content of a namespace.",
             on_sys("list", "path"),
             |input: &UnreadInput| Ok(need("list", &folder(&input.path))),
@@ -35,16 +36,16 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
 }
 
 /// A folder and a namespace.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct UnreadInput {
+pub struct UnreadInput {
     /// The folder, with all folders in it. Names that begin with a dot do not count.
-    path: String,
+    pub path: String,
     /// The namespace of the metadata.
-    namespace: String,
+    pub namespace: String,
     /// Endings of names that do not count, in lower case and without the dot.
     #[serde(default)]
-    except: BTreeSet<String>,
+    pub except: BTreeSet<String>,
 }
 
 /// A number of entries.

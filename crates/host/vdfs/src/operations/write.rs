@@ -2,7 +2,7 @@
 
 use super::{Changed, EntryInput, by_place, on_sys, receive};
 use crate::{
-    Metadata,
+    Metadata, api,
     entry::Head,
     tree::{Place, Tree},
 };
@@ -11,7 +11,7 @@ use althing_operations::{Context, Operation, text, with};
 use althing_protocol::Result;
 use althing_realm::Freshness::Linearizable;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         )
         .example(json!({"name": "Bread", "path": "receipts/new.eml", "entry_type": "Mail"})),
         Operation::local_action(
-            "action:vdfs.update_metadata.v1",
+            api::VDFS_UPDATE_METADATA,
             "Sets and removes fields in one namespace of an entry's metadata.",
             on_sys("get and put", "entry"),
             by_place,
@@ -112,20 +112,20 @@ async fn create(tree: Arc<Tree>, context: Context, input: CreateInput) -> Result
 }
 
 /// New fields of one namespace.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct UpdateInput {
+pub struct UpdateInput {
     /// The UUID or the path of the entry.
-    entry: String,
+    pub entry: String,
     /// The namespace. It goes with its last field.
-    namespace: String,
+    pub namespace: String,
     /// The fields to set. `null` removes a field.
-    fields: Map<String, Value>,
+    pub fields: Map<String, Value>,
     /// Remove all other fields of the namespace.
     #[serde(default)]
-    replace: bool,
+    pub replace: bool,
     /// Write only while the entry's content has this revision.
-    if_revision: Option<u64>,
+    pub if_revision: Option<u64>,
 }
 
 impl UpdateInput {

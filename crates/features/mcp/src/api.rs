@@ -1,0 +1,11 @@
+//! The operations that Rust code calls, with their inputs and outputs.
+
+pub use crate::operations::{PickInput, Tool, Tools, ToolsInput};
+
+use althing_capsules::Concluded;
+use althing_operations::Op;
+
+/// Lists the caller's tools.
+pub const MCP_TOOLS: Op<ToolsInput, Tools> = Op::new("query:mcp.tools.v1");
+/// Sets the picks.
+pub const MCP_PICK: Op<PickInput, Concluded> = Op::new("action:mcp.pick.v1");

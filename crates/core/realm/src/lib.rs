@@ -13,6 +13,7 @@
 //! (signatures), apply (guests) and the flusher (disk) have threads of their own.
 
 pub mod access;
+pub mod api;
 mod apply;
 mod audit;
 mod authors;

@@ -1,7 +1,7 @@
 //! The rights at one path, and the rights of one key. Both come from the check that a request passes.
 
 use super::{admin::Grant, blocking, need_sys, on_sys};
-use crate::{GrantTable, Realm, access::is_shown};
+use crate::{GrantTable, Realm, access::is_shown, api};
 use althing_machine::Subject;
 use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
 use althing_protocol::{PublicKey, Result, SYS, TokenRole, is_prefix, v1};
@@ -30,7 +30,7 @@ const ZFS: &str = "zfs";
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:access.path.v1",
+            api::ACCESS_PATH,
             "Lists the keys and programs that can read or change a path, each with its grant.",
             on_sys("grants"),
             |_: &PathInput| need_sys("grants"),
@@ -38,7 +38,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(json!({"path": "/photos"})),
         Operation::query(
-            "query:access.key.v1",
+            api::ACCESS_KEY,
             "Lists the grants that count for the caller. To name a key takes sys/grants.",
             GrantNeeded::none(),
             |input: &KeyInput| Ok(input.key.as_ref().map(|_| Need::new(SYS, "grants"))),
@@ -49,11 +49,11 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 }
 
 /// A place in the tree.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct PathInput {
+pub struct PathInput {
     /// A key, a file or a folder.
-    path: String,
+    pub path: String,
 }
 
 /// The rights at a path and below it.
@@ -142,11 +142,11 @@ fn has_ended(table: &GrantTable, key: &PublicKey, now_us: u64) -> bool {
 }
 
 /// A key.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct KeyInput {
+pub struct KeyInput {
     /// The public key, in hexadecimal. Default: the caller's key.
-    key: Option<String>,
+    pub key: Option<String>,
 }
 
 /// The rights of a key.

@@ -1,7 +1,7 @@
 //! Operations for grants, roles, sessions, status, genesis and snapshots.
 
 use super::{Nothing, blocking, need_sys, on_sys};
-use crate::{Realm, RestoredSnapshot, Status, halt::internal};
+use crate::{Realm, RestoredSnapshot, Status, api, halt::internal};
 use althing_operations::{Context, Operation, session, text};
 use althing_protocol::{Result, limits};
 use schemars::JsonSchema;
@@ -15,14 +15,14 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         (of(), of(), of(), of(), of(), of());
     vec![
         Operation::query(
-            "query:grant.list.v1",
+            api::GRANT_LIST,
             "Lists all grants.",
             on_sys("grants"),
             |_: &Nothing| need_sys("grants"),
             move |context, _| grants(Arc::clone(&for_grants), context),
         ),
         Operation::query(
-            "query:role.list.v1",
+            api::ROLE_LIST,
             "Lists all roles and the keys that hold them.",
             on_sys("grants"),
             |_: &Nothing| need_sys("grants"),
@@ -37,7 +37,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(json!({})),
         Operation::query(
-            "query:realm.status.v1",
+            api::REALM_STATUS,
             "Shows the state of the realm on this node.",
             on_sys("status"),
             |_: &Nothing| need_sys("status"),
@@ -51,7 +51,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             move |_, _| std::future::ready(Ok(genesis(&for_genesis))),
         ),
         Operation::local_action(
-            "action:snapshot.save.v1",
+            api::SNAPSHOT_SAVE,
             "Writes the state to a file on this node.",
             on_sys("snapshot"),
             |_: &SaveInput| need_sys("snapshot"),
@@ -189,12 +189,12 @@ fn genesis(realm: &Realm) -> GenesisShown {
 }
 
 /// A snapshot's name.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SaveInput {
+pub struct SaveInput {
     /// Name of the file in the realm's `snapshots` directory, without its ending. Default:
     /// `at-INDEX`, with the index of the state.
-    name: Option<String>,
+    pub name: Option<String>,
 }
 
 /// A snapshot that the node wrote.

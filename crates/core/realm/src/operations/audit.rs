@@ -1,7 +1,7 @@
 //! The audit: which key did what, when, under which grant.
 
 use super::{admin::Grant, need_sys, on_sys, page_limit};
-use crate::{Realm, audit::Search};
+use crate::{Realm, api, audit::Search};
 use althing_operations::{Context, Operation, text};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
@@ -16,7 +16,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let realm = Arc::clone(realm);
     vec![
         Operation::query(
-            "query:audit.list.v1",
+            api::AUDIT_LIST,
             "Lists the instructions of the log, each with its author, its time and the grants that allowed it.",
             on_sys("log_read"),
             |_: &AuditInput| need_sys("log_read"),
@@ -27,31 +27,31 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 }
 
 /// Which instructions to list. An instruction must pass all filters.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AuditInput {
+pub struct AuditInput {
     /// Only instructions that this public key signed, in hexadecimal.
-    key: Option<String>,
+    pub key: Option<String>,
     /// Only instructions that name this path, or a path below it.
-    path: Option<String>,
+    pub path: Option<String>,
     /// Only instructions that ran under the grant with this id.
-    grant: Option<u64>,
+    pub grant: Option<u64>,
     /// Only this entry and later ones.
-    since: Option<u64>,
+    pub since: Option<u64>,
     /// Only entries before this one.
-    before: Option<u64>,
+    pub before: Option<u64>,
     /// Only entries of this time or later, in microseconds since the Unix epoch.
-    since_us: Option<u64>,
+    pub since_us: Option<u64>,
     /// Only entries before this time.
-    before_us: Option<u64>,
+    pub before_us: Option<u64>,
     /// Includes the upkeep of the realm: sessions, reports of members, renewals, readings.
-    upkeep: Option<bool>,
+    pub upkeep: Option<bool>,
     /// Begins with the newest entries. Without it, the search begins with the oldest.
-    backwards: Option<bool>,
+    pub backwards: Option<bool>,
     /// Runs the log again to find the grants of entries without a note. Needs `sys/log_explain`.
-    replay: Option<bool>,
+    pub replay: Option<bool>,
     /// The page ends with the entry that brings it to so many records; 100 if absent, 1,000 at most.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
 }
 
 /// A page of the audit.

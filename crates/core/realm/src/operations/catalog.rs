@@ -1,7 +1,7 @@
 //! Lists the programs with their images and managers.
 
 use super::{Nothing, blocking, need_sys, on_sys};
-use crate::{Realm, halt::internal};
+use crate::{Realm, api, halt::internal};
 use althing_machine::capsules::holdings;
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, Result, v1};
@@ -16,14 +16,14 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let (for_list, for_show) = (Arc::clone(realm), Arc::clone(realm));
     vec![
         Operation::query(
-            "query:program.list.v1",
+            api::PROGRAM_LIST,
             "Lists the programs of the realm and their images.",
             on_sys("programs"),
             |_: &Nothing| need_sys("programs"),
             move |context, _| list(Arc::clone(&for_list), context),
         ),
         Operation::query(
-            "query:program.show.v1",
+            api::PROGRAM_SHOW,
             "Shows a program: its images, its owner and, on request, the number of its keys.",
             on_sys("programs"),
             |_: &ShowInput| need_sys("programs"),
@@ -160,14 +160,14 @@ async fn list(realm: Arc<Realm>, context: Context) -> Result<Programs> {
 }
 
 /// Names a program.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ShowInput {
+pub struct ShowInput {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// Whether to count the program's keys. The node reads all of them for it.
     #[serde(default)]
-    count_keys: bool,
+    pub count_keys: bool,
 }
 
 /// A program, with the number of its keys.

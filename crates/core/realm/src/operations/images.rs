@@ -1,11 +1,11 @@
 //! Prepares images on this node before they are staged, and reports the progress.
 
 use super::{blocking, need_sys, on_sys};
-use crate::{Realm, images::ImageStatus};
+use crate::{Realm, api, images::ImageStatus};
 use althing_operations::{Operation, text};
 use althing_protocol::{Hash, Result};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let example = json!({"image": Hash([0xab; 32]).to_string()});
     vec![
         Operation::local_action(
-            "action:image.prepare.v1",
+            api::IMAGE_PREPARE,
             "Compiles an uploaded image on this node, in the background; returns at once.",
             on_sys("stage"),
             |_: &ImageInput| need_sys("stage"),
@@ -22,7 +22,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(example.clone()),
         Operation::query(
-            "query:image.status.v1",
+            api::IMAGE_STATUS,
             "Shows the state of an image on this node: absent, present, compiling, ready or refused.",
             on_sys("programs"),
             |_: &ImageInput| need_sys("programs"),
@@ -33,11 +33,11 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 }
 
 /// An image.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ImageInput {
+pub struct ImageInput {
     /// BLAKE3 of the component.
-    image: String,
+    pub image: String,
 }
 
 async fn prepare(realm: Arc<Realm>, input: ImageInput) -> Result<ImageStatus> {

@@ -4,6 +4,7 @@ use super::{blocking, page_limit};
 use crate::{
     Realm, View,
     access::{ReadCheck, Visible},
+    api,
     halt::internal,
 };
 use althing_machine::sys::decode_pair;
@@ -18,7 +19,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let (for_get, for_list) = (Arc::clone(realm), Arc::clone(realm));
     vec![
         Operation::query(
-            "query:kv.get.v1",
+            api::KV_GET,
             "Reads a key.",
             GrantNeeded::new(SYS, "get").at("key"),
             |input: &GetInput| Ok(Need::new(SYS, "get").at(input.bytes()?)),
@@ -26,7 +27,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(json!({"key": "/notes/first"})),
         Operation::query(
-            "query:kv.list.v1",
+            api::KV_LIST,
             "Lists keys under a prefix, in order, a page at a time.",
             GrantNeeded::new(SYS, "list").at("prefix"),
             |input: &ListInput| Ok(Need::new(SYS, "list").at(input.prefix_bytes()?)),
@@ -37,13 +38,13 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 }
 
 /// A key.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct GetInput {
+pub struct GetInput {
     /// The key, as text. Exactly one of key and key_base64.
-    key: Option<String>,
+    pub key: Option<String>,
     /// The key, in base64.
-    key_base64: Option<String>,
+    pub key_base64: Option<String>,
 }
 
 impl GetInput {
@@ -53,22 +54,22 @@ impl GetInput {
 }
 
 /// A page of keys.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// Only keys that start with this prefix, as text. Default: all keys.
-    prefix: Option<String>,
+    pub prefix: Option<String>,
     /// The prefix, in base64.
-    prefix_base64: Option<String>,
+    pub prefix_base64: Option<String>,
     /// Only keys after this one, as text. For the next page, give the last key of this page.
-    after: Option<String>,
+    pub after: Option<String>,
     /// The key of `after`, in base64.
-    after_base64: Option<String>,
+    pub after_base64: Option<String>,
     /// Most keys to return, up to 1,000. Default: 100.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
     /// Return the keys without their values.
     #[serde(default)]
-    keys_only: bool,
+    pub keys_only: bool,
 }
 
 impl ListInput {

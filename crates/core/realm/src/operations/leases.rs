@@ -1,7 +1,7 @@
 //! Reading leases.
 
 use super::{blocking, need_sys, on_sys, page_limit};
-use crate::{Realm, halt::internal};
+use crate::{Realm, api, halt::internal};
 use althing_operations::{Context, Operation, sys::ShownLease, with};
 use althing_protocol::{Result, leases};
 use schemars::JsonSchema;
@@ -14,7 +14,7 @@ const PAGE_LEASES_MAX: usize = 500;
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:leases.get.v1",
+            api::LEASES_GET,
             "Says whether a name is held. A caller that waits for a name asks here, and writes nothing.",
             on_sys(leases::HOLD).at("name"),
             |input: &GetInput| Ok(leases::need(&input.name)),
@@ -22,7 +22,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(json!({"name": "backup"})),
         Operation::query(
-            "query:leases.list.v1",
+            api::LEASES_LIST,
             "Lists leases in the order of their names, a page at a time.",
             on_sys(leases::READ),
             |_: &ListInput| need_sys(leases::READ),
@@ -33,24 +33,24 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 }
 
 /// A name.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct GetInput {
+pub struct GetInput {
     /// The name.
-    name: String,
+    pub name: String,
 }
 
 /// A page of leases.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// Only names that start with this.
     #[serde(default)]
-    prefix: String,
+    pub prefix: String,
     /// Only names after this one. For the next page, give the last name of this page.
-    after: Option<String>,
+    pub after: Option<String>,
     /// Most leases to return, up to 500. Default: 100.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
 }
 
 /// The lease on one name.

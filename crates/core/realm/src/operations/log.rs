@@ -1,7 +1,9 @@
 //! Operations that list, verify and explain the entries of the log.
 
 use super::{Nothing, need_sys, on_sys, page_limit};
-use crate::{LogEntry, Realm, ShownEntry, ShownExplanation, Verified, show::is_upkeep, show_entry};
+use crate::{
+    LogEntry, Realm, ShownEntry, ShownExplanation, Verified, api, show::is_upkeep, show_entry,
+};
 use althing_operations::Operation;
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
@@ -21,7 +23,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let (for_list, for_verify, for_explain) = (of(), of(), of());
     vec![
         Operation::query(
-            "query:log.list.v1",
+            api::LOG_LIST,
             "Lists entries of the log with their outcomes.",
             on_sys("log_read"),
             |_: &ListInput| need_sys("log_read"),
@@ -29,14 +31,14 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(json!({"from": 1, "limit": 10})),
         Operation::query(
-            "query:log.verify.v1",
+            api::LOG_VERIFY,
             "Recomputes the chains of the log, its signatures and the state hash, and compares.",
             on_sys("log_read"),
             |_: &Nothing| need_sys("log_read"),
             move |_, _| verify(Arc::clone(&for_verify)),
         ),
         Operation::query(
-            "query:log.explain.v1",
+            api::LOG_EXPLAIN,
             "Runs an entry again on a copy of the state, and says what it did step by step.",
             on_sys("log_explain"),
             |_: &ExplainInput| need_sys("log_explain"),
@@ -47,18 +49,18 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 }
 
 /// A page of the log.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// The first index; the first entry kept if absent.
-    from: Option<u64>,
+    pub from: Option<u64>,
     /// At most this many; 100 if absent, 1,000 at most.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
     /// Lists the last entries before this index, instead of the first from `from` on.
-    before: Option<u64>,
+    pub before: Option<u64>,
     /// Leaves out what only keeps the realm going: ticks, sessions, reports of members, readings. For use
     /// with `before`.
-    changes: Option<bool>,
+    pub changes: Option<bool>,
 }
 
 /// A page of the log.
@@ -134,14 +136,14 @@ async fn verify(realm: Arc<Realm>) -> Result<Verified> {
 }
 
 /// An entry to look into.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ExplainInput {
+pub struct ExplainInput {
     /// Index of the entry.
-    index: u64,
+    pub index: u64,
     /// The snapshot in the realm's `snapshots` directory to start from, without its ending; the
     /// nearest one before the entry if absent, or genesis.
-    snapshot: Option<String>,
+    pub snapshot: Option<String>,
 }
 
 async fn explain(realm: Arc<Realm>, input: ExplainInput) -> Result<ShownExplanation> {

@@ -2,7 +2,7 @@
 
 use super::{blocking, need_sys, on_sys};
 use crate::{
-    Freshness, Realm, View,
+    Freshness, Realm, View, api,
     cluster::{InLog, Live, LiveMember, SILENT_MS_MAX},
     halt::internal,
 };
@@ -18,7 +18,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let (for_members, for_leader) = (Arc::clone(realm), Arc::clone(realm));
     vec![
         Operation::query(
-            "query:member.list.v1",
+            api::MEMBER_LIST,
             "Lists the members of the realm, how they are, and the invitations that are open.",
             on_sys("members"),
             |_: &ListInput| need_sys("members"),
@@ -26,7 +26,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(json!({})),
         Operation::local_action(
-            "action:leader.transfer.v1",
+            api::LEADER_TRANSFER,
             "Has the member that leads hand over to another voter.",
             on_sys("transfer_leader"),
             |_: &TransferInput| need_sys("transfer_leader"),
@@ -37,20 +37,20 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 }
 
 /// Which members.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// Those as well whose membership has ended.
     #[serde(default)]
-    removed: bool,
+    pub removed: bool,
 }
 
 /// To whom.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TransferInput {
+pub struct TransferInput {
     /// The voter that is to lead; absent for the fittest that does not.
-    to: Option<u64>,
+    pub to: Option<u64>,
 }
 
 /// The leadership after a transfer.

@@ -9,7 +9,7 @@ pub(crate) mod admin;
 pub(crate) mod audit;
 mod blobs;
 pub(crate) mod catalog;
-mod images;
+pub(crate) mod images;
 mod jobs;
 pub(crate) mod kv;
 pub(crate) mod leases;
@@ -23,10 +23,8 @@ pub use jobs::JobTroubles;
 pub use members::{InviteShown, MemberList, MemberNow, MemberShown};
 
 use crate::Realm;
-use althing_operations::{GrantNeeded, Need, Operation, task::spawn_blocking};
+use althing_operations::{GrantNeeded, Need, Nothing, Operation, task::spawn_blocking};
 use althing_protocol::{Error, Result, SYS};
-use schemars::JsonSchema;
-use serde::Deserialize;
 use std::sync::Arc;
 
 impl Realm {
@@ -50,11 +48,6 @@ impl Realm {
         all
     }
 }
-
-/// No input.
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 fn on_sys(method: &str) -> GrantNeeded {
     GrantNeeded::new(SYS, method)

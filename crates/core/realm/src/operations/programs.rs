@@ -1,7 +1,7 @@
 //! The descriptions, queries and logs of programs.
 
 use super::{actors, blocking, catalog, need_sys, on_sys, page_limit};
-use crate::{LoggedLine, Realm, halt::internal};
+use crate::{LoggedLine, Realm, api, halt::internal};
 use althing_operations::{Context, GrantNeeded, Need, Operation, text};
 use althing_protocol::{
     Error, Hash, Result,
@@ -18,7 +18,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let (for_query, for_logs) = (Arc::clone(realm), Arc::clone(realm));
     vec![
         Operation::query(
-            "query:program.describe.v1",
+            api::PROGRAM_DESCRIBE,
             "Describes what a program takes: calls and queries of a contract, or messages of actors.",
             on_sys("programs"),
             |_: &DescribeInput| need_sys("programs"),
@@ -26,7 +26,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(json!({"program": "counter"})),
         Operation::query(
-            "query:program.query.v1",
+            api::PROGRAM_QUERY,
             "Runs a query of a program, which changes nothing.",
             GrantNeeded::new("{program}", "{method}"),
             |input: &QueryInput| Ok(Need::new(&input.program, &input.method)),
@@ -34,7 +34,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(json!({"program": "counter", "method": "value", "args": {}})),
         Operation::query(
-            "query:program.logs.v1",
+            api::PROGRAM_LOGS,
             "Reads what a program logged on this node since it started.",
             GrantNeeded::new("{program}", "logs"),
             |input: &LogsInput| Ok(Need::new(&input.program, "logs")),
@@ -45,11 +45,11 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 }
 
 /// Names a program.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct DescribeInput {
+pub struct DescribeInput {
     /// The program's id.
-    program: String,
+    pub program: String,
 }
 
 /// The description that a program gives of itself.
@@ -103,17 +103,17 @@ async fn active(realm: &Arc<Realm>, view: &View, program: &str) -> Result<ImageI
 }
 
 /// A query.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct QueryInput {
+pub struct QueryInput {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// The query's name.
-    method: String,
+    pub method: String,
     /// The args, as any JSON. The program gets the JSON text.
-    args: Option<Value>,
+    pub args: Option<Value>,
     /// The args, as bytes in base64.
-    args_base64: Option<String>,
+    pub args_base64: Option<String>,
 }
 
 /// A contract's answer to a query.
@@ -159,16 +159,16 @@ async fn query(realm: Arc<Realm>, context: Context, input: QueryInput) -> Result
 }
 
 /// Lines of a program's log.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct LogsInput {
+pub struct LogsInput {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// Only lines with a number above this one.
     #[serde(default)]
-    after: u64,
+    pub after: u64,
     /// Most lines to return, up to 1,000. Default: 100.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
 }
 
 /// Lines that a guest logged on this node.

@@ -2,7 +2,7 @@
 
 use super::{Nothing, blocking, members::view, need_sys, on_sys};
 use crate::{
-    Realm,
+    Realm, api,
     cluster::{MemberSemantics, left_behind, old_leader},
     halt::internal,
 };
@@ -16,7 +16,7 @@ use std::sync::Arc;
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
         Operation::query(
-            "query:semantics.show.v1",
+            api::SEMANTICS_SHOW,
             "Shows the number of the semantics in force, and the highest number that each member runs.",
             on_sys("status"),
             |_: &Nothing| need_sys("status"),
@@ -24,7 +24,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         )
         .example(json!({})),
         Operation::query(
-            "query:semantics.check.v1",
+            api::SEMANTICS_CHECK,
             "Checks whether the members can follow a switch of the semantics; changes nothing.",
             on_sys("status"),
             |_: &SwitchInput| need_sys("status"),

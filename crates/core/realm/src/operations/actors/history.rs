@@ -1,7 +1,7 @@
 //! `query:actor.history.v1` and `query:actor.replay.v1`.
 
 use super::{PAGE_MAX, need, on_actor, outcome, page_limit, read};
-use crate::Realm;
+use crate::{Realm, api};
 use althing_machine::Machine;
 use althing_operations::{
     Context, Operation,
@@ -18,7 +18,7 @@ use std::sync::Arc;
 pub(super) fn history_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.history.v1",
+        api::ACTOR_HISTORY,
         "Lists the steps of an actor, a page at a time.",
         on_actor("history"),
         |input: &HistoryInput| need("history", &input.actor),
@@ -30,18 +30,18 @@ pub(super) fn history_query(realm: &Arc<Realm>) -> Operation {
 }
 
 /// A page of a history.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct HistoryInput {
+pub struct HistoryInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// Only steps after this one. For the next page, give the last step of this page.
-    after: Option<u64>,
+    pub after: Option<u64>,
     /// Return the newest step first.
     #[serde(default)]
-    descending: bool,
+    pub descending: bool,
     /// Most steps to return, up to 1,000. Default: 100.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
 }
 
 /// A page of an actor's history.
@@ -77,7 +77,7 @@ fn history(machine: &Machine, view: &View, input: &HistoryInput) -> Result<Histo
 pub(super) fn replay_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.replay.v1",
+        api::ACTOR_REPLAY,
         "Runs steps of an actor's history again, a page at a time, and compares every hash.",
         on_actor("replay"),
         |input: &ReplayInput| need("replay", &input.actor),
@@ -87,19 +87,21 @@ pub(super) fn replay_query(realm: &Arc<Realm>) -> Operation {
 }
 
 /// Steps to run again.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ReplayInput {
+pub struct ReplayInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// The first step to run. Default: 1.
-    from: Option<u64>,
+    pub from: Option<u64>,
     /// The last step to run. Default: the newest step.
-    to: Option<u64>,
+    pub to: Option<u64>,
     /// The state before the first step. Give it only if the realm no longer keeps it. It must match the
     /// hash in the history.
     #[serde(default, deserialize_with = "althing_operations::present")]
-    state: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(!skip_serializing_if)]
+    pub state: Option<Value>,
 }
 
 /// The result of running an actor's steps again.

@@ -5,7 +5,7 @@ use super::{
     super::{catalog, need_sys, on_sys},
     PAGE_MAX, blocking, internal, need, on_actor, outcome, page_limit, read,
 };
-use crate::{Realm, operations::programs::Lines};
+use crate::{Realm, api, operations::programs::Lines};
 use althing_operations::{
     Context, GrantNeeded, Need, Operation,
     actor::{ShownUpgrade, json as json_of},
@@ -20,7 +20,7 @@ use std::sync::Arc;
 pub(super) fn upgrade_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.upgrade.v1",
+        api::ACTOR_UPGRADE,
         "Shows how many actors a program has, and how far their upgrade is.",
         on_sys("programs"),
         |_: &ProgramInput| need_sys("programs"),
@@ -37,11 +37,11 @@ pub(super) fn upgrade_query(realm: &Arc<Realm>) -> Operation {
 }
 
 /// Names a program.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ProgramInput {
+pub struct ProgramInput {
     /// The program's id.
-    program: String,
+    pub program: String,
 }
 
 /// The upgrades of a program's actors.
@@ -57,7 +57,7 @@ pub struct UpgradeOutput {
 pub(super) fn describe_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.describe.v1",
+        api::ACTOR_DESCRIBE,
         "Describes the messages and states of a program's actors, as the active version defines them.",
         GrantNeeded::new("{program}", "describe"),
         |input: &ProgramInput| {
@@ -103,7 +103,7 @@ pub(in crate::operations) async fn description(
 pub(super) fn logs_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.logs.v1",
+        api::ACTOR_LOGS,
         "Reads what an actor logged on this node, as far as the node keeps the lines of its program.",
         on_actor("logs"),
         |input: &LogsInput| need("logs", &input.actor),
@@ -113,16 +113,16 @@ pub(super) fn logs_query(realm: &Arc<Realm>) -> Operation {
 }
 
 /// Lines of an actor's log.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct LogsInput {
+pub struct LogsInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// Only lines with a number above this one.
     #[serde(default)]
-    after: u64,
+    pub after: u64,
     /// Most lines to return, up to 1,000. Default: 100.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
 }
 
 async fn logs(realm: Arc<Realm>, context: Context, input: LogsInput) -> Result<Lines> {

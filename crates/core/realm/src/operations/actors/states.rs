@@ -4,6 +4,7 @@ use super::{PAGE_MAX, need, on_actor, outcome, page_limit, read, read_list};
 use crate::{
     Realm,
     access::{ReadCheck, Visible},
+    api,
 };
 use althing_machine::Machine;
 use althing_operations::{
@@ -21,7 +22,7 @@ use std::sync::Arc;
 pub(super) fn state_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.state.v1",
+        api::ACTOR_STATE,
         "Reads the current state of an actor, or the state after one of its steps.",
         on_actor("state"),
         |input: &StateInput| need("state", &input.actor),
@@ -33,13 +34,13 @@ pub(super) fn state_query(realm: &Arc<Realm>) -> Operation {
 }
 
 /// An actor, and the step whose state to read.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct StateInput {
+pub struct StateInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// Read the state after this step. Default: the newest step.
-    step: Option<u64>,
+    pub step: Option<u64>,
 }
 
 /// An actor's state at one step.
@@ -81,7 +82,7 @@ fn state(machine: &Machine, view: &View, input: &StateInput) -> Result<StateOutp
 pub(super) fn list_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.list.v1",
+        api::ACTOR_LIST,
         "Lists actors by id, a page at a time.",
         GrantNeeded::new(ACTOR, "list").at("under"),
         |input: &ListInput| match &input.under {
@@ -98,17 +99,17 @@ pub(super) fn list_query(realm: &Arc<Realm>) -> Operation {
 }
 
 /// A page of actors.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ListInput {
+pub struct ListInput {
     /// Only actors of this program.
-    program: Option<String>,
+    pub program: Option<String>,
     /// Only the actor with this id, and actors below it. `bank` matches `bank/alice`, not `bankrupt`.
-    under: Option<String>,
+    pub under: Option<String>,
     /// Only actors after this id. For the next page, give the last id of this page.
-    after: Option<String>,
+    pub after: Option<String>,
     /// Most actors to return, up to 1,000. Default: 100.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
 }
 
 /// A page of actors.

@@ -5,6 +5,7 @@ use super::{PAGE_MAX, internal, need, on_actor, outcome, page_limit, read, read_
 use crate::{
     Realm,
     access::{ReadCheck, Visible},
+    api,
 };
 use althing_machine::Machine;
 use althing_operations::{
@@ -22,7 +23,7 @@ use std::sync::Arc;
 pub(super) fn letters_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.letters.v1",
+        api::ACTOR_LETTERS,
         "Lists messages that could not be delivered, and why.",
         on_actor("letters"),
         |input: &LettersInput| match &input.actor {
@@ -39,15 +40,15 @@ pub(super) fn letters_query(realm: &Arc<Realm>) -> Operation {
 }
 
 /// A page of dead letters.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct LettersInput {
+pub struct LettersInput {
     /// Only letters for this actor. Default: letters for all actors.
-    actor: Option<String>,
+    pub actor: Option<String>,
     /// Only letters with a number above this one.
-    after: Option<u64>,
+    pub after: Option<u64>,
     /// Most letters to return, up to 1,000. Default: 100.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
 }
 
 /// A page of dead letters.
@@ -79,7 +80,7 @@ fn letters(
 pub(super) fn timers_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.timers.v1",
+        api::ACTOR_TIMERS,
         "Lists the timers of an actor, by name.",
         on_actor("timers"),
         |input: &TimersInput| need("timers", &input.actor),
@@ -91,15 +92,15 @@ pub(super) fn timers_query(realm: &Arc<Realm>) -> Operation {
 }
 
 /// A page of an actor's timers.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TimersInput {
+pub struct TimersInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// Only timers after this name. For the next page, give the last name of this page.
-    after: Option<String>,
+    pub after: Option<String>,
     /// Most timers to return, up to 1,000. Default: 100.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
 }
 
 /// A page of timers.
@@ -125,7 +126,7 @@ fn timers(machine: &Machine, view: &View, input: &TimersInput) -> Result<Timers>
 pub(super) fn subscriptions_query(realm: &Arc<Realm>) -> Operation {
     let realm = Arc::clone(realm);
     Operation::query(
-        "query:actor.subscriptions.v1",
+        api::ACTOR_SUBSCRIPTIONS,
         "Lists the subscriptions of an actor.",
         on_actor("subscriptions"),
         |input: &SubscriptionsInput| need("subscriptions", &input.actor),
@@ -139,29 +140,29 @@ pub(super) fn subscriptions_query(realm: &Arc<Realm>) -> Operation {
 }
 
 /// A page of an actor's subscriptions.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SubscriptionsInput {
+pub struct SubscriptionsInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// Only subscriptions after this one. For the next page, give the last one of this page.
-    after: Option<AfterTopic>,
+    pub after: Option<AfterTopic>,
     /// Most subscriptions to return, up to 1,000. Default: 100.
-    limit: Option<u64>,
+    pub limit: Option<u64>,
 }
 
 /// The key of a subscription.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AfterTopic {
+pub struct AfterTopic {
     /// The program that emits the events.
-    program: String,
+    pub program: String,
     /// The events' topic.
-    topic: String,
+    pub topic: String,
     /// The prefix of the keys, as text.
-    prefix: Option<String>,
+    pub prefix: Option<String>,
     /// The prefix of the keys, in base64.
-    prefix_base64: Option<String>,
+    pub prefix_base64: Option<String>,
 }
 
 /// A page of subscriptions.

@@ -23,9 +23,9 @@ mod tests;
 pub use overview::JobTroubles;
 
 use super::{blocking, need_sys, on_sys};
-use crate::{Realm, halt::internal};
+use crate::{Realm, api, halt::internal};
 use althing_machine::{Fault, GrantTable, jobs::JobTables};
-use althing_operations::{Context, Freshness, Need, Operation, jobs::IdInput, with};
+use althing_operations::{Context, Freshness, Need, Op, Operation, jobs::IdInput, with};
 use althing_protocol::{Result, SYS, jobs};
 use althing_state::View;
 use schemars::JsonSchema;
@@ -35,18 +35,28 @@ use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        query(realm, "list", "Lists jobs, newest first, and says why they wait.", lists::list)
-            .example(json!({"state": "dead"})),
-        query(realm, "show", "Shows a job, and says why it waits.", lists::show)
+        query(
+            realm,
+            api::JOBS_LIST,
+            "Lists jobs, newest first, and says why they wait.",
+            lists::list,
+        )
+        .example(json!({"state": "dead"})),
+        query(realm, api::JOBS_SHOW, "Shows a job, and says why it waits.", lists::show)
             .example(json!({"id": 7})),
-        query(realm, "logs", "Gives the end of the text that a job printed.", lists::logs)
+        query(realm, api::JOBS_LOGS, "Gives the end of the text that a job printed.", lists::logs)
             .example(json!({"id": 7})),
-        query(realm, "overview", "Shows counts, workers, groups and rules.", overview::overview),
-        query(realm, "group", "Counts the jobs of a group by state.", overview::group)
+        query(
+            realm,
+            api::JOBS_OVERVIEW,
+            "Shows counts, workers, groups and rules.",
+            overview::overview,
+        ),
+        query(realm, api::JOBS_GROUP, "Counts the jobs of a group by state.", overview::group)
             .example(json!({"name": "holiday"})),
-        query(realm, "schedules", "Lists the schedules of jobs.", overview::schedules),
+        query(realm, api::JOBS_SCHEDULES, "Lists the schedules of jobs.", overview::schedules),
         Operation::query(
-            "query:jobs.checkpoint.v1",
+            api::JOBS_CHECKPOINT,
             "Gives a worker the bytes that the next attempt of a job begins with.",
             on_sys(jobs::CLAIM),
             |_: &IdInput| need_sys(jobs::CLAIM),
@@ -65,7 +75,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 
 fn query<I, O>(
     realm: &Arc<Realm>,
-    name: &str,
+    op: Op<I, O>,
     summary: &str,
     answer: fn(&Queue, I) -> Result<O, Fault>,
 ) -> Operation
@@ -74,7 +84,7 @@ where
     O: Serialize + JsonSchema + Send + 'static,
 {
     Operation::query(
-        &*format!("query:jobs.{name}.v1").leak(),
+        op,
         summary,
         on_sys(jobs::READ),
         |_: &I| need_sys(jobs::READ),

@@ -412,7 +412,21 @@ impl Remote {
         self.conclude(self.ask(operation, input).await?).await
     }
 
-    /// The second half of [`change`](Self::change), for an action whose output has more fields.
+    /// Runs an action that needs the realm keys, so the node prepares its transaction. With `--key`, the user's
+    /// key signs the transaction: this function sets the input's `sign`. Gives the index of the entry, or none if
+    /// there was nothing to change.
+    ///
+    /// # Errors
+    /// The operation's; `conflict` when another writer came between preparation and signature.
+    pub(crate) async fn transact<I: Serialize + JsonSchema>(
+        &self,
+        op: Op<I, Concluded>,
+        input: &I,
+    ) -> Result<Option<u64>> {
+        self.change(op.name(), op.encode(input)?).await
+    }
+
+    /// The second half of [`transact`](Self::transact), for an action whose output has more fields.
     pub(crate) async fn conclude(
         &self,
         Concluded { index, unsigned }: Concluded,

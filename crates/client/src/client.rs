@@ -9,7 +9,7 @@ use crate::{
     stub::{self, Stub},
 };
 use althing_operations::{
-    Descriptor, Descriptors, Freshness, Op, Operation, OperationKind, Registry, actions, session,
+    Descriptor, Freshness, Nothing, Op, Operation, OperationKind, Registry, actions, api, session,
 };
 use althing_protocol::{
     Batch, Error, Kind, PublicKey, RealmId, Result, SecretKey, limits, sign, sys as instructions,
@@ -152,6 +152,17 @@ impl Client {
         op.decode(&self.call(op.name(), op.encode(input)?, read).await?)
     }
 
+    /// Runs an operation that is safe to repeat, and that needs no signature.
+    pub(crate) async fn send_repeatable<I: Serialize, O: DeserializeOwned>(
+        &self,
+        op: Op<I, O>,
+        input: &I,
+        read: Freshness,
+    ) -> Result<O> {
+        let output = self.call_remote(op.name(), &json!(input), read, is_passing).await?;
+        serde_json::from_value(output).map_err(|e| Error::internal(format!("answer to {op}: {e}")))
+    }
+
     async fn sign_and_run(&self, action: &Operation, input: Value) -> Result<Value> {
         debug_assert_eq!(action.descriptor().kind, OperationKind::Action);
         action.render(&self.submit(action.plan(input)?).await?)
@@ -272,11 +283,10 @@ impl Client {
     /// # Errors
     /// What `query:operation.list.v1` says.
     pub async fn operations(&self) -> Result<Vec<Descriptor>> {
-        let read = Freshness::Local;
-        let output = self.call_remote(Descriptors::LIST, &json!({}), read, is_passing).await?;
-        serde_json::from_value::<Descriptors>(output)
-            .map(|listed| listed.operations)
-            .map_err(|e| Error::internal(format!("answer to {}: {e}", Descriptors::LIST)))
+        Ok(self
+            .send_repeatable(api::OPERATION_LIST, &Nothing {}, Freshness::Local)
+            .await?
+            .operations)
     }
 
     /// Entries of the log from index `from` on (0: from the first that is kept); with `follow`,
@@ -423,11 +433,8 @@ impl Client {
     }
 
     async fn sessions(&self, author: &PublicKey) -> Result<session::ListOutput> {
-        let input = json!(session::ListInput { author: Some(author.to_string()) });
-        let read = Freshness::Linearizable;
-        let output = self.call_remote(session::LIST, &input, read, is_passing).await?;
-        serde_json::from_value(output)
-            .map_err(|e| Error::internal(format!("answer to {}: {e}", session::LIST)))
+        let input = session::ListInput { author: Some(author.to_string()) };
+        self.send_repeatable(api::SESSION_LIST, &input, Freshness::Linearizable).await
     }
 
     pub(crate) async fn realm(&self) -> Result<RealmId> {

@@ -1,9 +1,8 @@
 //! Uploading a blob in chunks.
 
-use crate::{Client, retry::is_passing};
-use althing_operations::{Freshness, blob, text::encode_base64};
+use crate::Client;
+use althing_operations::{Freshness, api, blob, text::encode_base64};
 use althing_protocol::{Error, Hash, Kind, Result, limits};
-use serde_json::json;
 
 /// Times an upload starts anew when the node dropped what it had.
 const RESTARTS_MAX: u32 = 3;
@@ -57,10 +56,7 @@ impl Client {
             chunk_base64: encode_base64(chunk),
             chunk_hash: Hash::of(chunk).to_string(),
         };
-        let read = Freshness::default();
-        let output = self.call_remote(blob::PUT, &json!(input), read, is_passing).await?;
-        serde_json::from_value(output)
-            .map_err(|e| Error::internal(format!("answer to {}: {e}", blob::PUT)))
+        self.send_repeatable(api::BLOB_PUT, &input, Freshness::default()).await
     }
 }
 

@@ -4,9 +4,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The operation that takes one chunk.
-pub const PUT: &str = "action:blob.put.v1";
+pub const PUT: &str = crate::api::BLOB_PUT.name();
 /// The operation that says how much of a blob is there.
-pub const STAT: &str = "query:blob.stat.v1";
+pub const STAT: &str = crate::api::BLOB_STAT.name();
 
 /// One chunk of a blob. Send the chunks in order. Each chunk carries its own hash and the hash of
 /// the whole blob.

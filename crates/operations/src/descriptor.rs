@@ -100,7 +100,7 @@ pub struct Descriptors {
 
 impl Descriptors {
     /// The operation whose output this is.
-    pub const LIST: &str = "query:operation.list.v1";
+    pub const LIST: &str = crate::api::OPERATION_LIST.name();
 }
 
 /// Schema of what is read as `T`. Nothing is behind a reference: a person reads it from top to
@@ -112,6 +112,18 @@ pub(crate) fn input_schema<T: JsonSchema>() -> Schema {
 /// Schema of what is written as `T`.
 pub(crate) fn output_schema<T: JsonSchema>() -> Schema {
     settings().for_serialize().into_generator().into_root_schema_for::<T>()
+}
+
+/// If a schema names a default, the generator of the TypeScript client makes the field required.
+pub(crate) fn without_default(schema: &mut Schema) {
+    schema.remove("default");
+}
+
+/// Lists the variants as `enum`. With their comments they would be a `oneOf`, which changes the generated clients.
+pub(crate) fn plain_enum(schema: &mut Schema) {
+    let Some(Value::Array(variants)) = schema.remove("oneOf") else { return };
+    schema.insert("type".into(), "string".into());
+    schema.insert("enum".into(), variants.iter().map(|it| it["const"].clone()).collect());
 }
 
 fn settings() -> SchemaSettings {

@@ -10,6 +10,7 @@
 //! are applied; the verdict at apply counts.
 
 pub mod actor;
+pub mod api;
 pub mod blob;
 mod context;
 mod descriptor;

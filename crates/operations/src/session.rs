@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The operation that lists an author's sessions.
-pub const LIST: &str = "query:session.list.v1";
+pub const LIST: &str = crate::api::SESSION_LIST.name();
 
 /// The author whose sessions to list.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]

@@ -1,10 +1,10 @@
 //! The connection to one of the realm's nodes. If that node fails, the next node takes its place.
 
 use althing_client::{Client, Endpoint, Options, RetryPolicy};
-use althing_operations::Freshness;
+use althing_operations::{Freshness, Op};
 use althing_protocol::{Backoff, Error, Kind, Result, SecretKey};
-use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::json;
 use std::{
     sync::{
         Arc,
@@ -134,12 +134,12 @@ pub(crate) async fn within<T>(
 }
 
 /// Runs an operation whose output has the type `T`.
-pub(crate) async fn ask<T: DeserializeOwned>(
+pub(crate) async fn ask<I: Serialize, O: DeserializeOwned>(
     client: Arc<Client>,
-    operation: &str,
-    input: Value,
+    op: Op<I, O>,
+    input: &I,
     read: Freshness,
-) -> Result<T> {
-    serde_json::from_value(client.call(operation, input, read).await?)
-        .map_err(|error| Error::internal(format!("answer to {operation}: {error}")))
+) -> Result<O> {
+    serde_json::from_value(client.call(op.name(), json!(input), read).await?)
+        .map_err(|error| Error::internal(format!("answer to {op}: {error}")))
 }

@@ -7,10 +7,10 @@ use crate::{
 };
 use althing_operations::{
     Freshness,
+    api::JOBS_POLL,
     jobs::{JobHeld, PollInput, Polled},
 };
 use althing_protocol::{Result, v1};
-use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{sync::watch, time::sleep};
 
@@ -67,7 +67,6 @@ fn question(worker: &Worker) -> PollInput {
 
 async fn poll(worker: &Worker, input: &PollInput) -> Result<Polled> {
     let time = worker.link.patience + Duration::from_millis(input.wait_ms);
-    let request =
-        |client| within(time, ask(client, "query:jobs.poll.v1", json!(input), Freshness::Local));
+    let request = |client| within(time, ask(client, JOBS_POLL, input, Freshness::Local));
     worker.link.persist(Duration::MAX, request).await
 }

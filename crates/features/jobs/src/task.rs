@@ -5,7 +5,7 @@ use crate::{
     blocking,
     workspace::{OUT, disk_error, make_private},
 };
-use althing_operations::{jobs::JobCheckpoint, task::spawn, text::decode_base64};
+use althing_operations::{api::JOBS_CHECKPOINT, jobs::IdInput, task::spawn, text::decode_base64};
 use althing_protocol::{Error, Result, jobs, limits, v1};
 use althing_tasks::{Done, Engine, Failure, Host, Stop, Task};
 use futures::FutureExt as _;
@@ -88,7 +88,8 @@ impl Tasks {
     }
 
     async fn load(&self, attempt: &Attempt, path: &str) -> Result<Task> {
-        let stat: Stat = attempt.query("query:capsule.stat.v1", json!({ "path": path })).await?;
+        let stat: Stat =
+            attempt.query("query:capsule.stat.v1".into(), &json!({ "path": path })).await?;
         if stat.capsule.size > limits::IMAGE_BYTES_MAX as u64 {
             return Err(Error::invalid(format!(
                 "package {path}: has more than {} bytes; name the package of a task",
@@ -116,8 +117,7 @@ async fn checkpoint(attempt: &Attempt) -> Result<Vec<u8>> {
     if !attempt.job.has_checkpoint {
         return Ok(Vec::new());
     }
-    let input = json!({ "id": attempt.held.id });
-    let saved: JobCheckpoint = attempt.query("query:jobs.checkpoint.v1", input).await?;
+    let saved = attempt.query(JOBS_CHECKPOINT, &IdInput { id: attempt.held.id }).await?;
     decode_base64("checkpoint", &saved.checkpoint_base64.unwrap_or_default())
 }
 

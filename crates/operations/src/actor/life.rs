@@ -1,7 +1,7 @@
 //! Actors begin, go back, and end.
 
 use super::{ActorInput, ShownActor, canonical, id, on_actor};
-use crate::{Operation, sys::only_output};
+use crate::{Operation, api, sys::only_output};
 use althing_protocol::{Error, ProgramId, Result, actor, limits, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 pub(super) fn actions() -> Vec<Operation> {
     vec![
         Operation::action(
-            "action:actor.spawn.v1",
+            api::ACTOR_SPAWN,
             "Makes an actor of a program; also needs the program's own grant `spawn` at the actor's id.",
             on_actor("spawn"),
             |input: SpawnInput| Ok(vec![actor::spawn(id(input.actor)?, program(input.program)?)]),
@@ -18,7 +18,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"actor": "bank/alice", "program": "ledger"})),
         Operation::action(
-            "action:actor.stop.v1",
+            api::ACTOR_STOP,
             "Stops an actor for good; messages that wait for it become dead letters.",
             on_actor("stop"),
             |input: ActorInput| Ok(vec![actor::stop(id(input.actor)?)]),
@@ -26,7 +26,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"actor": "bank/alice"})),
         Operation::action(
-            "action:actor.remove.v1",
+            api::ACTOR_REMOVE,
             "Deletes a stopped actor with its history, a bounded number of keys at a time.",
             on_actor("remove"),
             |input: ActorInput| Ok(vec![actor::remove(id(input.actor)?)]),
@@ -37,7 +37,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"actor": "bank/alice"})),
         Operation::action(
-            "action:actor.rollback.v1",
+            api::ACTOR_ROLLBACK,
             "Restores the state after an earlier step; the history keeps both branches.",
             on_actor("rollback"),
             |input: RollbackInput| Ok(vec![actor::rollback(&rollback(input)?)]),
@@ -48,27 +48,28 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// A new actor.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SpawnInput {
+pub struct SpawnInput {
     /// The actor's id: 1 to 128 characters of a-z A-Z 0-9 . - _, in segments separated by /.
-    actor: String,
+    pub actor: String,
     /// The program that handles the actor's messages.
-    program: String,
+    pub program: String,
 }
 
 /// An actor, and the step to go back to.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RollbackInput {
+pub struct RollbackInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// The step whose state to restore.
-    to: u64,
+    pub to: u64,
     /// The state after that step. Give it only if the realm no longer keeps it. It must match the
     /// hash in the history.
-    #[serde(default, deserialize_with = "crate::present")]
-    state: Option<Value>,
+    #[serde(default, deserialize_with = "crate::present", skip_serializing_if = "Option::is_none")]
+    #[schemars(!skip_serializing_if)]
+    pub state: Option<Value>,
 }
 
 /// The actor after the entry.

@@ -1,7 +1,7 @@
 //! Messages to actors.
 
 use super::{ShownOut, canonical, id, on_actor, shown::json};
-use crate::{Operation, sys::only_output};
+use crate::{Operation, api, sys::only_output};
 use althing_protocol::{Error, Result, actor, limits, v1};
 use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
@@ -12,7 +12,7 @@ pub(super) fn actions() -> Vec<Operation> {
     let example = || json!({"actor": "bank/alice", "message": {"open": {"account": "alice"}}});
     vec![
         Operation::action(
-            "action:actor.send.v1",
+            api::ACTOR_SEND,
             "Puts a message into an actor's mailbox, and does not wait until the actor handles it.",
             on_actor("send"),
             |input: MessageInput| {
@@ -23,7 +23,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(example()),
         Operation::action(
-            "action:actor.request.v1",
+            api::ACTOR_REQUEST,
             "Delivers a message to an actor, and returns the new state and the messages that the actor sent.",
             on_actor("request"),
             |input: MessageInput| {
@@ -34,7 +34,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(example()),
         Operation::action(
-            "action:actor.retry.v1",
+            api::ACTOR_RETRY,
             "Sends a dead letter again.",
             on_actor("retry"),
             |input: RetryInput| Ok(vec![actor::retry(id(input.actor)?, input.letter)]),
@@ -45,13 +45,13 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// A message for an actor.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct MessageInput {
+pub struct MessageInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// Any JSON; 64 KiB at most.
-    message: Value,
+    pub message: Value,
 }
 
 impl MessageInput {
@@ -65,13 +65,13 @@ pub(super) fn message(message: &Value) -> Result<Vec<u8>> {
 }
 
 /// A dead letter.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RetryInput {
+pub struct RetryInput {
     /// The id of the actor that should have got it.
-    actor: String,
+    pub actor: String,
     /// The dead letter's number, as query:actor.letters.v1 shows it.
-    letter: u64,
+    pub letter: u64,
 }
 
 /// A message that waits for its actor.

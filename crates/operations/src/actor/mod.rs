@@ -12,17 +12,19 @@ mod timers;
 mod topics;
 
 pub use arranged::{ShownSubscription, ShownTimer, ShownUpgrade, ShownUpgraded, ShownUpgrading};
-pub use life::{InfoOutput, RemoveOutput};
-pub use messages::{ReplyOutput, WaitingOutput};
+pub use life::*;
+pub use messages::*;
 pub use shown::{
     ShownActor, ShownFailure, ShownLetter, ShownMail, ShownOut, ShownSender, ShownStep,
     ShownStepKind, json,
 };
+pub use timers::*;
+pub use topics::TopicInput;
 
 use crate::{GrantNeeded, Operation};
 use althing_protocol::{ACTOR, ActorId, Error, Result, json::canonical_value};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The actions of `actor`.
@@ -35,11 +37,11 @@ pub fn actions() -> Vec<Operation> {
 }
 
 /// Names an actor.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ActorInput {
+pub struct ActorInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
 }
 
 fn on_actor(method: &str) -> GrantNeeded {

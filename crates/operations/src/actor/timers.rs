@@ -1,16 +1,16 @@
 //! Messages that the log's clock sends.
 
 use super::{id, messages::message, on_actor};
-use crate::{Operation, sys::done};
+use crate::{Operation, api, sys::done};
 use althing_protocol::{Error, Result, actor, limits, v1};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 pub(super) fn actions() -> Vec<Operation> {
     vec![
         Operation::action(
-            "action:actor.send_at.v1",
+            api::ACTOR_SEND_AT,
             "Sends a message to an actor at a given time, by the log's clock.",
             on_actor("send_at"),
             |input: SendAtInput| Ok(vec![actor::send_at(&send_at(input)?)]),
@@ -21,7 +21,7 @@ pub(super) fn actions() -> Vec<Operation> {
             "message": {"target": 17},
         })),
         Operation::action(
-            "action:actor.send_every.v1",
+            api::ACTOR_SEND_EVERY,
             "Sends a message to an actor at a fixed interval; all missed messages come as one.",
             on_actor("send_every"),
             |input: SendEveryInput| Ok(vec![actor::send_every(&send_every(input)?)]),
@@ -32,7 +32,7 @@ pub(super) fn actions() -> Vec<Operation> {
             "message": {"check": {}},
         })),
         Operation::action(
-            "action:actor.cancel.v1",
+            api::ACTOR_CANCEL,
             "Ends a timer of an actor.",
             on_actor("cancel"),
             |input: CancelInput| Ok(vec![actor::cancel(id(input.actor)?, timer(input.timer)?)]),
@@ -43,45 +43,45 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// A message, and when to send it.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SendAtInput {
+pub struct SendAtInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// The timer's name. The timer replaces the actor's timer of the same name.
-    timer: String,
+    pub timer: String,
     /// When to send the message, in microseconds since the Unix epoch. If that time has passed, the
     /// message is sent at once.
-    at_us: u64,
+    pub at_us: u64,
     /// Any JSON; 64 KiB at most.
-    message: Value,
+    pub message: Value,
 }
 
 /// A message, and how often to send it.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SendEveryInput {
+pub struct SendEveryInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// The timer's name. The timer replaces the actor's timer of the same name.
-    timer: String,
+    pub timer: String,
     /// When to send the first message, in microseconds since the Unix epoch. Default: one period
     /// from now.
-    first_us: Option<u64>,
+    pub first_us: Option<u64>,
     /// Microseconds between two messages, at least 100,000.
-    period_us: u64,
+    pub period_us: u64,
     /// Any JSON; 64 KiB at most.
-    message: Value,
+    pub message: Value,
 }
 
 /// Names a timer.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct CancelInput {
+pub struct CancelInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// The timer's name.
-    timer: String,
+    pub timer: String,
 }
 
 fn timer(name: String) -> Result<String> {

@@ -1,10 +1,10 @@
 //! Events that become messages.
 
 use super::{id, on_actor};
-use crate::{Operation, sys::done, text};
+use crate::{Operation, api, sys::done, text};
 use althing_protocol::{Error, Result, SYS, actor, limits, v1};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 /// The topic of `sys` that stands for changed keys.
@@ -15,7 +15,7 @@ pub(super) fn actions() -> Vec<Operation> {
         || json!({"actor": "home/heating", "program": SYS, "topic": KV, "prefix": "/readings"});
     vec![
         Operation::action(
-            "action:actor.subscribe.v1",
+            api::ACTOR_SUBSCRIBE,
             "Sends an actor a message for each event of a topic, or for each key that changes.",
             on_actor("subscribe"),
             |input: TopicInput| Ok(vec![actor::subscribe(&topic(input)?)]),
@@ -23,7 +23,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(example()),
         Operation::action(
-            "action:actor.unsubscribe.v1",
+            api::ACTOR_UNSUBSCRIBE,
             "Ends a subscription of an actor.",
             on_actor("unsubscribe"),
             |input: TopicInput| Ok(vec![actor::unsubscribe(&topic(input)?)]),
@@ -34,19 +34,19 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// An actor, and the events that it gets as messages.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TopicInput {
+pub struct TopicInput {
     /// The actor's id.
-    actor: String,
+    pub actor: String,
     /// The program that emits the events. Program sys with topic kv stands for keys that change.
-    program: String,
+    pub program: String,
     /// The events' topic.
-    topic: String,
+    pub topic: String,
     /// With sys and kv: only keys under this prefix of whole segments, as text. Default: all keys.
-    prefix: Option<String>,
+    pub prefix: Option<String>,
     /// The prefix, in base64.
-    prefix_base64: Option<String>,
+    pub prefix_base64: Option<String>,
 }
 
 fn topic(input: TopicInput) -> Result<v1::ActorTopic> {

@@ -5,7 +5,7 @@ use super::{
     JobStatus, JobsChanged, NameInput, ScheduleInput, ShownSchedule, requirements::check_selector,
 };
 use crate::{
-    GrantNeeded, Operation,
+    GrantNeeded, Op, Operation, api,
     sys::{done, only_output},
 };
 use althing_protocol::{Error, Kind, Result, SYS, jobs, v1};
@@ -16,8 +16,14 @@ pub fn actions() -> Vec<Operation> {
     let cancel = "Ends an open job, or dismisses a dead letter.";
     let retry = "Gives a dead or cancelled job all its attempts again, or ends a job's delay.";
     let mut all = Vec::from(requests());
-    all.extend(by_number(jobs::CANCEL, cancel, jobs::cancel));
-    all.extend(by_number(jobs::RETRY, retry, jobs::retry));
+    all.extend(by_number(
+        api::JOBS_CANCEL,
+        api::JOBS_CANCEL_MANY,
+        jobs::CANCEL,
+        cancel,
+        jobs::cancel,
+    ));
+    all.extend(by_number(api::JOBS_RETRY, api::JOBS_RETRY_MANY, jobs::RETRY, retry, jobs::retry));
     all.extend(settings());
     all
 }
@@ -30,7 +36,7 @@ fn requests() -> [Operation; 2] {
     });
     [
         Operation::action(
-            "action:jobs.dispatch.v1",
+            api::JOBS_DISPATCH,
             "Asks for a job. The caller also needs sys/get at each input.",
             grant(),
             |input: DispatchInput| Ok(vec![jobs::request(&input.request()?)]),
@@ -38,7 +44,7 @@ fn requests() -> [Operation; 2] {
         )
         .example(example.clone()),
         Operation::action(
-            "action:jobs.dispatch_many.v1",
+            api::JOBS_DISPATCH_MANY,
             "Asks for up to 256 jobs in one entry, with an outcome for each.",
             grant(),
             dispatch_many,
@@ -49,10 +55,16 @@ fn requests() -> [Operation; 2] {
     ]
 }
 
-fn by_number(method: &str, summary: &str, build: fn(u64) -> v1::Instruction) -> [Operation; 2] {
+fn by_number(
+    one: Op<IdInput, JobStatus>,
+    many: Op<IdsInput, JobsChanged>,
+    method: &str,
+    summary: &str,
+    build: fn(u64) -> v1::Instruction,
+) -> [Operation; 2] {
     [
         Operation::action(
-            &*format!("action:{method}.v1").leak(),
+            one,
             summary,
             GrantNeeded::new(SYS, method),
             move |input: IdInput| Ok(vec![build(input.id)]),
@@ -60,7 +72,7 @@ fn by_number(method: &str, summary: &str, build: fn(u64) -> v1::Instruction) -> 
         )
         .example(json!({"id": 7})),
         Operation::action(
-            &*format!("action:{method}_many.v1").leak(),
+            many,
             &format!("Runs {method} for up to 256 jobs in one entry, with an outcome for each."),
             GrantNeeded::new(SYS, method),
             move |input: IdsInput| Ok(input.ids.into_iter().map(build).collect()),
@@ -74,7 +86,7 @@ fn by_number(method: &str, summary: &str, build: fn(u64) -> v1::Instruction) -> 
 fn settings() -> [Operation; 3] {
     [
         Operation::action(
-            "action:jobs.configure.v1",
+            api::JOBS_CONFIGURE,
             "Changes the rules of the queue: pauses, limits, and how long ended jobs stay.",
             GrantNeeded::new(SYS, jobs::MANAGE),
             |input: ConfigureInput| Ok(vec![configure(input)?]),
@@ -82,7 +94,7 @@ fn settings() -> [Operation; 3] {
         )
         .example(json!({"limit": {"gpu": 1}})),
         Operation::action(
-            "action:jobs.schedule.v1",
+            api::JOBS_SCHEDULE,
             "Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs.",
             GrantNeeded::new(SYS, jobs::SCHEDULE).at("name"),
             |input: ScheduleInput| Ok(vec![jobs::schedule(&input.schedule()?)]),
@@ -90,7 +102,7 @@ fn settings() -> [Operation; 3] {
         )
         .example(json!({"name": "nightly", "cron": "30 2 * * *", "type": "backup"})),
         Operation::action(
-            "action:jobs.unschedule.v1",
+            api::JOBS_UNSCHEDULE,
             "Removes a schedule; its jobs stay.",
             GrantNeeded::new(SYS, jobs::SCHEDULE).at("name"),
             |input: NameInput| Ok(vec![jobs::unschedule(input.name)]),

@@ -33,7 +33,7 @@ pub use queue::*;
 pub use requirements::{requirement, requirement_text};
 
 /// The long poll of workers.
-pub const POLL: &str = "query:jobs.poll.v1";
+pub const POLL: &str = crate::api::JOBS_POLL.name();
 /// The longest wait of one poll, in milliseconds.
 pub const POLL_WAIT_MS_MAX: u64 = 20_000;
 /// Attempts that one poll watches.

@@ -1,7 +1,7 @@
 //! Grants and roles.
 
 use super::{done, only_output};
-use crate::{GrantNeeded, Operation, text};
+use crate::{GrantNeeded, Operation, api, text};
 use althing_protocol::{Result, SYS, sys, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ pub(super) fn actions() -> Vec<Operation> {
     let key = "00".repeat(32);
     vec![
         Operation::action(
-            "action:grant.add.v1",
+            api::GRANT_ADD,
             "Lets a subject use a method of a program, at a path and below it.",
             GrantNeeded::new(SYS, "grant"),
             |input: AddInput| Ok(vec![sys::grant(&grant(input)?)]),
@@ -25,7 +25,7 @@ pub(super) fn actions() -> Vec<Operation> {
             "prefix": "/processed_photos", "exclusive": true,
         })),
         Operation::action(
-            "action:grant.revoke.v1",
+            api::GRANT_REVOKE,
             "Removes a grant.",
             GrantNeeded::new(SYS, "revoke"),
             |input: RevokeInput| Ok(vec![sys::revoke(input.id)]),
@@ -33,7 +33,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"id": 7})),
         Operation::action(
-            "action:role.add.v1",
+            api::ROLE_ADD,
             "Gives a key a role, and with it all grants of the role.",
             GrantNeeded::new(SYS, "role_add"),
             |input: RoleInput| Ok(vec![sys::role_add(&member(input)?)]),
@@ -41,7 +41,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"role": "photographer", "key": key})),
         Operation::action(
-            "action:role.remove.v1",
+            api::ROLE_REMOVE,
             "Takes a role from a key.",
             GrantNeeded::new(SYS, "role_remove"),
             |input: RoleInput| Ok(vec![sys::role_remove(&member(input)?)]),
@@ -52,26 +52,26 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// A grant: a subject, the method that it may use, and the path at which it may.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AddInput {
+pub struct AddInput {
     /// `key:HEX`, `role:NAME`, `program:ID` or `any`.
-    subject: String,
+    pub subject: String,
     /// A program's id, or `*`.
-    program: String,
+    pub program: String,
     /// A method, or `*`. Queries are methods too.
-    method: String,
+    pub method: String,
     /// Path prefix of whole segments, as text. Without prefix and prefix_base64 the grant holds
     /// everywhere.
-    prefix: Option<String>,
+    pub prefix: Option<String>,
     /// Path prefix of whole segments, in base64.
-    prefix_base64: Option<String>,
+    pub prefix_base64: Option<String>,
     /// Reserves this path: grants for shorter prefixes no longer apply here.
     #[serde(default)]
-    exclusive: bool,
+    pub exclusive: bool,
     /// When the grant ends, in microseconds since the Unix epoch. 0: never.
     #[serde(default)]
-    expires_us: u64,
+    pub expires_us: u64,
 }
 
 /// A new grant.
@@ -84,21 +84,21 @@ pub struct AddOutput {
 }
 
 /// Names a grant.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RevokeInput {
+pub struct RevokeInput {
     /// The grant's number, as query:grant.list.v1 shows it.
-    id: u64,
+    pub id: u64,
 }
 
 /// A key, and a role that it has.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RoleInput {
+pub struct RoleInput {
     /// The role's name.
-    role: String,
+    pub role: String,
     /// The public key, in hexadecimal.
-    key: String,
+    pub key: String,
 }
 
 fn grant(input: AddInput) -> Result<v1::Grant> {

@@ -1,7 +1,7 @@
 //! Any instruction, and sessions.
 
 use super::{done, output};
-use crate::{GrantNeeded, Operation, text};
+use crate::{GrantNeeded, Operation, api, text};
 use althing_protocol::{Result, sys, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,7 +10,7 @@ use serde_json::json;
 pub(super) fn actions() -> Vec<Operation> {
     vec![
         Operation::action(
-            "action:instruction.submit.v1",
+            api::INSTRUCTION_SUBMIT,
             "Runs 1 to 256 instructions in one entry; one that fails does not undo the others.",
             GrantNeeded::new("{program}", "{method}").at("args, as the program says"),
             |input: SubmitInput| input.instructions.into_iter().enumerate().map(instruction).collect(),
@@ -20,7 +20,7 @@ pub(super) fn actions() -> Vec<Operation> {
             "instructions": [{"program": "counter", "method": "increment", "args_base64": "eyJieSI6Mn0="}],
         })),
         Operation::action(
-            "action:session.close.v1",
+            api::SESSION_CLOSE,
             "Closes a session of the caller; the realm accepts nothing more that is signed for it.",
             GrantNeeded::none(),
             |input: CloseInput| Ok(vec![sys::session_close(input.session)]),
@@ -31,24 +31,24 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// Instructions, in order.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SubmitInput {
+pub struct SubmitInput {
     /// 1 to 256 instructions.
-    instructions: Vec<Instruction>,
+    pub instructions: Vec<Instruction>,
 }
 
 /// One call of one program.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Instruction {
+pub struct Instruction {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// The method.
-    method: String,
+    pub method: String,
     /// The args, in base64, in the encoding that the program reads.
     #[serde(default)]
-    args_base64: String,
+    pub args_base64: String,
 }
 
 /// The outcomes of submitted instructions.
@@ -70,11 +70,11 @@ pub struct Given {
 }
 
 /// Names a session.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct CloseInput {
+pub struct CloseInput {
     /// The session's number, as query:session.list.v1 shows it.
-    session: u64,
+    pub session: u64,
 }
 
 fn instruction((at, input): (usize, Instruction)) -> Result<v1::Instruction> {

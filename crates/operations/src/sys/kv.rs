@@ -2,15 +2,15 @@
 
 mod inputs;
 
+pub use inputs::*;
+
 use super::{
     leases::{Required, step_result},
     only, only_output,
 };
-use crate::{GrantNeeded, Operation, text};
+use crate::{GrantNeeded, Operation, api, text};
 use althing_protocol::{Error, Result, SYS, capsules, sys, v1};
-use inputs::{
-    CasInput, Comparison, Condition, DeleteInput, Expected, Op, PutInput, PutStep, TxnInput,
-};
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -18,7 +18,7 @@ use serde_json::json;
 pub(super) fn actions() -> Vec<Operation> {
     vec![
         Operation::action(
-            "action:kv.put.v1",
+            api::KV_PUT,
             "Writes a key.",
             GrantNeeded::new(SYS, "put").at("key"),
             plan_put,
@@ -26,14 +26,14 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"key": "/notes/first", "value": "hello"})),
         Operation::action(
-            "action:kv.delete.v1",
+            api::KV_DELETE,
             "Deletes a key, if it exists.",
             GrantNeeded::new(SYS, "delete").at("key"),
             plan_delete, deleted,
         )
         .example(json!({"key": "/notes/first"})),
         Operation::action(
-            "action:kv.cas.v1",
+            api::KV_CAS,
             "Writes a key if it is in the expected state, else fails with a conflict.",
             GrantNeeded::new(SYS, "get and put").at("key"),
             |input: CasInput| Ok(vec![sys::compare_and_swap(&compare_and_swap(input)?)]),
@@ -41,7 +41,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"key": "/leader", "expected": {"absent": true}, "value": "desktop"})),
         Operation::action(
-            "action:kv.txn.v1",
+            api::KV_TXN,
             "Runs one list of operations if all conditions hold, else another list; all or nothing.",
             GrantNeeded::new(SYS, "get, put and delete").at("each key"),
             plan_txn,
@@ -53,7 +53,7 @@ pub(super) fn actions() -> Vec<Operation> {
             "failure": [{"get": {"key": "/stock"}}],
         })),
         Operation::action(
-            "action:capsule.write.v1",
+            api::CAPSULE_WRITE,
             "Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it.",
             GrantNeeded::new(SYS, "get, put and delete").at("each key"),
             plan_write,
@@ -235,12 +235,12 @@ fn condition(input: Condition) -> Result<v1::Condition> {
     })
 }
 
-fn op(input: Op) -> Result<v1::Op> {
+fn op(input: Step) -> Result<v1::Op> {
     use v1::op::Op as Wire;
     let op = match input {
-        Op::Put(input) => Wire::Put(put(input)?),
-        Op::Delete(input) => Wire::Delete(v1::Delete { key: input.bytes()? }),
-        Op::Get(input) => Wire::Get(v1::Get { key: input.bytes()? }),
+        Step::Put(input) => Wire::Put(put(input)?),
+        Step::Delete(input) => Wire::Delete(v1::Delete { key: input.bytes()? }),
+        Step::Get(input) => Wire::Get(v1::Get { key: input.bytes()? }),
     };
     Ok(v1::Op { op: Some(op) })
 }

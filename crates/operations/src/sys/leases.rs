@@ -1,7 +1,7 @@
 //! Leases: acquire, renew, release, and the writes that require a lease.
 
 use super::{done, only_output};
-use crate::{GrantNeeded, Operation};
+use crate::{GrantNeeded, Operation, api};
 use althing_protocol::{Error, Result, SYS, leases, v1};
 use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
@@ -14,7 +14,7 @@ pub(super) fn actions() -> Vec<Operation> {
     let grant = || GrantNeeded::new(SYS, leases::HOLD).at("name");
     vec![
         Operation::action(
-            "action:leases.acquire.v1",
+            api::LEASES_ACQUIRE,
             "Takes a name for a time. If the name is held, fails with a conflict.",
             grant(),
             acquire,
@@ -22,7 +22,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"name": "backup", "ttl_us": TTL_US_DEFAULT})),
         Operation::action(
-            "action:leases.renew.v1",
+            api::LEASES_RENEW,
             "Moves the end of a lease ahead. If the lease has ended, fails with a conflict.",
             grant(),
             |HeldInput { name, fence }| Ok(vec![leases::renew(&v1::LeaseHeld { name, fence })]),
@@ -30,7 +30,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"name": "backup", "fence": 42})),
         Operation::action(
-            "action:leases.release.v1",
+            api::LEASES_RELEASE,
             "Ends a lease now, and deletes the keys that are bound to the lease.",
             grant(),
             |HeldInput { name, fence }| Ok(vec![leases::release(&v1::LeaseHeld { name, fence })]),
@@ -41,26 +41,26 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// The name to take.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AcquireInput {
+pub struct AcquireInput {
     /// The name.
-    name: String,
+    pub name: String,
     /// The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s.
-    ttl_us: Option<u64>,
+    pub ttl_us: Option<u64>,
     /// Tells people which process holds the name.
     #[serde(default)]
-    note: String,
+    pub note: String,
 }
 
 /// A lease of the caller.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct HeldInput {
+pub struct HeldInput {
     /// The name.
-    name: String,
+    pub name: String,
     /// The fence that came with the lease.
-    fence: u64,
+    pub fence: u64,
 }
 
 /// One key's hold on a name.

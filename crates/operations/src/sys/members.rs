@@ -1,10 +1,10 @@
 //! Members: inviting, changing, removing. A node joins with its own words, not through these.
 
 use super::done;
-use crate::{GrantNeeded, Operation, text};
+use crate::{GrantNeeded, Operation, api, descriptor::plain_enum, text};
 use althing_protocol::{Result, SYS, sys, v1};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ pub(super) fn actions() -> Vec<Operation> {
     let key = "00".repeat(32);
     vec![
         Operation::action(
-            "action:member.invite.v1",
+            api::MEMBER_INVITE,
             "Lets one machine join the realm: the machine that has the secret half of a key.",
             GrantNeeded::new(SYS, "member_invite"),
             |input: InviteInput| Ok(vec![sys::member_invite(&invite(input)?)]),
@@ -20,7 +20,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"invite": key, "role": "voter", "expires_us": 4_102_444_800_000_000_u64})),
         Operation::action(
-            "action:member.uninvite.v1",
+            api::MEMBER_UNINVITE,
             "Withdraws an unused invitation.",
             GrantNeeded::new(SYS, "member_uninvite"),
             |input: UninviteInput| {
@@ -30,7 +30,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"invite": key})),
         Operation::action(
-            "action:member.set.v1",
+            api::MEMBER_SET,
             "Changes role, leader priority, address or given labels of a member; fields left out \
              do not change.",
             GrantNeeded::new(SYS, "member_set"),
@@ -39,7 +39,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"id": 2, "role": "learner", "priority": 50, "given": {"rack": "2"}})),
         Operation::action(
-            "action:member.remove.v1",
+            api::MEMBER_REMOVE,
             "Ends a membership for good; to come back, the machine needs a new invitation and a new key.",
             GrantNeeded::new(SYS, "member_remove"),
             |input: RemoveInput| Ok(vec![sys::member_remove(input.id)]),
@@ -50,56 +50,60 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// An invitation.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct InviteInput {
+pub struct InviteInput {
     /// Public half of a key made for this invitation, in hexadecimal. The secret half goes into
     /// the join token only.
-    invite: String,
+    pub invite: String,
     /// The machine's role in the realm.
-    role: Role,
+    pub role: Role,
     /// When the invitation ends, in microseconds since the Unix epoch.
-    expires_us: u64,
+    pub expires_us: u64,
 }
 
 /// Names an invitation.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct UninviteInput {
+pub struct UninviteInput {
     /// The invitation's public key, in hexadecimal, as query:member.list.v1 shows it.
-    invite: String,
+    pub invite: String,
 }
 
 /// Changes of a member.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SetInput {
+pub struct SetInput {
     /// The member's number, as query:member.list.v1 shows it.
-    id: u64,
+    pub id: u64,
     /// Whether the member votes.
-    role: Option<Role>,
+    pub role: Option<Role>,
     /// Leader priority. Of the voters that can lead, the voter with the highest number leads.
-    priority: Option<u32>,
+    pub priority: Option<u32>,
     /// HOST:PORT at which other members reach this member, until the member reports another one.
     /// Empty: other members cannot reach it.
-    address: Option<String>,
+    pub address: Option<String>,
     /// All labels that people give the member, by name. They override the labels that the member
     /// reports.
-    given: Option<BTreeMap<String, String>>,
+    pub given: Option<BTreeMap<String, String>>,
 }
 
 /// Names a member.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RemoveInput {
+pub struct RemoveInput {
     /// The member's number, as query:member.list.v1 shows it.
-    id: u64,
+    pub id: u64,
 }
 
-#[derive(Clone, Copy, Deserialize, JsonSchema)]
+/// The role of a member.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-enum Role {
+#[schemars(transform = plain_enum)]
+pub enum Role {
+    /// The member votes.
     Voter,
+    /// The member only follows the log.
     Learner,
 }
 

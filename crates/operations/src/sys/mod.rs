@@ -11,11 +11,12 @@ mod members;
 mod programs;
 mod semantics;
 
-pub use grants::AddOutput;
-pub use instructions::{Given, SubmitOutput};
-pub use kv::{DeleteOutput, OpOutput, Pair, PutOutput, TxnOutput};
-pub use leases::ShownLease;
-pub use programs::{CallOutput, Emitted, RemoveOutput};
+pub use grants::*;
+pub use instructions::*;
+pub use kv::*;
+pub use leases::*;
+pub use members::*;
+pub use programs::*;
 pub use semantics::SwitchInput;
 
 use crate::Operation;

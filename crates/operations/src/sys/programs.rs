@@ -1,7 +1,7 @@
 //! Programs: stage, activate, call, and what manages them.
 
 use super::{done, only, only_output, output};
-use crate::{GrantNeeded, Operation, text};
+use crate::{GrantNeeded, Operation, api, descriptor::without_default, text};
 use althing_protocol::{Error, Result, SYS, capsules, sys, v1};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use schemars::JsonSchema;
@@ -13,7 +13,7 @@ pub(super) fn actions() -> Vec<Operation> {
     let on_program = |method: &str| GrantNeeded::new(SYS, method).at("program");
     vec![
         Operation::action(
-            "action:program.stage.v1",
+            api::PROGRAM_STAGE,
             "Makes an uploaded image the next version of a program; the first caller to do so owns it.",
             on_program("stage"),
             |input: StageInput| Ok(vec![sys::stage(&stage(input)?)]),
@@ -24,7 +24,7 @@ pub(super) fn actions() -> Vec<Operation> {
             "manifest": {"version": "0.1.0", "description": "Counts."},
         })),
         Operation::action(
-            "action:program.activate.v1",
+            api::PROGRAM_ACTIVATE,
             "Switches a program to its staged image, from this entry on.",
             on_program("activate"),
             |input: ActivateInput| {
@@ -35,7 +35,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"program": "counter", "image": image})),
         Operation::action(
-            "action:program.rollback.v1",
+            api::PROGRAM_ROLLBACK,
             "Switches a program back to an earlier image, from this entry on.",
             on_program("rollback"),
             |input: RollbackInput| Ok(vec![sys::rollback(&rollback(input)?)]),
@@ -43,7 +43,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"program": "counter"})),
         Operation::action(
-            "action:program.disable.v1",
+            api::PROGRAM_DISABLE,
             "Makes a program refuse calls and queries until it is enabled.",
             on_program("disable"),
             |input: ProgramInput| Ok(vec![sys::disable(input.program)]),
@@ -51,7 +51,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"program": "counter"})),
         Operation::action(
-            "action:program.enable.v1",
+            api::PROGRAM_ENABLE,
             "Lets a disabled program run again.",
             on_program("enable"),
             |input: ProgramInput| Ok(vec![sys::enable(input.program)]),
@@ -59,7 +59,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"program": "counter"})),
         Operation::action(
-            "action:program.remove.v1",
+            api::PROGRAM_REMOVE,
             "Deletes up to 10,000 keys of a disabled program; with its last key, the program too.",
             on_program("remove"),
             |input: ProgramInput| Ok(vec![sys::remove(input.program)]),
@@ -71,7 +71,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"program": "counter"})),
         Operation::action(
-            "action:program.rules.v1",
+            api::PROGRAM_RULES,
             "Changes the owner, role or publishers of a program; fields left out do not change.",
             on_program("program_rules"),
             |input: RulesInput| Ok(vec![sys::program_rules(&rules(input)?)]),
@@ -79,7 +79,7 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"program": "counter", "role": "deployer", "publishers": [image]})),
         Operation::action(
-            "action:program.call.v1",
+            api::PROGRAM_CALL,
             "Calls a method of a program.",
             GrantNeeded::new("{program}", "{method}"),
             |input: CallInput| Ok(vec![call(input)?]),
@@ -90,64 +90,59 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// An image, and the program that gets it.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct StageInput {
+pub struct StageInput {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// BLAKE3 of the component, in hexadecimal. Upload the component first.
-    image: String,
+    pub image: String,
     /// Version, description and limits of the package.
     #[serde(default)]
     #[schemars(transform = without_default)]
-    manifest: v1::Manifest,
+    pub manifest: v1::Manifest,
     /// A publisher's signature. A program that has publishers requires it.
-    signature: Option<Signature>,
-}
-
-/// If a schema names a default, the generator of the TypeScript client makes the field required.
-fn without_default(schema: &mut schemars::Schema) {
-    schema.remove("default");
+    pub signature: Option<Signature>,
 }
 
 /// A publisher's signature over the program's id, the image and the version, as `althing sign`
 /// makes it.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Signature {
+pub struct Signature {
     /// The publisher's public key, in hexadecimal.
-    publisher: String,
+    pub publisher: String,
     /// 64 bytes, in hexadecimal.
-    signature: String,
+    pub signature: String,
 }
 
 /// The staged image of a program.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ActivateInput {
+pub struct ActivateInput {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// BLAKE3 of the component, in hexadecimal.
-    image: String,
+    pub image: String,
 }
 
 /// A program, and the version to go back to.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RollbackInput {
+pub struct RollbackInput {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// BLAKE3 of the image of a kept version, in hexadecimal. Default: the version that was active
     /// before the current one.
-    image: Option<String>,
+    pub image: Option<String>,
 }
 
 /// Names a program.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ProgramInput {
+pub struct ProgramInput {
     /// The program's id.
-    program: String,
+    pub program: String,
 }
 
 /// One round of the removal of a program.
@@ -164,35 +159,35 @@ pub struct RemoveOutput {
 }
 
 /// The owner, role and publishers of a program.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RulesInput {
+pub struct RulesInput {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// Public key of the new owner, in hexadecimal.
-    owner: Option<String>,
+    pub owner: Option<String>,
     /// The role whose members may manage the program like its owner. Empty: no role.
-    role: Option<String>,
+    pub role: Option<String>,
     /// Public keys of at most 16 publishers, in hexadecimal. One of them must have signed each new
     /// image. Empty: images need no signature.
-    publishers: Option<Vec<String>>,
+    pub publishers: Option<Vec<String>>,
 }
 
 /// A call. Without args and args_base64 the args are empty.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct CallInput {
+pub struct CallInput {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// The method.
-    method: String,
+    pub method: String,
     /// The args, as any JSON. The program gets the JSON text.
-    args: Option<Value>,
+    pub args: Option<Value>,
     /// The args, as bytes in base64.
-    args_base64: Option<String>,
+    pub args_base64: Option<String>,
     /// The capsules that the contract may open: paths, or ids of held capsules. With this field, even if
     /// the list is empty, the contract may also write capsules.
-    capsules: Option<Vec<String>>,
+    pub capsules: Option<Vec<String>>,
 }
 
 /// The result of a call.

@@ -1,16 +1,16 @@
 //! The switch to a higher number of the semantics.
 
 use super::done;
-use crate::{GrantNeeded, Operation};
+use crate::{GrantNeeded, Operation, api};
 use althing_protocol::{SYS, sys};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 pub(super) fn actions() -> Vec<Operation> {
     vec![
         Operation::action(
-            "action:semantics.raise.v1",
+            api::SEMANTICS_RAISE,
             "Switches the realm to a higher number of the semantics, which older binaries cannot run.",
             GrantNeeded::new(SYS, "semantics"),
             |input: SwitchInput| Ok(vec![sys::semantics(input.to, input.anyway)]),
@@ -21,7 +21,7 @@ pub(super) fn actions() -> Vec<Operation> {
 }
 
 /// A switch of the semantics.
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SwitchInput {
     /// The new number. It must be higher than the number in force.

@@ -9,11 +9,11 @@ use crate::{
     workspace::disk_error,
 };
 use althing_client::{Bytes, Client, Upload};
-use althing_operations::{Freshness, text::decode_base64};
+use althing_operations::{Freshness, Op, text::decode_base64};
 use althing_protocol::{Kind, Result, v1};
 use futures::{Stream, stream};
-use serde::{Deserialize, de::DeserializeOwned};
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::json;
 use std::{fs::File, os::unix::fs::FileExt as _, path::Path, sync::Arc, time::Duration};
 use tokio::io::AsyncWriteExt as _;
 
@@ -44,12 +44,12 @@ struct Unsigned {
 
 #[derive(Deserialize)]
 struct Txn {
-    success: Vec<Op>,
+    success: Vec<Step>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum Op {
+enum Step {
     Put { key: String, value_base64: String },
 }
 
@@ -59,8 +59,12 @@ impl Attempt {
         Freshness::AtLeast(self.held.fence)
     }
 
-    pub(crate) async fn query<T: DeserializeOwned>(&self, query: &str, input: Value) -> Result<T> {
-        let request = |client| ask(client, query, input.clone(), self.freshness());
+    pub(crate) async fn query<I: Serialize, O: DeserializeOwned>(
+        &self,
+        query: Op<I, O>,
+        input: &I,
+    ) -> Result<O> {
+        let request = |client| ask(client, query, input, self.freshness());
         self.unless_halted(self.worker.link.persist(OUTAGE_MAX, request)).await
     }
 
@@ -87,7 +91,7 @@ impl Attempt {
         for ((path, file), size) in files.into_iter().zip(sizes) {
             let txn = self.store(&Upload::new(&path, false), &Arc::new(file), size).await;
             let txn = txn.map_err(|error| error.at(format!("writing {path}")))?;
-            for Op::Put { key, value_base64 } in txn.success {
+            for Step::Put { key, value_base64 } in txn.success {
                 keys.insert(key, decode_base64("record", &value_base64)?);
             }
         }
@@ -123,7 +127,8 @@ impl Attempt {
         node.append(upload, 0, |offset| pieces(Arc::clone(file), offset, size)).await?;
         let path = upload.path.clone();
         let input = json!({ "path": path, "upload": upload.name, "size": size, "sign": true });
-        let sealed = ask(Arc::clone(&node), "action:capsule.put.v1", input, self.freshness()).await;
+        let sealed =
+            ask(Arc::clone(&node), "action:capsule.put.v1".into(), &input, self.freshness()).await;
         let Sealed { unsigned } = sealed.map_err(|error| match error.kind {
             // The node started anew, or the policy changed. Another upload mends both.
             Kind::Conflict => error.retry_after_ms(0),

@@ -12,7 +12,7 @@ use crate::submit::submit;
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, Need, PublicKey, Result, SYS, SecretKey, v1};
 use althing_realm::Realm;
-use althing_state::{Order, View};
+use althing_state::View;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -129,7 +129,7 @@ impl Claim {
 /// The names that are taken. It looks at one key of each node.
 pub(crate) fn claims(view: &View) -> Result<BTreeMap<String, Claim>> {
     let (mut claims, mut start) = (BTreeMap::new(), HISTORY.to_owned());
-    while let Some(key) = store::end(view, HISTORY, &start, Order::Ascending)? {
+    while let Some(key) = store::first(view, HISTORY, &start)? {
         let key = String::from_utf8_lossy(&key).into_owned();
         let rest = key.strip_prefix(HISTORY).unwrap_or_default();
         let Some((name, _)) = rest.split_once('/') else {

@@ -7,13 +7,13 @@ use crate::run::{self, Head, Item, Point, Row, Run};
 use crate::series::{DAY_US, HISTORY, HOUR_US, Level, MINUTE_US, Series};
 use crate::store;
 use crate::varint::Damaged;
-use althing_operations::{Context, GrantNeeded, Need, Operation};
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{
     Realm,
     access::{ReadCheck, is_private},
 };
-use althing_state::{Order, View};
+use althing_state::View;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -61,28 +61,24 @@ pub struct HistoryOutput {
     pub max: Vec<Option<f64>>,
 }
 
-pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let realm = Arc::clone(realm);
-    vec![
-        Operation::query(
-            api::READINGS_HISTORY,
-            "Gives the history of a series as so many values as a chart has room for.",
-            GrantNeeded::new(SYS, "list").at("series"),
-            |input: &HistoryInput| {
-                let series: Series = input.series.parse()?;
-                Ok(Need::new(SYS, "list").at(series.history().trim_end_matches('/')))
-            },
-            move |context, input: HistoryInput| {
-                let realm = Arc::clone(&realm);
-                async move {
-                    let view = realm.view(context.read).await?;
-                    check_is_open(&realm, &context, &input.series.parse()?)?;
-                    store::blocking(move || history(&view, &input, store::now_us())).await
-                }
-            },
-        )
-        .example(json!({"series": "kitchen/bme680/temperature", "points": 100})),
-    ]
+pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
+    Operation::query(
+        api::READINGS_HISTORY,
+        "Gives the history of a series as so many values as a chart has room for.",
+        GrantNeeded::new(SYS, "list").at("series"),
+        |input: &HistoryInput| Ok(need("list", &input.series.parse()?)),
+        with(realm, |realm, context, input: HistoryInput| async move {
+            let view = realm.view(context.read).await?;
+            check_is_open(&realm, &context, &input.series.parse()?)?;
+            store::blocking(move || history(&view, &input, store::now_us())).await
+        }),
+    )
+    .example(json!({"series": "kitchen/bme680/temperature", "points": 100}))
+}
+
+/// The grant for `method` on the history of `series`.
+pub(crate) fn need(method: &str, series: &Series) -> Need {
+    Need::new(SYS, method).at(series.history().trim_end_matches('/'))
 }
 
 /// The history of a series is as private as its newest reading.
@@ -201,7 +197,7 @@ impl Reader<'_> {
     /// The values of `level`; where they are deleted by now, those of the next coarser one.
     fn level(&mut self, level: Level, from_us: u64, to_us: u64) -> Result<Vec<Stretch>> {
         let prefix = level.prefix(self.series);
-        let first = store::end(self.view, &prefix, &prefix, Order::Ascending)?;
+        let first = store::first(self.view, &prefix, &prefix)?;
         let begin_us = first.and_then(|key| Level::begin_us(&key)).unwrap_or(u64::MAX);
         let mut stretches = match level.coarser() {
             Some(coarser) if begin_us > from_us => {

@@ -8,8 +8,8 @@ use crate::measurement::{AHEAD_US_MAX, INTERVAL_US, UNIT_BYTES_MAX};
 use crate::newest::Reading;
 use crate::run::{Head, Row};
 use crate::series::{HOUR_US, MINUTE_US, Series, shown};
-use crate::{api, store, submit};
-use althing_operations::{Context, Freshness, GrantNeeded, Need, Operation};
+use crate::{api, history, store, submit};
+use althing_operations::{Context, Freshness, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::Realm;
 use schemars::JsonSchema;
@@ -70,13 +70,12 @@ struct Values {
 }
 
 pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
     Operation::local_action(
         api::READINGS_IMPORT,
         "Adds past values to the history of a series. Values that are there stay as they are.",
         GrantNeeded::new(SYS, "put").at("series"),
-        |input: &ImportInput| Ok(history_need("put", &input.series.parse()?)),
-        move |context, input: ImportInput| import(Arc::clone(&realm), context, input),
+        |input: &ImportInput| Ok(history::need("put", &input.series.parse()?)),
+        with(realm, import),
     )
     .example(json!({
         "series": "cellar/logger/temperature", "unit": "°C", "interval_us": 600_000_000,
@@ -84,14 +83,10 @@ pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
     }))
 }
 
-fn history_need(method: &str, series: &Series) -> Need {
-    Need::new(SYS, method).at(series.history().trim_end_matches('/'))
-}
-
 async fn import(realm: Arc<Realm>, context: Context, input: ImportInput) -> Result<Imported> {
     let values = input.checked(store::now_us())?;
     // All grants first: an import must not end half done for lack of the last one.
-    context.allow(&history_need("get", &values.series)).await?;
+    context.allow(&history::need("get", &values.series)).await?;
     for method in ["get", "put"] {
         context.allow(&Need::new(SYS, method).at(values.series.newest_key())).await?;
     }

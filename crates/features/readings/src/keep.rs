@@ -3,10 +3,10 @@
 use crate::api;
 use crate::series::{DAY_US, HISTORY, Level, Series};
 use crate::store::{self, Write};
-use althing_operations::{GrantNeeded, Need, Nothing, Operation};
+use althing_operations::{GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS, sys, v1};
 use althing_realm::Realm;
-use althing_state::{Order, View};
+use althing_state::View;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -46,13 +46,12 @@ pub struct KeepOutput {
 }
 
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let realm = Arc::clone(realm);
     vec![
         Operation::action(
             api::READINGS_KEEP,
             "Says for how many days the history of readings is kept.",
             GrantNeeded::new(SYS, "put"),
-            |keep: Keep| plan(keep),
+            plan,
             |outcomes: &[v1::Outcome]| {
                 Ok(KeepOutput { index: outcomes.first().map_or(0, |outcome| outcome.index) })
             },
@@ -63,10 +62,10 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Tells for how many days the history of readings is kept.",
             GrantNeeded::new(SYS, "get"),
             |_: &Nothing| Ok(Need::new(SYS, "get").at(KEY)),
-            move |context, _: Nothing| {
-                let realm = Arc::clone(&realm);
-                async move { Keep::read(&realm.view(context.read).await?) }
-            },
+            with(
+                realm,
+                |realm, context, _| async move { Keep::read(&realm.view(context.read).await?) },
+            ),
         )
         .example(json!({})),
     ]
@@ -109,7 +108,7 @@ impl Keep {
                 let oldest_us = now_us.saturating_sub(u64::from(days) * DAY_US);
                 let prefix = level.prefix(&series);
                 let mut start = prefix.clone();
-                while let Some(key) = store::end(view, &prefix, &start, Order::Ascending)? {
+                while let Some(key) = store::first(view, &prefix, &start)? {
                     let begin_us = Level::begin_us(&key).unwrap_or(u64::MAX);
                     let is_over = begin_us.saturating_add(level.key_us()) <= oldest_us;
                     if !is_over || writes.len() == DELETED_MAX {
@@ -129,7 +128,7 @@ impl Keep {
 pub(crate) fn series_of(view: &View, node: &str) -> Result<Vec<Series>> {
     let prefix = format!("{HISTORY}{node}/");
     let (mut found, mut start) = (Vec::new(), prefix.clone());
-    while let Some(key) = store::end(view, &prefix, &start, Order::Ascending)? {
+    while let Some(key) = store::first(view, &prefix, &start)? {
         let Ok(text) = String::from_utf8(key) else { break };
         let rest = text.strip_prefix(HISTORY).unwrap_or_default();
         let parts: Vec<&str> = rest.splitn(4, '/').collect();

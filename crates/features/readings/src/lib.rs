@@ -68,9 +68,7 @@ use std::sync::Arc;
 
 /// Everything that can be done with readings.
 pub fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let mut all = list::operations(realm);
-    all.extend(history::operations(realm));
-    all.push(import::operation(realm));
+    let mut all = vec![list::operation(realm), history::operation(realm), import::operation(realm)];
     all.extend(keep::operations(realm));
     all
 }

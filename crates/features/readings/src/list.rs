@@ -4,7 +4,7 @@ use crate::api;
 use crate::newest::{Newest, Reading};
 use crate::series::{READINGS, Series, is_name, shown};
 use crate::store;
-use althing_operations::{Freshness, GrantNeeded, Need, Operation};
+use althing_operations::{Freshness, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{
     Realm,
@@ -42,25 +42,19 @@ pub fn need(series: &str) -> Need {
     Need::new(SYS, "list").at(format!("{READINGS}{series}").trim_end_matches('/'))
 }
 
-pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let realm = Arc::clone(realm);
-    vec![
-        Operation::query(
-            api::READINGS_LIST,
-            "Lists the newest reading of each series.",
-            GrantNeeded::new(SYS, "list").at("prefix"),
-            |input: &ListInput| input.prefix().map(need),
-            move |context, input: ListInput| {
-                let realm = Arc::clone(&realm);
-                async move {
-                    let view = realm.view(context.read).await?;
-                    let check = ReadCheck::of(&realm, &context, need(input.prefix()?))?;
-                    store::blocking(move || all(&view, &check, input.prefix()?)).await
-                }
-            },
-        )
-        .example(json!({"prefix": "kitchen"})),
-    ]
+pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
+    Operation::query(
+        api::READINGS_LIST,
+        "Lists the newest reading of each series.",
+        GrantNeeded::new(SYS, "list").at("prefix"),
+        |input: &ListInput| input.prefix().map(need),
+        with(realm, |realm, context, input: ListInput| async move {
+            let view = realm.view(context.read).await?;
+            let check = ReadCheck::of(&realm, &context, need(input.prefix()?))?;
+            store::blocking(move || all(&view, &check, input.prefix()?)).await
+        }),
+    )
+    .example(json!({"prefix": "kitchen"}))
 }
 
 impl ListInput {

@@ -1,8 +1,7 @@
 //! Reads keys of `sys` from a view, and packs writes into transactions.
 
 use althing_protocol::{Error, Result, SYS, limits, sys, v1};
-use althing_state::{Order, Range, View};
-use std::fmt::Display;
+use althing_state::View;
 use std::ops::Bound;
 
 pub(crate) use althing_realm::{
@@ -16,16 +15,11 @@ const TXN_BYTES_MAX: usize = limits::INSTRUCTION_BYTES_MAX - (32 << 10);
 /// What a write takes beside its key and value, in bytes.
 const OP_BYTES: usize = 64;
 
-fn failed(error: impl Display) -> Error {
-    Error::internal(format!("reading the state: {error}"))
-}
-
-/// The first key that begins with `prefix` and is not before `start`, or the last one.
-pub(crate) fn end(view: &View, prefix: &str, start: &str, order: Order) -> Result<Option<Vec<u8>>> {
-    let start = Bound::Included(start.as_bytes());
-    let range = Range { start, order, ..Range::of_prefix(prefix.as_bytes()) };
-    let page = view.range(SYS, range, 1, 0).map_err(failed)?;
-    Ok(page.pairs.into_iter().next().map(|(key, _)| key))
+/// The first key that begins with `prefix` and is not before `start`.
+pub(crate) fn first(view: &View, prefix: &str, start: &str) -> Result<Option<Vec<u8>>> {
+    let page = view.scan(SYS, Bound::Included(start.as_bytes()), prefix.as_bytes(), 1, 0);
+    let mut page = page.map_err(|error| Error::internal(format!("reading the state: {error}")))?;
+    Ok(page.pairs.pop().map(|(key, _)| key))
 }
 
 /// A write, which may depend on the entry that changed the key last.
@@ -78,9 +72,8 @@ fn add(txn: &mut v1::Txn, Write { key, value, after }: Write) {
             target: Some(v1::condition::Target::Modify(after)),
         });
     }
-    let op = match value {
-        Some(value) => v1::op::Op::Put(v1::Put { key, value }),
-        None => v1::op::Op::Delete(v1::Delete { key }),
-    };
-    txn.success.push(v1::Op { op: Some(op) });
+    txn.success.push(match value {
+        Some(value) => v1::Op::put(key, value),
+        None => v1::Op::delete(key),
+    });
 }

@@ -4,7 +4,7 @@ use super::store::{self, CommandStore, Record, Taken};
 use super::{CommandState, Obey, REASON_CHARS_MAX, Report};
 use crate::time_of_entry;
 use althing_operations::{Freshness, text::on_one_line};
-use althing_protocol::{Error, Result, limits};
+use althing_protocol::{Error, Result, limits, v1};
 use althing_readings::transfer::claim;
 use althing_realm::blocking;
 use std::convert::Infallible;
@@ -129,7 +129,7 @@ impl CommandStore {
             newest_first.filter(|(place, record)| *place >= RECORDS_MAX || is_old(record))
         });
         let old: Vec<_> =
-            old.map(|(_, it)| store::delete(&store::record_key(&it.node, it.id))).collect();
+            old.map(|(_, it)| v1::Op::delete(store::record_key(&it.node, it.id))).collect();
         for some in old.chunks(limits::TXN_OPS_MAX) {
             self.change(None, some.to_vec()).await?;
         }

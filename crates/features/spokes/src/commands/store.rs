@@ -161,7 +161,7 @@ impl CommandStore {
         let Waiting { node, id, asked } = waiting.clone();
         let key = key(&node, &asked.command.device());
         let record = put(&Record { node, id, asked, sent_us, state, reason });
-        self.change(Some((&key, id)), vec![delete(&key), record]).await
+        self.change(Some((&key, id)), vec![v1::Op::delete(key.as_str()), record]).await
     }
 
     /// Records the result of a command that was taken for `node`. A second report changes nothing.
@@ -207,11 +207,5 @@ impl CommandStore {
 }
 
 fn put(record: &Record) -> v1::Op {
-    let key = record_key(&record.node, record.id).into_bytes();
-    let value = serde_json::to_vec(record).unwrap_or_default();
-    v1::Op { op: Some(v1::op::Op::Put(v1::Put { key, value })) }
-}
-
-pub(super) fn delete(key: &str) -> v1::Op {
-    v1::Op { op: Some(v1::op::Op::Delete(v1::Delete { key: key.into() })) }
+    v1::Op::put(record_key(&record.node, record.id), serde_json::to_vec(record).unwrap_or_default())
 }

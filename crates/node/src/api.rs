@@ -10,6 +10,8 @@ pub use crate::{
 pub use althing_drivers::api as drivers;
 pub use althing_operations::jobs::JobTypes;
 pub use althing_readings::api as readings;
+pub use althing_realm::api as realm;
+pub use althing_s3::api as s3;
 pub use althing_spokes::api as spokes;
 
 use althing_operations::{Nothing, Op};

@@ -2,17 +2,17 @@
 
 use crate::{
     BucketOptions, care,
-    catalog::Catalog,
     change::Pending,
     decide::Decisions,
     derive::{Cache, Chains},
     keys::Keyring,
+    records::Records,
     store::Store,
     tasks::Tasks,
     uploads::Uploads,
 };
 use althing_protocol::{Result, SecretKey};
-use althing_realm::{Freshness, Realm, View, blocking_with};
+use althing_realm::{Freshness, Realm, View};
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 /// The settings of one node.
@@ -45,12 +45,11 @@ pub struct Options {
 /// The capsules of a realm, on one node. Only the methods that take a context check the caller's grants.
 pub struct Capsules {
     pub(crate) realm: Arc<Realm>,
-    pub(crate) node: SecretKey,
     pub(crate) options: Options,
     pub(crate) tasks: Tasks,
     pub(crate) keyring: Arc<Keyring>,
     pub(crate) store: Arc<Store>,
-    pub(crate) catalog: Catalog,
+    pub(crate) records: Arc<Records>,
     pub(crate) care: care::Care,
     pub(crate) chains: Chains,
     pub(crate) decisions: Decisions,
@@ -66,7 +65,7 @@ pub struct Capsules {
 }
 
 althing_realm::prove_send_sync! { Capsules {
-    realm, node, options, tasks, keyring, store, catalog, care, chains, decisions, cache, uploads, pending,
+    realm, options, tasks, keyring, store, records, care, chains, decisions, cache, uploads, pending,
     collecting, filling_trash, making_room,
 } }
 
@@ -79,10 +78,11 @@ impl Capsules {
         let tasks = Tasks::default();
         let store = Arc::new(Store::open(Arc::clone(realm), tasks.clone(), &options)?);
         let spare = store.local_chunks.disk.spare_keys();
+        let keyring = Arc::new(Keyring::new(Arc::clone(realm), node.clone(), spare));
+        let records =
+            Arc::new(Records::new(Arc::clone(realm), Arc::clone(&keyring), node, tasks.clone()));
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
-            keyring: Arc::new(Keyring::new(Arc::clone(realm), node.clone(), spare)),
-            catalog: Catalog::default(),
             care: care::Care::new(&options),
             chains: Chains::new(options.chains_max),
             cache: Arc::new(Cache::new(Arc::clone(&store.local_chunks.disk), options.cache_bytes)),
@@ -92,10 +92,11 @@ impl Capsules {
             collecting: tokio::sync::Mutex::default(),
             filling_trash: tokio::sync::Mutex::default(),
             making_room: tokio::sync::Mutex::default(),
-            node,
             options,
             tasks,
+            keyring,
             store,
+            records,
         });
         realm.attach(Arc::<Self>::downgrade(&capsules));
         if !realm.observes() {
@@ -125,7 +126,6 @@ impl Capsules {
         read: Freshness,
         look: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        let view = self.realm.view(read).await?;
-        blocking_with(self, move |this| look(this, &view)).await
+        self.records.look_with(self, read, look).await
     }
 }

@@ -202,7 +202,7 @@ impl Capsules {
     /// # Errors
     /// As [`commit`](Self::commit).
     pub async fn commit_as_node(&self, change: Change) -> Result<()> {
-        change.submit_as(&self.realm, &self.node).await
+        self.records.commit(change).await
     }
 
     /// Commits a change, or hands it to a client that signs with its own key.

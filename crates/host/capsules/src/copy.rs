@@ -38,7 +38,7 @@ impl Capsules {
             let attributes = Attributes { content_type, metadata: details.metadata, etag };
             target.announced.size = Some(record.size());
             target.announced.attributes = attributes.clone();
-            let received = self.store_for(target, self.original(&source, WHOLE)).await?;
+            let received = self.store_for(target, source.original(&self.store, WHOLE)).await?;
             self.seal(context, &received, attributes).await?
         } else {
             target.write(&record)?.holding(self.store.ledger.hold(&record.links))
@@ -92,7 +92,7 @@ impl Capsules {
         path::check_is_for_capsules(&path)?;
         access::allow_preparing(context, "delete", &path).await?;
         let removal = self.look(Freshness::Linearizable, move |this, view| {
-            this.require(view, &path)?;
+            this.records.require(view, &path)?;
             mount::check_is_writable(view, &path)?;
             Ok(attached::removal(view, &path)?.delete(&path))
         });

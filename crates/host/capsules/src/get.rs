@@ -8,10 +8,11 @@ use crate::{
     keys::Keys,
     mount, path,
     record::Record,
+    store::Store,
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{Freshness, View, blocking_with, kv};
+use althing_realm::{View, blocking_with};
 use althing_transforms::Trigger;
 use futures::{StreamExt, TryStreamExt, stream};
 use schemars::JsonSchema;
@@ -155,6 +156,11 @@ impl Found {
         self.result.map_or_else(|| self.record.details.hash.clone(), |result| result.to_string())
     }
 
+    /// The stored bytes in `range`. No transform runs.
+    pub(crate) fn original(&self, store: &Arc<Store>, range: Range<u64>) -> Body {
+        store.read(&self.keys, &self.record.links, range)
+    }
+
     /// The same capsule without its `on-read` transforms.
     pub(crate) async fn raw(self, context: &Context) -> Result<Self> {
         if self.result.is_some() {
@@ -177,7 +183,7 @@ impl Capsules {
         context.allow(&need("get", &path)).await?;
         let looked = self.look(context.read, move |this, view| {
             let live = mount::of(view, &path)?.and_then(|mount| mount::live(&mount, &path));
-            Ok((live, this.require(view, &path)))
+            Ok((live, this.records.require(view, &path)))
         });
         let (live, found) = looked.await?;
         // Before `not-found`, which would tell the names in a snapshot.
@@ -203,8 +209,8 @@ impl Capsules {
         context: &Context,
         id: Uuid,
     ) -> Result<Vec<String>> {
-        self.catch_up(context.read).await?;
-        let find = move |this: &Self| Ok(this.catalog.index().paths_of(id));
+        self.records.catch_up(context.read).await?;
+        let find = move |this: &Self| Ok(this.records.index().paths_of(id));
         let paths = blocking_with(self, find).await?.into_iter().map(|path| path.to_string());
         Ok(paths.filter(|it| !path::is_reserved(it) && access::may(context, "get", it)).collect())
     }
@@ -236,42 +242,9 @@ impl Capsules {
         started(allowed.boxed()).await
     }
 
-    pub(crate) fn original(&self, found: &Found, range: Range<u64>) -> Body {
-        self.store.read(&found.keys, &found.record.links, range)
-    }
-
     /// The capsule at `path`, if there is one. Blocks.
     pub fn find(&self, view: &View, path: &str) -> Result<Option<Found>> {
-        if let Some(mount) = mount::of(view, path)? {
-            return self.find_mounted(view, &mount, path);
-        }
-        let Some(stored) = kv::get(view, path)? else { return Ok(None) };
-        let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
-        let Some(record) = Record::open(&keys, path.as_bytes(), &stored.value)? else {
-            return Ok(None);
-        };
-        Found::new(view, keys, path, record, stored.modify, Rule::of(view, path)?).map(Some)
-    }
-
-    /// The capsule at `path` in a state that is as fresh as `read`, if there is one. No grant is checked.
-    pub(crate) async fn fetch(
-        self: &Arc<Self>,
-        read: Freshness,
-        path: &str,
-    ) -> Result<Option<Found>> {
-        let path = path.to_owned();
-        self.look(read, move |this, view| this.find(view, &path)).await
-    }
-
-    /// The capsule at `path`, or `not-found`. Blocks.
-    pub(crate) fn require(&self, view: &View, path: &str) -> Result<Found> {
-        self.find(view, path)?.ok_or_else(|| {
-            let fault = match kv::get(view, path) {
-                Ok(Some(_)) => "the key holds plain bytes; use `althing kv` for it",
-                _ => "does not exist; `althing capsule list` shows the capsules",
-            };
-            Error::not_found(format!("capsule {path}: {fault}"))
-        })
+        self.records.find(view, path)
     }
 }
 

@@ -95,6 +95,6 @@ impl Capsules {
     /// # Errors
     /// When this node lacks the realm keys.
     pub async fn kept(self: &Arc<Self>, path: &str, read: Freshness) -> Result<Option<Body>> {
-        Ok(self.fetch(read, path).await?.map(|found| self.original(&found, WHOLE)))
+        Ok(self.records.fetch(read, path).await?.map(|found| found.original(&self.store, WHOLE)))
     }
 }

@@ -6,9 +6,10 @@
 //!   put:  body ─> on-write transforms ─> store ─> record, sealed ─> change, signed by the caller's key
 //!   get:  record ─> store ─> derive: on-read transforms, cache ─> body
 //!
-//!   put, uploads, copy, change    writes          get, list, catalog    reads
+//!   put, uploads, copy, change    writes          get, list             reads
 //!   rule, pin                     policies        keys, secrets         the realm keys
 //!   record, chunk                 stored bytes    wire, serve           messages between nodes
+//!   records/                      the records in the state, and their catalog
 //!   store/                        chunks          care/                 repair, moves, scrub, gc
 //!   trash/                        deleted and replaced versions, snapshots of folders
 //!   decide/                       placement programs
@@ -26,7 +27,6 @@ pub mod attached;
 pub mod backup;
 mod capsules;
 mod care;
-mod catalog;
 mod change;
 mod chunk;
 mod contents;
@@ -47,6 +47,7 @@ pub mod path;
 mod pin;
 mod put;
 mod record;
+mod records;
 mod rule;
 mod secrets;
 mod serve;

@@ -70,7 +70,7 @@ impl Capsules {
     ) -> Result<Listing> {
         selection.prefix = path::rooted(&selection.prefix);
         context.allow(&need("list", &selection.prefix)).await?;
-        self.catch_up(context.read).await?;
+        self.records.catch_up(context.read).await?;
         let (is_raw, caller) = (selection.raw, context.clone());
         let page = move |this: &Self, view: &_| this.page(&caller, view, &selection);
         let mut listing = self.look(Freshness::Local, page).await?;
@@ -87,7 +87,7 @@ impl Capsules {
     /// # Errors
     /// When this node lacks the realm keys.
     pub async fn top_folders(self: &Arc<Self>, context: &Context) -> Result<Vec<String>> {
-        self.catch_up(context.read).await?;
+        self.records.catch_up(context.read).await?;
         let context = context.clone();
         let all = self.look(Freshness::Local, move |this, view| {
             let (prefix, delimiter, limit) = ("/".into(), Some("/".into()), PAGE_ITEMS_MAX);
@@ -108,7 +108,7 @@ impl Capsules {
         let check = ReadCheck::of_list(&self.realm, context, selection.prefix.as_str())?;
         let after = selection.after.as_deref().unwrap_or_default();
         let mut start = Bound::Included(after.max(&selection.prefix).to_owned());
-        let mut mounted = Mounted::new(self, view, selection)?;
+        let mut mounted = Mounted::new(&self.records, view, selection)?;
         let mut ordinary = self.next_ordinary(view, selection, &mut start)?;
         let (mut listing, mut last) = (Listing::default(), None);
         loop {
@@ -137,7 +137,7 @@ impl Capsules {
                 return Ok(Listing { next: last, ..listing });
             }
             let open = || match &from_mount {
-                Some((mount, it)) => self.open_item(view, mount, it),
+                Some((mount, it)) => mount::open_item(&self.records, view, mount, it),
                 None => self.find(view, &path),
             };
             if let Some(folder) = folder {
@@ -158,7 +158,7 @@ impl Capsules {
     ) -> Result<Option<String>> {
         loop {
             let next =
-                self.catalog.index().from(start.as_ref().map(String::as_str)).next().cloned();
+                self.records.index().from(start.as_ref().map(String::as_str)).next().cloned();
             let Some(path) = next.filter(|path| path.starts_with(&selection.prefix)) else {
                 return Ok(None);
             };

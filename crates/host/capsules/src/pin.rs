@@ -97,7 +97,7 @@ impl Capsules {
             return Ok((record, Change::default().holding(received.content.hold)));
         }
         // A policy that was read from the realm and edited still names its pinned modules by their hashes.
-        let pinned = self.fetch(Freshness::Local, &rule.image(transform)).await?;
+        let pinned = self.records.fetch(Freshness::Local, &rule.image(transform)).await?;
         let found = match (pinned, image.strip_prefix("capsule://")) {
             (Some(pinned), _) => pinned,
             (None, Some(place)) => {

@@ -46,7 +46,7 @@ impl Capsules {
                     json::encode(&self.complete(index, ids).await?)
                 }
                 Question::Doubt { ids } => {
-                    let census = &mut self.catalog.index().census;
+                    let census = &mut self.records.index().census;
                     ids.into_iter().for_each(|id| census.doubt(id));
                     json::encode(&())
                 }

@@ -5,7 +5,7 @@ use super::{
     queue::Queue,
     row::{Fault, Source},
 };
-use crate::{Layout, catalog::Path, record::Record, trash::Position};
+use crate::{Layout, record::Record, records::Path, trash::Position};
 use althing_protocol::Hash;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},

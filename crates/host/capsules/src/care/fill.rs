@@ -42,19 +42,20 @@ pub(super) struct Survey {
 impl Capsules {
     /// Learns the prints of new capsules, and finds out which parts this node lacks or has too many.
     pub(super) async fn check_backlog(self: Arc<Self>) -> Result<()> {
-        self.catch_up(Freshness::Local).await?;
+        self.records.catch_up(Freshness::Local).await?;
         let mut after = None;
         loop {
-            let tickets = self.catalog.index().census.to_check.page(after, PAGE_CAPSULES);
+            let tickets = self.records.index().census.to_check.page(after, PAGE_CAPSULES);
             let Some(last) = tickets.last() else { return Ok(()) };
             if after.replace(last.id).is_none() {
                 // After a start, the state may still have records whose chunks a collection has deleted.
                 self.realm.view(Freshness::Linearizable).await?;
             }
-            let all = self.known(tickets.iter().map(|ticket| ticket.id).collect()).await?;
+            let all = Known::read(&self.records, tickets.iter().map(|ticket| ticket.id).collect())
+                .await?;
             for (ticket, known) in tickets.into_iter().zip(all) {
                 let job = self.check_one(&known).await;
-                let census = &mut self.catalog.index().census;
+                let census = &mut self.records.index().census;
                 let since = census.to_check.since(ticket.id);
                 if let (Some(()), Some(job)) = (census.to_check.finish(ticket), job) {
                     census.to_obtain.push_since(ticket.id, since, job);
@@ -110,12 +111,12 @@ impl Capsules {
 
     /// Does the jobs. A job that fails stays, and holds up no other one.
     pub(super) async fn obtain_backlog(self: Arc<Self>) -> Result<()> {
-        if self.catalog.index().census.to_fill() == 0 {
+        if self.records.index().census.to_fill() == 0 {
             *self.care.progress.lock() = Progress::default();
             return Ok(());
         }
         let next = |after| {
-            let ticket = self.catalog.index().census.to_obtain.page(after, 1).pop();
+            let ticket = self.records.index().census.to_obtain.page(after, 1).pop();
             std::future::ready(ticket.map(|ticket| (ticket, Some(ticket.id))))
         };
         let jobs = stream::unfold(None, next).map(|ticket| self.do_job(ticket));
@@ -129,7 +130,7 @@ impl Capsules {
 
     async fn do_job(self: &Arc<Self>, ticket: Ticket) -> Result<()> {
         let outcome = self.obtain_all(ticket).await;
-        let census = &mut self.catalog.index().census;
+        let census = &mut self.records.index().census;
         let Some(job) = census.to_obtain.get(ticket) else {
             // The layout changed during the work, so a part that came late may be surplus.
             census.check(ticket.id);
@@ -149,7 +150,9 @@ impl Capsules {
 
     /// Gives a chunk that no member has.
     async fn obtain_all(self: &Arc<Self>, ticket: Ticket) -> Result<Option<Hash>> {
-        let Some(known) = self.known(vec![ticket.id]).await?.pop() else { return Ok(None) };
+        let Some(known) = Known::read(&self.records, vec![ticket.id]).await?.pop() else {
+            return Ok(None);
+        };
         let Some(reads_back) = self.with_job(ticket, |job| job.reads_back) else { return Ok(None) };
         let Survey { due, lost, .. } = self.survey(&known, reads_back).await?;
         self.with_job(ticket, |job| job.left_bytes = due.iter().map(|(_, bytes)| bytes).sum());
@@ -202,15 +205,15 @@ impl Capsules {
     }
 
     fn with_job<T>(&self, ticket: Ticket, work: impl FnOnce(&mut Job) -> T) -> Option<T> {
-        self.catalog.index().census.to_obtain.get(ticket).map(work)
+        self.records.index().census.to_obtain.get(ticket).map(work)
     }
 
     /// A lost chunk may come back with a disk or a backup.
     pub(super) async fn look_for_lost(self: Arc<Self>) -> Result<()> {
-        let damaged = self.catalog.index().census.damaged.clone();
+        let damaged = self.records.index().census.damaged.clone();
         for (id, chunk) in damaged {
             if let Ok(Some(_)) = self.store.get(chunk).await {
-                self.catalog.index().census.doubt(id);
+                self.records.index().census.doubt(id);
             }
         }
         Ok(())

@@ -3,7 +3,7 @@
 use super::{Question, space};
 use crate::{
     Capsules, Change, KEEPS, LABEL, Layout, decide::NodeFacts, json, limits::COPIES_MAX,
-    store::Placement,
+    records::Records, store::Placement,
 };
 use althing_protocol::{Error, Result, v1};
 use althing_realm::{Freshness, View, kv, now_us};
@@ -109,10 +109,10 @@ fn offers(member: &v1::Member) -> bool {
     member.labels.iter().any(|label| label.name == LABEL && label.value == KEEPS)
 }
 
-impl Capsules {
+impl Records {
     /// Blocks.
     pub(crate) fn fleet(&self, view: &View) -> Result<Fleet> {
-        let Placement { members, willing, .. } = self.store.placement()?;
+        let Placement { members, willing, .. } = Placement::of(&self.realm.members()?);
         Ok(Fleet { members, willing, roster: Roster::get(view)?.0 })
     }
 
@@ -132,36 +132,6 @@ impl Capsules {
         Ok(self.realm.members()?.into_iter().filter(offers).map(facts).collect())
     }
 
-    /// The leader writes down the members that are gone, and those that are back.
-    pub(super) async fn watch_members(self: Arc<Self>) -> Result<()> {
-        let is_idle = {
-            let census = &self.catalog.index().census;
-            census.is_empty() && census.fleet.roster == Roster::default()
-        };
-        if is_idle || !self.realm.leads() {
-            return Ok(());
-        }
-        self.catch_up(Freshness::Local).await?;
-        let (gone_after, members) = (self.options.gone_after, self.store.placement()?.members);
-        let mut silences = self.realm.silences().await?;
-        // A new leader has not missed anybody yet, so a member is back only if it answers.
-        let mut back = Vec::from_iter(self.catalog.index().census.fleet.roster.gone.clone());
-        back.retain(|member| !silences.contains_key(member));
-        let answers = self.ask_each::<()>(back, Question::Doubt { ids: Vec::new() }).await;
-        let failed = answers.into_iter().filter(|(_, answer)| answer.is_err());
-        silences.extend(failed.map(|(member, _)| (member, Duration::ZERO)));
-        self.change_roster(move |roster| {
-            roster.note_silences(&silences, gone_after);
-            let (ended, going): (BTreeMap<_, _>, _) =
-                roster.leaving.iter().partition(|(_, until_us)| **until_us < now_us());
-            roster.leaving = going;
-            roster.returning.extend(ended.into_keys());
-            roster.gone.retain(|member| members.contains(member));
-            roster.returning.retain(|member| members.contains(member));
-        })
-        .await
-    }
-
     /// Makes the layouts leave `member` out, for the next minute at least.
     pub(crate) async fn mark_leaving(self: &Arc<Self>, member: u64) -> Result<()> {
         self.catch_up(Freshness::Linearizable).await?;
@@ -170,7 +140,7 @@ impl Capsules {
                 "member {member}: does not exist; `althing members` lists the members"
             )));
         }
-        if self.catalog.index().census.is_empty() {
+        if self.index().census.is_empty() {
             return Ok(());
         }
         let mark = self.change_roster(move |roster| {
@@ -194,7 +164,40 @@ impl Capsules {
             return Ok(());
         }
         let change = Change::default().expect(ROSTER, Some(revision));
-        self.commit_as_node(change.put(ROSTER, json::encode(&roster))).await
+        self.commit(change.put(ROSTER, json::encode(&roster))).await
+    }
+}
+
+impl Capsules {
+    /// The leader writes down the members that are gone, and those that are back.
+    pub(super) async fn watch_members(self: Arc<Self>) -> Result<()> {
+        let is_idle = {
+            let census = &self.records.index().census;
+            census.is_empty() && census.fleet.roster == Roster::default()
+        };
+        if is_idle || !self.realm.leads() {
+            return Ok(());
+        }
+        self.records.catch_up(Freshness::Local).await?;
+        let (gone_after, members) = (self.options.gone_after, self.store.placement()?.members);
+        let mut silences = self.realm.silences().await?;
+        // A new leader has not missed anybody yet, so a member is back only if it answers.
+        let mut back = Vec::from_iter(self.records.index().census.fleet.roster.gone.clone());
+        back.retain(|member| !silences.contains_key(member));
+        let answers = self.ask_each::<()>(back, Question::Doubt { ids: Vec::new() }).await;
+        let failed = answers.into_iter().filter(|(_, answer)| answer.is_err());
+        silences.extend(failed.map(|(member, _)| (member, Duration::ZERO)));
+        self.records
+            .change_roster(move |roster| {
+                roster.note_silences(&silences, gone_after);
+                let (ended, going): (BTreeMap<_, _>, _) =
+                    roster.leaving.iter().partition(|(_, until_us)| **until_us < now_us());
+                roster.leaving = going;
+                roster.returning.extend(ended.into_keys());
+                roster.gone.retain(|member| members.contains(member));
+                roster.returning.retain(|member| members.contains(member));
+            })
+            .await
     }
 }
 

@@ -38,12 +38,12 @@ impl Capsules {
     ) -> Result<Drained> {
         self.keyring.check_is_member()?;
         let index = self.realm.view(read).await?.applied().index;
-        self.catch_up(Freshness::AtLeast(index)).await?;
+        self.records.catch_up(Freshness::AtLeast(index)).await?;
         // A move that ends while the members answer leaves a surplus that they have not seen yet.
-        let was_moving = self.catalog.index().census.moving.len() > 0;
+        let was_moving = self.records.index().census.moving.len() > 0;
         let backlogs: Backlogs = self.ask_members(Question::Standing { index }).await;
         blocking_with(self, move |this| {
-            let census = &this.catalog.index().census;
+            let census = &this.records.index().census;
             let mut health = health(census, &backlogs);
             health.is_settled &= !was_moving;
             health.bytes_per_second_max = this.options.background_bytes_per_second;

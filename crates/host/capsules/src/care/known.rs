@@ -2,8 +2,14 @@
 
 use super::{Name, Place, Row, row};
 use crate::{
-    Capsules, Change, Layout, catalog::Path, chunk::Link, halted, json, keys::Keys, record::Record,
-    store::Part, trash,
+    Change, Layout,
+    chunk::Link,
+    halted, json,
+    keys::Keys,
+    record::Record,
+    records::{Path, Records},
+    store::Part,
+    trash,
 };
 use althing_machine::capsules as holds;
 use althing_protocol::{Error, Result};
@@ -32,6 +38,25 @@ pub(super) struct Known {
 }
 
 impl Known {
+    /// The capsules `ids` in this node's state of now.
+    pub(super) async fn read(records: &Arc<Records>, ids: Vec<Uuid>) -> Result<Vec<Self>> {
+        records.look(Freshness::Local, move |records, view| Self::read_in(records, view, ids)).await
+    }
+
+    /// Blocks.
+    pub(super) fn read_in(records: &Records, view: &View, ids: Vec<Uuid>) -> Result<Vec<Self>> {
+        let missing = || Error::unavailable("realm keys: are not here yet");
+        let (keys, fleet) = (records.keyring.get(view)?.ok_or_else(missing)?, records.fleet(view)?);
+        let read = |id| {
+            let records = records_of(records, view, &keys, id)?;
+            let (row, revision) = Row::get(view, &keys, id)?;
+            let row = row.or_else(|| Some(Row::of(&records.first()?.1))).unwrap_or_default();
+            let (layout, index) = (fleet.resolve(row.layout()), view.applied().index);
+            Ok(Self { id, records, row, revision, layout, index, keys: Arc::clone(&keys) })
+        };
+        ids.into_iter().map(read).collect()
+    }
+
     /// The links of the records. Copies of a capsule have the same links.
     pub(super) fn links(&self) -> Vec<Link> {
         let mut seen = HashSet::new();
@@ -57,44 +82,27 @@ impl Known {
     }
 }
 
-impl Capsules {
-    /// The capsules `ids` in this node's state of now.
-    pub(super) async fn known(self: &Arc<Self>, ids: Vec<Uuid>) -> Result<Vec<Known>> {
-        self.look(Freshness::Local, move |this, view| this.known_in(view, ids)).await
-    }
-
-    /// Blocks.
-    pub(super) fn known_in(&self, view: &View, ids: Vec<Uuid>) -> Result<Vec<Known>> {
-        let missing = || Error::unavailable("realm keys: are not here yet");
-        let (keys, fleet) = (self.keyring.get(view)?.ok_or_else(missing)?, self.fleet(view)?);
-        let read = |id| {
-            let records = self.records(view, &keys, id)?;
-            let (row, revision) = Row::get(view, &keys, id)?;
-            let row = row.or_else(|| Some(Row::of(&records.first()?.1))).unwrap_or_default();
-            let (layout, index) = (fleet.resolve(row.layout()), view.applied().index);
-            Ok(Known { id, records, row, revision, layout, index, keys: Arc::clone(&keys) })
+fn records_of(
+    records: &Records,
+    view: &View,
+    keys: &Keys,
+    id: Uuid,
+) -> Result<Vec<(Path, Record)>> {
+    let names: Vec<Name> = records.index().census.names(id).take(NAMES_MAX).cloned().collect();
+    let mut records = Vec::new();
+    for Name { path, place } in names {
+        let open = |value: Vec<u8>| Record::open(keys, path.as_bytes(), &value).ok()?;
+        let record = match place {
+            Place::Path => kv::get(view, &path)?.and_then(|stored| open(stored.value)),
+            Place::Hold(id) => {
+                holds::find(view, &id).map_err(halted)?.and_then(|held| open(held.record))
+            }
+            Place::Trash(position) => trash::record(view, keys, position)?,
         };
-        ids.into_iter().map(read).collect()
+        // The state may be ahead of the census.
+        records.extend(record.filter(|it| it.details.id == id).map(|record| (path, record)));
     }
-
-    fn records(&self, view: &View, keys: &Keys, id: Uuid) -> Result<Vec<(Path, Record)>> {
-        let names: Vec<Name> =
-            self.catalog.index().census.names(id).take(NAMES_MAX).cloned().collect();
-        let mut records = Vec::new();
-        for Name { path, place } in names {
-            let open = |value: Vec<u8>| Record::open(keys, path.as_bytes(), &value).ok()?;
-            let record = match place {
-                Place::Path => kv::get(view, &path)?.and_then(|stored| open(stored.value)),
-                Place::Hold(id) => {
-                    holds::find(view, &id).map_err(halted)?.and_then(|held| open(held.record))
-                }
-                Place::Trash(position) => trash::record(view, keys, position)?,
-            };
-            // The state may be ahead of the census.
-            records.extend(record.filter(|it| it.details.id == id).map(|record| (path, record)));
-        }
-        Ok(records)
-    }
+    Ok(records)
 }
 
 /// Hands each held capsule to `take`. Blocks.

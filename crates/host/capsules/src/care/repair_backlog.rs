@@ -54,7 +54,7 @@ impl FromIterator<Uuid> for Sample {
 impl Capsules {
     /// The backlog once this node has noted the capsules up to entry `index`.
     pub(super) async fn repair_backlog(self: &Arc<Self>, index: u64) -> Result<RepairBacklog> {
-        self.catch_up(Freshness::AtLeast(index)).await?;
+        self.records.catch_up(Freshness::AtLeast(index)).await?;
         self.queue_decisions().await?;
         let look = |this: &Self| {
             this.notice_new_disk();
@@ -69,12 +69,12 @@ impl Capsules {
     }
 
     fn has_due(&self, mark: Mark) -> bool {
-        let census = &self.catalog.index().census;
+        let census = &self.records.index().census;
         census.to_check.before(mark).chain(census.to_decide.before(mark)).next().is_some()
     }
 
     fn backlog_at(&self, mark: Mark) -> RepairBacklog {
-        let (census, leads) = (&self.catalog.index().census, self.realm.leads());
+        let (census, leads) = (&self.records.index().census, self.realm.leads());
         let jobs = |test: fn(&Job) -> bool| {
             census.to_obtain.iter().filter(|(_, job)| test(job)).map(|(id, _)| id).collect()
         };

@@ -88,7 +88,7 @@ impl Capsules {
             let (free_bytes, full) =
                 (this.store.local_chunks.disk.free_bytes(), this.store.local_chunks.is_full());
             let trash_cut_us = trash::recent_cut_us(view)?;
-            let (mounted, index) = (mounted(view)?, this.catalog.index());
+            let (mounted, index) = (mounted(view)?, this.records.index());
             let census = &index.census;
             let is_there = |member| census.fleet.is_there(member);
             let count =
@@ -127,7 +127,7 @@ impl Capsules {
     /// The same, once this node has noted the capsules up to entry `index`.
     pub(crate) async fn report_at(self: &Arc<Self>, index: u64) -> Result<Report> {
         let (noted, report) =
-            (self.catch_up(Freshness::AtLeast(index)).await, self.report().await?);
+            (self.records.catch_up(Freshness::AtLeast(index)).await, self.report().await?);
         // A node that has not noted the capsules must not say that it lacks none.
         if report.needs_import { Ok(report) } else { noted.map(|()| report) }
     }

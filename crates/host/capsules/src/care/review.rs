@@ -58,7 +58,7 @@ pub(super) struct Reviews {
 impl Capsules {
     /// Reads the basis. On the leader, queues the capsules whose decision is due.
     pub(super) async fn queue_decisions(self: &Arc<Self>) -> Result<()> {
-        self.catch_up(Freshness::Local).await?;
+        self.records.catch_up(Freshness::Local).await?;
         self.look(Freshness::Local, |this, view| {
             let index = view.applied().index;
             let is_new =
@@ -86,13 +86,13 @@ impl Capsules {
                 policies.push((prefix, policy.placement, image));
             }
         }
-        let mut nodes = self.nodes(view)?;
+        let mut nodes = self.records.nodes(view)?;
         nodes.iter_mut().for_each(|node| node.free_bytes = node.free_bytes.min(1));
-        Ok(Basis { policies, nodes, fleet: self.fleet(view)? })
+        Ok(Basis { policies, nodes, fleet: self.records.fleet(view)? })
     }
 
     fn queue_due(&self, reviews: &mut Reviews) {
-        let (census, now) = (&mut self.catalog.index().census, Instant::now());
+        let (census, now) = (&mut self.records.index().census, Instant::now());
         if !self.realm.leads() {
             reviews.queued = None;
             census.to_decide = Queue::default();
@@ -131,11 +131,11 @@ impl Capsules {
         self.queue_decisions().await?;
         let (basis, mut after) = (self.care.basis(), None);
         while self.realm.leads() {
-            let tickets = self.catalog.index().census.to_decide.page(after, PAGE_CAPSULES);
+            let tickets = self.records.index().census.to_decide.page(after, PAGE_CAPSULES);
             let Some(last) = tickets.last() else { return self.end_returns(&basis).await };
             after = Some(last.id);
             self.review_page(&basis, &tickets).await?;
-            let census = &mut self.catalog.index().census;
+            let census = &mut self.records.index().census;
             tickets.into_iter().for_each(|ticket| _ = census.to_decide.finish(ticket));
         }
         Ok(())
@@ -147,13 +147,15 @@ impl Capsules {
         if returned.is_empty() || self.care.reviews.lock().queued.is_none() {
             return Ok(());
         }
-        self.change_roster(|roster| roster.returning.retain(|id| !returned.contains(id))).await
+        self.records
+            .change_roster(|roster| roster.returning.retain(|id| !returned.contains(id)))
+            .await
     }
 
     async fn review_page(self: &Arc<Self>, basis: &Basis, tickets: &[Ticket]) -> Result<()> {
         let mut ids: Vec<_> = tickets.iter().map(|ticket| ticket.id).collect();
         if !basis.has_programs() {
-            let census = &self.catalog.index().census;
+            let census = &self.records.index().census;
             ids.retain(|id| census.is_placed(*id));
         }
         if ids.is_empty() {
@@ -161,15 +163,15 @@ impl Capsules {
         }
         let reads = self.reads_for_review().await;
         let changes = self.look(Freshness::Local, move |this, view| {
-            let (fleet, nodes) = (this.fleet(view)?, this.nodes(view)?);
+            let (fleet, nodes) = (this.records.fleet(view)?, this.records.nodes(view)?);
             let situation =
                 Situation { fleet: &fleet, now_us: now_us(), steady_us: this.steady_us() };
             let review = Review { capsules: this, view, nodes, reads: &reads, situation };
             let mut changes = Vec::new();
-            for known in this.known_in(view, ids)? {
+            for known in Known::read_in(&this.records, view, ids)? {
                 if known.records.is_empty() {
                     // If the census still has a name, the capsule may only have been renamed.
-                    let has_name = this.catalog.index().census.shape(known.id).is_some();
+                    let has_name = this.records.index().census.shape(known.id).is_some();
                     if known.revision != 0 && !has_name {
                         changes.push(known.replace_row(&Row::default())?);
                     }
@@ -194,7 +196,7 @@ impl Capsules {
     pub(super) async fn write_rows(self: &Arc<Self>, changes: Vec<Change>) -> Result<()> {
         let Some(change) = changes.into_iter().reduce(Change::and) else { return Ok(()) };
         self.commit_as_node(change).await?;
-        self.catch_up(Freshness::Linearizable).await
+        self.records.catch_up(Freshness::Linearizable).await
     }
 }
 

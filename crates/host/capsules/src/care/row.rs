@@ -2,7 +2,13 @@
 //!
 //! The key of a row has the capsule's UUID. So a capsule keeps its layout when it is copied, renamed or held.
 
-use crate::{Capsules, Layout, decide::Placed, json, keys::Keys, record::Record};
+use crate::{
+    Layout,
+    decide::Placed,
+    json,
+    keys::{Keyring, Keys},
+    record::Record,
+};
 use althing_protocol::Result;
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
@@ -58,6 +64,15 @@ impl Row {
         Self { placed: record.details.placed.clone(), ..Self::default() }
     }
 
+    /// The row in force for `record`. Blocks.
+    pub(crate) fn in_force(keyring: &Keyring, view: &View, record: &Record) -> Result<Self> {
+        let row = match keyring.get(view)? {
+            Some(keys) => Self::get(view, &keys, record.details.id)?.0,
+            None => None,
+        };
+        Ok(row.unwrap_or_else(|| Self::of(record)))
+    }
+
     /// None for the default.
     pub(crate) fn layout(&self) -> Option<&Layout> {
         self.placed.as_ref()?.layout.as_ref()
@@ -88,15 +103,4 @@ impl Row {
 
 pub(super) fn key(id: Uuid) -> String {
     format!("{LAYOUTS}{id}")
-}
-
-impl Capsules {
-    /// The row in force for `record`. Blocks.
-    pub(crate) fn row(&self, view: &View, record: &Record) -> Result<Row> {
-        let row = match self.keyring.get(view)? {
-            Some(keys) => Row::get(view, &keys, record.details.id)?.0,
-            None => None,
-        };
-        Ok(row.unwrap_or_else(|| Row::of(record)))
-    }
 }

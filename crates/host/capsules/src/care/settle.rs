@@ -16,7 +16,7 @@ impl Capsules {
     pub(super) async fn settle(self: Arc<Self>) -> Result<()> {
         while self.realm.leads() {
             let after = self.care.settled_up_to.lock().take();
-            let tickets = self.catalog.index().census.moving.page(after, PAGE_CAPSULES);
+            let tickets = self.records.index().census.moving.page(after, PAGE_CAPSULES);
             *self.care.settled_up_to.lock() = tickets.get(PAGE_CAPSULES - 1).map(|last| last.id);
             let ids: Vec<_> = tickets.iter().map(|ticket| ticket.id).collect();
             if ids.is_empty() || !self.settle_page(ids).await? {
@@ -28,7 +28,7 @@ impl Capsules {
 
     /// Whether any move has ended.
     async fn settle_page(self: &Arc<Self>, ids: Vec<Uuid>) -> Result<bool> {
-        let mut all = self.known(ids.clone()).await?;
+        let mut all = Known::read(&self.records, ids.clone()).await?;
         all.retain(|known| known.row.moving_from.is_some() && !known.records.is_empty());
         let Some(index) = all.first().map(|known| known.index) else { return Ok(false) };
         let targets: HashSet<_> =
@@ -50,8 +50,8 @@ impl Capsules {
         index: u64,
         mut ids: Vec<Uuid>,
     ) -> Result<Vec<Uuid>> {
-        self.catch_up(Freshness::AtLeast(index)).await?;
-        let census = &self.catalog.index().census;
+        self.records.catch_up(Freshness::AtLeast(index)).await?;
+        let census = &self.records.index().census;
         ids.retain(|id| census.is_complete(*id));
         Ok(ids)
     }

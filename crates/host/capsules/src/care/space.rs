@@ -26,7 +26,7 @@ fn step(free: u64, said: Option<u64>) -> u64 {
 
 impl Capsules {
     pub(super) async fn watch_disk(self: Arc<Self>) -> Result<()> {
-        if self.catalog.index().census.is_empty() && !self.care.basis().has_programs() {
+        if self.records.index().census.is_empty() && !self.care.basis().has_programs() {
             return Ok(());
         }
         blocking(move || {
@@ -43,7 +43,7 @@ impl Capsules {
             let birth = folder.map(|it| it.created().unwrap_or(std::time::UNIX_EPOCH));
             // A folder that comes back may bring parts that a running repair has not seen.
             if before.is_some_and(|before| before != birth) {
-                self.catalog.index().census.check_where(|_| true);
+                self.records.index().census.check_where(|_| true);
             }
             if before.is_some() || birth.is_some() {
                 *before = Some(birth);

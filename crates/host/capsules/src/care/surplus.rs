@@ -82,7 +82,7 @@ impl Capsules {
     pub(super) async fn shed(self: &Arc<Self>, more: Vec<Part>) -> Result<Vec<Part>> {
         let surplus = &self.care.surplus;
         let mut next = surplus.turn.lock().await;
-        if !self.catalog.index().census.fleet.may_shed(self.realm.me()) {
+        if !self.records.index().census.fleet.may_shed(self.realm.me()) {
             return Ok(Vec::new());
         }
         let parts = {
@@ -140,7 +140,7 @@ impl Capsules {
         }
         if !pass.freed.is_empty() {
             // These capsules may share a chunk with the others, and then need its part again.
-            let census = &mut self.catalog.index().census;
+            let census = &mut self.records.index().census;
             unread.into_iter().for_each(|id| census.check(id));
         }
         Ok(pass)
@@ -174,7 +174,7 @@ impl Capsules {
 
     /// The links of all records that are lists, or that name one of `names`. Blocks.
     fn linked(&self, view: &View, names: &HashSet<Hash>) -> Result<Vec<(Link, Claim)>> {
-        let (fleet, mut linked) = (self.fleet(view)?, Vec::new());
+        let (fleet, mut linked) = (self.records.fleet(view)?, Vec::new());
         if !fleet.may_shed(self.realm.me()) {
             return Err(Error::unavailable(
                 "node: counts as absent, so it keeps its files for now",
@@ -187,7 +187,9 @@ impl Capsules {
                 return Ok(());
             }
             let (id, row) = match Record::open_any(&keys, path, value) {
-                Ok(Some(record)) => (record.details.id, Some(self.row(view, &record)?)),
+                Ok(Some(record)) => {
+                    (record.details.id, Some(Row::in_force(&self.keyring, view, &record)?))
+                }
                 Ok(None) => return Ok(()),
                 // Without the key, the layout is unknown. So the chunks count as moving, and all their parts stay.
                 Err(_) => (Uuid::nil(), None),
@@ -226,7 +228,7 @@ impl Capsules {
     /// Has the other members note their holds. Without the holds of a silent member, each chunk still stays readable.
     async fn call_witnesses(self: &Arc<Self>, pass: &mut Pass) -> Result<Vec<Line>> {
         let (mut others, fleet) =
-            (self.store.placement()?.members, self.catalog.index().census.fleet.clone());
+            (self.store.placement()?.members, self.records.index().census.fleet.clone());
         others.retain(|member| *member != self.realm.me() && fleet.is_there(*member));
         let call = |member| timeout(ANSWER_WAIT, witness::call(&self.store, member));
         let calls: Vec<_> = others.iter().copied().map(call).collect();

@@ -40,26 +40,26 @@ impl Capsules {
         prefix: &str,
         bytes_per_second: Option<u64>,
     ) -> Result<Checked> {
-        self.catch_up(Freshness::Linearizable).await?;
-        let ids = self.catalog.index().census.under(prefix);
+        self.records.catch_up(Freshness::Linearizable).await?;
+        let ids = self.records.index().census.under(prefix);
         let pace = Pace::new(bytes_per_second);
         let mut pass = Pass { checked: Checked::default(), pace, seen: HashMap::new() };
         let mut outcome = Ok(());
         for id in ids {
-            let Some(known) = self.known(vec![id]).await?.pop() else { continue };
+            let Some(known) = Known::read(&self.records, vec![id]).await?.pop() else { continue };
             let is_here = known.layout.members.contains(&self.realm.me());
             let Some((path, _)) = known.records.first().filter(|_| is_here) else { continue };
             // A capsule that cannot be mended now holds up no other one.
             match self.verify_one(&known, &mut pass).await {
                 Ok(lost) => {
-                    self.catalog.index().census.set_damaged(id, lost);
+                    self.records.index().census.set_damaged(id, lost);
                     pass.checked.damaged += u64::from(lost.is_some());
                     if lost.is_some() && pass.checked.damaged_paths.len() < PATHS_SHOWN_MAX {
                         pass.checked.damaged_paths.push(path.to_string());
                     }
                 }
                 Err(error) => {
-                    self.catalog.index().census.doubt(id);
+                    self.records.index().census.doubt(id);
                     outcome = Err(error);
                 }
             }

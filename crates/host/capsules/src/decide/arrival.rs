@@ -114,7 +114,7 @@ impl Capsules {
         let (id, rule, silent) = (target.announced.id(), target.rule.clone(), self.silent().await);
         let placed = self.look(Freshness::Local, move |this, view| {
             let draw = Draw { seed: id, old: None, silent: &silent };
-            Ok(this.decide(view, &rule, capsule, &this.nodes(view)?, draw))
+            Ok(this.decide(view, &rule, capsule, &this.records.nodes(view)?, draw))
         });
         Ok(placed.await?.map(|placed| {
             // Stored chunks never change. So the program's cipher holds even if its layout is impossible today.

@@ -60,7 +60,7 @@ impl Capsules {
         let load = || async {
             let mut modules = HashMap::new();
             for transform in &transforms {
-                let found = self.fetch(Freshness::Local, &rule.image(transform)).await?;
+                let found = self.records.fetch(Freshness::Local, &rule.image(transform)).await?;
                 let found = found.ok_or_else(|| gone(rule, transform))?;
                 let module = self.module(&found.keys, &found.record.links).await?;
                 modules.insert(transform.image.clone(), module);

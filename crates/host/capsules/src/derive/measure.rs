@@ -1,7 +1,7 @@
 //! Size and ETag of results. Lists of S3 need both before anybody reads, so the realm keeps them.
 
-use crate::{Capsules, Change, Found, WHOLE, catalog::Path, json, keys::Keys, path::RESULTS};
-use althing_protocol::{Error, Hash, Kind, Result, limits::TXN_OPS_MAX};
+use crate::{Capsules, Change, Found, WHOLE, json, keys::Keys, path::RESULTS, records::Path};
+use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::{Freshness, View, kv};
 use data_encoding::HEXLOWER;
 use futures::TryStreamExt;
@@ -131,7 +131,7 @@ impl Capsules {
         if !self.realm.leads() {
             return Ok(());
         }
-        let paths = self.catalog.index().to_measure.clone();
+        let paths = self.records.index().to_measure.clone();
         if !paths.is_empty() {
             // After a start, the state may still have records whose chunks a collection has deleted.
             self.realm.view(Freshness::Linearizable).await?;
@@ -145,7 +145,7 @@ impl Capsules {
 
     async fn measure_at(self: &Arc<Self>, path: Path) -> Result<()> {
         let version = |found: &Found| (found.revision, found.result);
-        let found = self.fetch(Freshness::Local, &path).await?;
+        let found = self.records.fetch(Freshness::Local, &path).await?;
         let before = found.as_ref().map(version);
         // After other errors, another try would fail too. A reader gets the reason.
         if let Some(found) = found.filter(|found| found.measured.is_none())
@@ -155,20 +155,20 @@ impl Capsules {
             return Err(error);
         }
         // The path leaves only now, so a report counts it during the work. A write meanwhile brings it back.
-        self.catalog.index().to_measure.remove(&path);
-        if self.fetch(Freshness::Local, &path).await?.as_ref().map(version) != before {
-            self.catalog.index().to_measure.insert(path);
+        self.records.index().to_measure.remove(&path);
+        if self.records.fetch(Freshness::Local, &path).await?.as_ref().map(version) != before {
+            self.records.index().to_measure.insert(path);
         }
         Ok(())
     }
 
     /// Deletes the measures of results that no capsule has any more.
     pub(crate) async fn prune_measures(self: &Arc<Self>) -> Result<()> {
-        self.catch_up(Freshness::Local).await?;
+        self.records.catch_up(Freshness::Local).await?;
         let unused = self.look(Freshness::Local, |this, view| {
             let all = kv::below(view, RESULTS)?.into_iter();
             let mut unused: HashSet<_> = all.map(|(name, _)| format!("{RESULTS}{name}")).collect();
-            let paths = this.catalog.index().under("/");
+            let paths = this.records.index().under("/");
             for path in paths {
                 if let Ok(Some(Found { result: Some(result), .. })) = this.find(view, &path) {
                     unused.remove(&key(&result));
@@ -176,10 +176,6 @@ impl Capsules {
             }
             Ok(Vec::from_iter(unused))
         });
-        for keys in unused.await?.chunks(TXN_OPS_MAX) {
-            let change = keys.iter().fold(Change::default(), |change, key| change.delete(key));
-            self.commit_as_node(change).await?;
-        }
-        Ok(())
+        self.records.delete(unused.await?).await
     }
 }

@@ -17,6 +17,7 @@ pub(crate) use measure::Measured;
 
 use crate::{
     Body, Capsules, Found, WHOLE,
+    care::Row,
     get::started,
     tasks::turn,
     wire::{Line, Request},
@@ -30,7 +31,7 @@ use std::{ops::Range, sync::Arc};
 impl Capsules {
     /// The bytes that a read of `found` gives. No grant is checked.
     pub(crate) async fn bytes(self: &Arc<Self>, found: &Found, range: Range<u64>) -> Result<Body> {
-        let Some(result) = found.result else { return Ok(self.original(found, range)) };
+        let Some(result) = found.result else { return Ok(found.original(&self.store, range)) };
         found.trust.clone()?;
         let keepers = self.keepers_of(found).await?;
         if !keepers.contains(&self.realm.me()) {
@@ -48,7 +49,9 @@ impl Capsules {
     /// The members that have a copy or a shard of each chunk of `found`, those that answer first.
     async fn keepers_of(self: &Arc<Self>, found: &Found) -> Result<Vec<u64>> {
         let record = found.record.clone();
-        let row = self.look(Freshness::Local, move |this, view| this.row(view, &record)).await?;
+        let row = self
+            .look(Freshness::Local, move |this, view| Row::in_force(&this.keyring, view, &record))
+            .await?;
         let mut keepers = self.store.layout(row.layout())?.members;
         keepers.sort_by_cached_key(|keeper| self.store.pulses.is_suspect(*keeper));
         Ok(keepers)
@@ -83,7 +86,7 @@ impl Capsules {
         range: Range<u64>,
     ) -> Result<()> {
         let result = result.parse()?;
-        let found = self.fetch(Freshness::AtLeast(index), path).await?;
+        let found = self.records.fetch(Freshness::AtLeast(index), path).await?;
         let changed = || Error::conflict("capsule: has changed meanwhile; read it again");
         let found = found.filter(|found| found.result == Some(result)).ok_or_else(changed)?;
         let mut body = self.derive(&found, result, range);
@@ -112,7 +115,7 @@ impl Capsules {
     fn compute(self: &Arc<Self>, found: &Found, range: Range<u64>) -> Body {
         let (before, after) = if found.rule.seekable { (range, WHOLE) } else { (WHOLE, range) };
         let (this, rule, input) =
-            (Arc::clone(self), found.rule.clone(), self.original(found, before));
+            (Arc::clone(self), found.rule.clone(), found.original(&self.store, before));
         let start = async move {
             let chain = this.chain(&rule, Trigger::OnRead).await?;
             this.run(&chain, Trigger::OnRead, input).await

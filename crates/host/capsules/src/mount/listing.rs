@@ -1,7 +1,7 @@
 //! The items that mounts add to a list. A contract is asked only when the list has come as far as its mount.
 
-use super::{Item, fault};
-use crate::{Capsules, Selection, halted, limits::PAGE_ITEMS_MAX, path};
+use super::{Item, ask, fault};
+use crate::{Selection, halted, limits::PAGE_ITEMS_MAX, path, records::Records};
 use althing_machine::capsules::{self as machine, Mount};
 use althing_protocol::{Error, Result};
 use althing_realm::View;
@@ -23,7 +23,7 @@ struct Page {
 
 /// The items of all mounts in a selection, in order.
 pub(crate) struct Mounted<'a> {
-    capsules: &'a Capsules,
+    records: &'a Records,
     view: &'a View,
     selection: &'a Selection,
     /// The mounts that are not done, each with its path and a slash.
@@ -41,7 +41,7 @@ pub(crate) struct Mounted<'a> {
 impl<'a> Mounted<'a> {
     /// Blocks.
     pub(crate) fn new(
-        capsules: &'a Capsules,
+        records: &'a Records,
         view: &'a View,
         selection: &'a Selection,
     ) -> Result<Self> {
@@ -55,7 +55,7 @@ impl<'a> Mounted<'a> {
         });
         mounts.sort_by(|a, b| a.0.cmp(&b.0));
         let (mounts, items, since) = (mounts.into(), VecDeque::new(), None);
-        Ok(Self { capsules, view, selection, mounts, items, is_last_page: false, after, since })
+        Ok(Self { records, view, selection, mounts, items, is_last_page: false, after, since })
     }
 
     /// The next item, if it comes before the ordinary path `bound`. Blocks.
@@ -100,7 +100,7 @@ impl<'a> Mounted<'a> {
         // One more item tells whether another page follows.
         let limit = limit.saturating_add(1).min(PAGE_ITEMS_MAX);
         let args = json!({ "prefix": prefix, "delimiter": delimiter, "after": self.after, "limit": limit });
-        let page: Page = self.capsules.ask(self.view, mount, "list", &args)?.unwrap_or_default();
+        let page: Page = ask(self.records, self.view, mount, "list", &args)?.unwrap_or_default();
         if page.items.is_empty() && page.next.is_some() {
             return Err(fault(mount, "gives an empty page before the end of a list"));
         }

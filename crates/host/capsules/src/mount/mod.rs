@@ -9,7 +9,7 @@ mod listing;
 
 pub(crate) use listing::Mounted;
 
-use crate::{Capsules, Found, Rule, halted, json, record::Record};
+use crate::{Found, Rule, halted, json, record::Record, records::Records};
 use althing_machine::capsules::{self as machine, Mount};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::View;
@@ -86,73 +86,70 @@ fn fault(Mount { path, program }: &Mount, reason: impl std::fmt::Display) -> Err
     ))
 }
 
-impl Capsules {
-    /// The capsule at `path` in `mount`. Blocks.
-    pub(crate) fn find_mounted(
-        &self,
-        view: &View,
-        mount: &Mount,
-        path: &str,
-    ) -> Result<Option<Found>> {
-        let item: Option<Item> = self.ask(view, mount, "get", &json!({ "path": path }))?.flatten();
-        let Some(item) = item else { return Ok(None) };
-        self.open_item(view, mount, &Item { path: path.to_owned(), ..item })
-    }
+/// The capsule at `path` in `mount`. Blocks.
+pub(crate) fn find(
+    records: &Records,
+    view: &View,
+    mount: &Mount,
+    path: &str,
+) -> Result<Option<Found>> {
+    let item: Option<Item> = ask(records, view, mount, "get", &json!({ "path": path }))?.flatten();
+    let Some(item) = item else { return Ok(None) };
+    open_item(records, view, mount, &Item { path: path.to_owned(), ..item })
+}
 
-    /// The capsule that `item` names. None if the seal of its record is false. Blocks.
-    pub(crate) fn open_item(
-        &self,
-        view: &View,
-        mount: &Mount,
-        item: &Item,
-    ) -> Result<Option<Found>> {
-        let id = item.id.as_deref().and_then(|id| id.parse::<Hash>().ok());
-        let held = id.map(|id| machine::held_by(view, &mount.program, &id)).transpose();
-        let held = held.map_err(halted)?.flatten().ok_or_else(|| {
-            fault(mount, format_args!("holds no capsule for its file {:?}", item.path))
-        })?;
-        let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
-        let Some(record) = Record::open(&keys, held.path.as_bytes(), &held.record)? else {
-            return Ok(None);
-        };
-        let live = live(mount, &item.path);
-        let here = Rule::of(view, live.as_deref().unwrap_or(&item.path))?;
-        // A contract may give a capsule any name. The capsule keeps the `on-read` transforms of its first path.
-        let first = Some(Rule::of(view, &held.path)?).filter(|first| {
-            first.has(Trigger::OnRead)
-                && first.transforms(Trigger::OnRead) != here.transforms(Trigger::OnRead)
-        });
-        let clash = first.as_ref().filter(|_| here.has(Trigger::OnRead)).map(|first| {
-            Error::denied(format!(
-                "the policies of {} and of {} have different on-read transforms, and both hold here; \
+/// The capsule that `item` names. None if the seal of its record is false. Blocks.
+pub(crate) fn open_item(
+    records: &Records,
+    view: &View,
+    mount: &Mount,
+    item: &Item,
+) -> Result<Option<Found>> {
+    let id = item.id.as_deref().and_then(|id| id.parse::<Hash>().ok());
+    let held = id.map(|id| machine::held_by(view, &mount.program, &id)).transpose();
+    let held = held.map_err(halted)?.flatten().ok_or_else(|| {
+        fault(mount, format_args!("holds no capsule for its file {:?}", item.path))
+    })?;
+    let Some(keys) = records.keyring.get(view)? else { return Ok(None) };
+    let Some(record) = Record::open(&keys, held.path.as_bytes(), &held.record)? else {
+        return Ok(None);
+    };
+    let live = live(mount, &item.path);
+    let here = Rule::of(view, live.as_deref().unwrap_or(&item.path))?;
+    // A contract may give a capsule any name. The capsule keeps the `on-read` transforms of its first path.
+    let first = Some(Rule::of(view, &held.path)?).filter(|first| {
+        first.has(Trigger::OnRead)
+            && first.transforms(Trigger::OnRead) != here.transforms(Trigger::OnRead)
+    });
+    let clash = first.as_ref().filter(|_| here.has(Trigger::OnRead)).map(|first| {
+        Error::denied(format!(
+            "the policies of {} and of {} have different on-read transforms, and both hold here; \
                  make them equal, or read with --raw",
-                first.prefix, here.prefix
-            ))
-        });
-        let first_path = first.is_some().then_some(held.path);
-        let found =
-            Found::new(view, keys, &item.path, record, item.revision, first.unwrap_or(here))?;
-        let trust = clash.map_or(found.trust.clone(), Err);
-        Ok(Some(Found { live, first_path, trust, ..found }))
-    }
+            first.prefix, here.prefix
+        ))
+    });
+    let first_path = first.is_some().then_some(held.path);
+    let found = Found::new(view, keys, &item.path, record, item.revision, first.unwrap_or(here))?;
+    let trust = clash.map_or(found.trust.clone(), Err);
+    Ok(Some(Found { live, first_path, trust, ..found }))
+}
 
-    /// An answer of the contract. None if the realm has no such program: its holds are gone, and so are its files.
-    fn ask<T: DeserializeOwned>(
-        &self,
-        view: &View,
-        mount: &Mount,
-        method: &str,
-        args: &Value,
-    ) -> Result<Option<T>> {
-        if self.realm.program(view, &mount.program)?.is_none() {
-            return Ok(None);
-        }
-        let answer = self.realm.query(view, &mount.program, method, &json::encode(args));
-        let answer = answer.map_err(|error| error.at(format_args!("mount {}", mount.path)))?;
-        serde_json::from_slice(&answer)
-            .map(Some)
-            .map_err(|error| fault(mount, format_args!("gives a bad answer to {method} ({error})")))
+/// An answer of the contract. None if the realm has no such program: its holds are gone, and so are its files.
+fn ask<T: DeserializeOwned>(
+    records: &Records,
+    view: &View,
+    mount: &Mount,
+    method: &str,
+    args: &Value,
+) -> Result<Option<T>> {
+    if records.realm.program(view, &mount.program)?.is_none() {
+        return Ok(None);
     }
+    let answer = records.realm.query(view, &mount.program, method, &json::encode(args));
+    let answer = answer.map_err(|error| error.at(format_args!("mount {}", mount.path)))?;
+    serde_json::from_slice(&answer)
+        .map(Some)
+        .map_err(|error| fault(mount, format_args!("gives a bad answer to {method} ({error})")))
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use crate::{
     CapsuleFacts, Capsules, Decision, Facts, Found, Labels, Layout, NodeFacts, Selection,
     access::{self, need},
     api,
+    care::Row,
     decide::{Draw, Placed, Recorded},
     layout::Form,
     path::{has_policy, rooted},
@@ -132,10 +133,10 @@ async fn explain(
     let (chunks, members) = keepers(&capsules, &found).await?;
     let reads = capsules.reads_a_day().await.get(&found.record.details.id).copied();
     let explained = capsules.look(context.read, move |this, view| {
-        let row = this.row(view, &found.record)?;
+        let row = Row::in_force(&this.keyring, view, &found.record)?;
         let (chosen, is_settled) = (row.layout().cloned(), row.is_settled());
         let now = found.rule.policy.placement.as_ref().map(|Placement { program, args }| {
-            let facts = facts(&found, reads, this.nodes(view)?, args.clone());
+            let facts = facts(&found, reads, this.records.nodes(view)?, args.clone());
             let draw = Draw { seed: found.record.details.id, old: chosen.as_ref(), silent: &[] };
             let image = this.placement_image(view, program);
             Result::<Run>::Ok(this.place(program, image, &facts, draw).into())
@@ -284,13 +285,15 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     let forecasts = capsules.look(context.read, move |this, view| {
         // A wrong image is the caller's mistake, and no warning for each capsule.
         this.placement_program(&image)?;
-        let (nodes, default, mut all) = (this.nodes(view)?, this.store.layout(None)?, Vec::new());
+        let (nodes, default, mut all) =
+            (this.records.nodes(view)?, this.store.layout(None)?, Vec::new());
         for found in listing.capsules.iter().filter(|found| has_policy(&found.path)) {
             let own = || Some(found.rule.policy.placement.as_ref()?.args.clone());
             let args = args.clone().or_else(own).unwrap_or_default();
             let reads = reads.get(&found.record.details.id).copied();
             let facts = facts(found, reads, nodes.clone(), args);
-            let before = this.row(view, &found.record)?.layout().unwrap_or(&default).clone();
+            let row = Row::in_force(&this.keyring, view, &found.record)?;
+            let before = row.layout().unwrap_or(&default).clone();
             let draw = Draw { seed: found.record.details.id, old: Some(&before), silent: &[] };
             let answer = this.ask_image(&image, &facts)?.map_err(|error| error.message);
             let after = answer.clone().and_then(|decision| draw.layout(&decision, &facts));

@@ -125,7 +125,7 @@ pub struct Sample {
 
 async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Result<Trial> {
     let Pinned { rule, on_read, .. } = pinned(&capsules, &context, &input).await?;
-    capsules.catch_up(Freshness::Local).await?;
+    capsules.records.catch_up(Freshness::Local).await?;
     let prefix = rule.prefix.clone();
     let reach = capsules.look(Freshness::Local, move |this, view| {
         Ok((Rule::nearest(view, &prefix)?, reach(this, view, &context, &prefix)?))
@@ -135,8 +135,9 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Res
     for found in first {
         let before_bytes = capsules.measure(&found).await.ok().map(|measure| measure.size);
         let after = if rule.has(Trigger::OnRead) {
-            let body =
-                capsules.run(&on_read, Trigger::OnRead, capsules.original(&found, WHOLE)).await?;
+            let body = capsules
+                .run(&on_read, Trigger::OnRead, found.original(&capsules.store, WHOLE))
+                .await?;
             body.try_fold(0, |size, piece| future::ok(size + piece.len() as u64)).await
         } else {
             Ok(found.record.size())
@@ -155,7 +156,7 @@ fn reach(
     prefix: &str,
 ) -> Result<(u64, Vec<Found>)> {
     let (mut count, mut first) = (0, Vec::new());
-    let paths = capsules.catalog.index().under(prefix);
+    let paths = capsules.records.index().under(prefix);
     for path in paths.iter().filter(|path| path::has_policy(path)) {
         if Rule::nearest(view, path)?.prefix.len() <= prefix.len() {
             count += 1;

@@ -71,7 +71,7 @@ async fn change(
     plan: impl FnOnce(&Capsules, &View, String) -> Result<Change> + Send + 'static,
 ) -> Result<Concluded> {
     let folder = path::prefix(folder)?;
-    capsules.catch_up(Freshness::Linearizable).await?;
+    capsules.records.catch_up(Freshness::Linearizable).await?;
     let change = capsules.look(Freshness::Local, |this, view| plan(this, view, folder)).await?;
     capsules.conclude(context, change, sign).await
 }
@@ -85,7 +85,7 @@ fn check_folder(capsules: &Capsules, view: &View, folder: &str) -> Result<()> {
             "folder {folder}: lies in a dataset; use `althing zfs snapshot`"
         )));
     }
-    match capsules.catalog.index().from(Bound::Included(&inside)).next() {
+    match capsules.records.index().from(Bound::Included(&inside)).next() {
         Some(first) if first.starts_with(&inside) => Ok(()),
         _ => Err(Error::not_found(format!(
             "folder {folder}: has no capsules; `althing capsule list` shows the folders"

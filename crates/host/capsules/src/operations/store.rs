@@ -137,7 +137,7 @@ pub struct DrainInput {
 async fn drain(capsules: Arc<Capsules>, context: Context, input: DrainInput) -> Result<Drained> {
     capsules.keyring.check_is_member()?;
     let member = input.member.unwrap_or_else(|| capsules.realm.me());
-    capsules.mark_leaving(member).await?;
+    capsules.records.mark_leaving(member).await?;
     let mut drained = capsules.survey_members(Freshness::Linearizable, Some(member)).await?;
     hide_paths(&context, &mut drained.health);
     Ok(drained)

@@ -251,7 +251,7 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
                 continue;
             }
             if input.snapshots && !input.dry_run {
-                let places = this.catalog.index().census.only_in_trash(version.id);
+                let places = this.records.index().census.only_in_trash(version.id);
                 // The version itself goes last, because it leads the next call to the rest.
                 for other in places.into_iter().flatten().filter(|it| *it != version.position) {
                     if change.is_full() {

@@ -23,7 +23,7 @@ pub(crate) struct Placement {
 impl Placement {
     /// Voters come first, because they are the machines that stay on. Old members come before new ones, so that a
     /// fourth machine moves no data.
-    pub(super) fn of(members: &[v1::Member]) -> Self {
+    pub(crate) fn of(members: &[v1::Member]) -> Self {
         let rank = |member: &v1::Member| {
             let label = member.labels.iter().find(|label| label.name == LABEL)?;
             Some((label.value != KEEPS, member.role() != v1::MemberRole::Voter, member.id))

@@ -2,7 +2,7 @@
 
 use super::{Position, Snapshots, Version};
 use crate::{Capsules, Change, json, limits::TRASH_VERSIONS_MAX};
-use althing_protocol::{Result, limits::TXN_OPS_MAX};
+use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv, now_us};
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ impl Capsules {
     pub(crate) async fn expire_trash(self: &Arc<Self>) -> Result<()> {
         self.catch_up_trash(Freshness::Linearizable).await?;
         let due = self.look(Freshness::Local, |this, view| {
-            let (snapshots, index) = (Snapshots::of(view)?, this.catalog.index());
+            let (snapshots, index) = (Snapshots::of(view)?, this.records.index());
             let free = index.trash.oldest_first().filter(|version| !snapshots.have(version));
             Ok(due(free, now_us()))
         });
@@ -44,11 +44,7 @@ impl Capsules {
     }
 
     pub(crate) async fn remove_versions(&self, positions: &[Position]) -> Result<()> {
-        for some in positions.chunks(TXN_OPS_MAX) {
-            let change = some.iter().fold(Change::default(), |change, it| change.delete(&it.key()));
-            self.commit_as_node(change).await?;
-        }
-        Ok(())
+        self.records.delete(positions.iter().map(|it| it.key()).collect()).await
     }
 }
 

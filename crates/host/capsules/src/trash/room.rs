@@ -15,7 +15,7 @@ const MARGIN_BYTES_MAX: u64 = 1 << 30;
 impl Capsules {
     /// Gives up versions until the margin is free.
     pub(crate) async fn keep_room(self: &Arc<Self>) -> Result<()> {
-        let part = self.catalog.index().trash.bytes / MARGIN_DIVISOR;
+        let part = self.records.index().trash.bytes / MARGIN_DIVISOR;
         self.make_room(part.clamp(MARGIN_BYTES_MIN, MARGIN_BYTES_MAX)).await
     }
 
@@ -25,7 +25,7 @@ impl Capsules {
         if bytes <= MARGIN_BYTES_MIN {
             return Ok(());
         }
-        let (wanted, trash) = (bytes + MARGIN_BYTES_MIN, self.catalog.index().trash.bytes);
+        let (wanted, trash) = (bytes + MARGIN_BYTES_MIN, self.records.index().trash.bytes);
         self.store.check_room(bytes, trash).await?;
         let keeps = self.store.placement()?.keepers.contains(&self.realm.me());
         // The put may fit all the same, after compression.
@@ -40,7 +40,7 @@ impl Capsules {
 
     /// Gives up versions until the disk takes `bytes` more.
     async fn make_room(self: &Arc<Self>, bytes: u64) -> Result<()> {
-        if self.catalog.index().trash.bytes == 0 || self.lack(bytes).await? == 0 {
+        if self.records.index().trash.bytes == 0 || self.lack(bytes).await? == 0 {
             return Ok(());
         }
         let (_alone, mut is_collected) = (self.making_room.lock().await, false);
@@ -76,7 +76,7 @@ impl Capsules {
         let Some(keys) = self.keyring.get(view)? else { return Ok(Vec::new()) };
         let snapshots = Snapshots::of(view)?;
         let candidates: Vec<_> = {
-            let index = self.catalog.index();
+            let index = self.records.index();
             let free = index.trash.oldest_first().filter(|it| !snapshots.have(it));
             free.filter(|it| index.census.only_in_trash(it.id).is_some())
                 .map(|it| it.position)

@@ -1,7 +1,7 @@
 //! Finds versions in the trash.
 
 use super::{Position, Snapshots, Version, file_of};
-use crate::{Capsules, access::need, catalog::Path};
+use crate::{Capsules, access::need, records::Path};
 use althing_operations::Context;
 use althing_protocol::{Error, Result, is_prefix};
 use althing_realm::{
@@ -25,7 +25,7 @@ impl Capsules {
     /// Brings the trash and the catalog to a state that is as fresh as `read`.
     pub(crate) async fn catch_up_trash(self: &Arc<Self>, read: Freshness) -> Result<()> {
         self.fill_trash(read).await?;
-        self.catch_up(Freshness::Local).await
+        self.records.catch_up(Freshness::Local).await
     }
 
     /// All versions that `filter` means, and their sidecars: by path, and the newest first.
@@ -37,7 +37,7 @@ impl Capsules {
         };
         // The lock is free between two steps, because callers read the disk.
         let after =
-            |path: Path, position| self.catalog.index().trash.after(path, position).cloned();
+            |path: Path, position| self.records.index().trash.after(path, position).cloned();
         let all = iter::successors(after(path.into(), position), move |last| {
             after(Arc::clone(&last.path), last.position)
         });
@@ -55,7 +55,7 @@ impl Capsules {
         filter: &Filter,
     ) -> Result<ReadCheck> {
         let first = self
-            .catalog
+            .records
             .index()
             .trash
             .oldest_first()

@@ -1,7 +1,7 @@
 //! The versions in the trash, by path and by age. The catalog keeps them current.
 
 use super::{Position, file_of};
-use crate::{catalog::Path, record::Record};
+use crate::{record::Record, records::Path};
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},

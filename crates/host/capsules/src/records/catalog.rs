@@ -2,8 +2,8 @@
 //!
 //! The tree holds other keys too, perhaps millions. With the catalog, a list costs only as much as it shows.
 
+use super::Records;
 use crate::{
-    Capsules,
     care::{Census, Name, Place, Row, each_held},
     halted,
     keys::Keys,
@@ -29,14 +29,14 @@ const ENTRIES_BYTES_MAX: usize = 4 << 20;
 pub(crate) type Path = Arc<str>;
 
 #[derive(Default)]
-pub(crate) struct Catalog {
+pub(super) struct Catalog {
     /// The last entry that the index includes, and the number of realm keys that opened its records.
     position: tokio::sync::Mutex<(u64, usize)>,
     index: Mutex<Index>,
 }
 
 impl Catalog {
-    pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
+    pub(super) fn index(&self) -> MutexGuard<'_, Index> {
         self.index.lock()
     }
 }
@@ -146,7 +146,7 @@ struct Released {
     changes: u64,
 }
 
-impl Capsules {
+impl Records {
     /// Brings the catalog to a state that is as fresh as `read`.
     pub(crate) async fn catch_up(self: &Arc<Self>, read: Freshness) -> Result<()> {
         self.realm.view(read).await?;

@@ -1,0 +1,104 @@
+//! The records in the realm's state, as this node finds and writes them. No grant is checked here.
+
+mod catalog;
+
+pub(crate) use catalog::Path;
+
+use crate::{Change, Found, Rule, keys::Keyring, mount, record::Record, tasks::Tasks};
+use althing_protocol::{Error, Result, SecretKey, limits::TXN_OPS_MAX};
+use althing_realm::{Freshness, Realm, View, blocking_with, kv};
+use catalog::{Catalog, Index};
+use parking_lot::MutexGuard;
+use std::sync::Arc;
+
+pub(crate) struct Records {
+    pub(crate) realm: Arc<Realm>,
+    pub(crate) keyring: Arc<Keyring>,
+    node: SecretKey,
+    tasks: Tasks,
+    catalog: Catalog,
+}
+
+impl Records {
+    pub(crate) fn new(
+        realm: Arc<Realm>,
+        keyring: Arc<Keyring>,
+        node: SecretKey,
+        tasks: Tasks,
+    ) -> Self {
+        Self { realm, keyring, node, tasks, catalog: Catalog::default() }
+    }
+
+    /// The catalog, as of the last [`catch_up`](Self::catch_up).
+    pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
+        self.catalog.index()
+    }
+
+    /// Reads a state that is as fresh as `read`, off the reactor.
+    pub(crate) async fn look<T: Send + 'static>(
+        self: &Arc<Self>,
+        read: Freshness,
+        look: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        self.look_with(self, read, look).await
+    }
+
+    /// The same, for work that needs another `part`.
+    pub(crate) async fn look_with<P: Send + Sync + 'static, T: Send + 'static>(
+        &self,
+        part: &Arc<P>,
+        read: Freshness,
+        look: impl FnOnce(&P, &View) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let view = self.realm.view(read).await?;
+        blocking_with(part, move |part| look(part, &view)).await
+    }
+
+    /// The capsule at `path`, if there is one. Blocks.
+    pub(crate) fn find(&self, view: &View, path: &str) -> Result<Option<Found>> {
+        if let Some(mount) = mount::of(view, path)? {
+            return mount::find(self, view, &mount, path);
+        }
+        let Some(stored) = kv::get(view, path)? else { return Ok(None) };
+        let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
+        let Some(record) = Record::open(&keys, path.as_bytes(), &stored.value)? else {
+            return Ok(None);
+        };
+        Found::new(view, keys, path, record, stored.modify, Rule::of(view, path)?).map(Some)
+    }
+
+    /// The capsule at `path` in a state that is as fresh as `read`, if there is one.
+    pub(crate) async fn fetch(
+        self: &Arc<Self>,
+        read: Freshness,
+        path: &str,
+    ) -> Result<Option<Found>> {
+        let path = path.to_owned();
+        self.look(read, move |this, view| this.find(view, &path)).await
+    }
+
+    /// The capsule at `path`, or `not-found`. Blocks.
+    pub(crate) fn require(&self, view: &View, path: &str) -> Result<Found> {
+        self.find(view, path)?.ok_or_else(|| {
+            let fault = match kv::get(view, path) {
+                Ok(Some(_)) => "the key holds plain bytes; use `althing kv` for it",
+                _ => "does not exist; `althing capsule list` shows the capsules",
+            };
+            Error::not_found(format!("capsule {path}: {fault}"))
+        })
+    }
+
+    /// Makes a change in the name of this node.
+    pub(crate) async fn commit(&self, change: Change) -> Result<()> {
+        change.submit_as(&self.realm, &self.node).await
+    }
+
+    /// Deletes `keys` in the name of this node, in as many transactions as they need.
+    pub(crate) async fn delete(&self, keys: Vec<String>) -> Result<()> {
+        for some in keys.chunks(TXN_OPS_MAX) {
+            let change = some.iter().fold(Change::default(), |change, key| change.delete(key));
+            self.commit(change).await?;
+        }
+        Ok(())
+    }
+}

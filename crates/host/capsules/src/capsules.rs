@@ -52,7 +52,7 @@ pub struct Capsules {
     pub(crate) records: Arc<Records>,
     pub(crate) care: care::Care,
     pub(crate) chains: Chains,
-    pub(crate) decisions: Decisions,
+    pub(crate) decisions: Arc<Decisions>,
     pub(crate) cache: Arc<Cache>,
     pub(crate) uploads: Uploads,
     pub(crate) pending: Pending,
@@ -81,12 +81,12 @@ impl Capsules {
         let keyring = Arc::new(Keyring::new(Arc::clone(realm), node.clone(), spare));
         let records =
             Arc::new(Records::new(Arc::clone(realm), Arc::clone(&keyring), node, tasks.clone()));
+        let decisions = Arc::new(Decisions::new(Arc::clone(&records), Arc::clone(&store.counters)));
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
             care: care::Care::new(&options),
             chains: Chains::new(options.chains_max),
             cache: Arc::new(Cache::new(Arc::clone(&store.local_chunks.disk), options.cache_bytes)),
-            decisions: Decisions::default(),
             uploads: Uploads::default(),
             pending: Pending::default(),
             collecting: tokio::sync::Mutex::default(),
@@ -97,6 +97,7 @@ impl Capsules {
             keyring,
             store,
             records,
+            decisions,
         });
         realm.attach(Arc::<Self>::downgrade(&capsules));
         if !realm.observes() {

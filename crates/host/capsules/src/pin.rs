@@ -77,7 +77,8 @@ impl Capsules {
     async fn check_placement(self: &Arc<Self>, program: String) -> Result<()> {
         let view = self.realm.view(Freshness::Linearizable).await?;
         self.realm.check_switched("placement", &view).await?;
-        let image = blocking_with(self, move |this| this.placement_image(&view, &program)).await;
+        let image =
+            blocking_with(self, move |this| this.decisions.placement_image(&view, &program)).await;
         image.map(drop).map_err(|error| error.at("placement"))
     }
 

@@ -79,7 +79,7 @@ impl Capsules {
 
     fn basis(&self, view: &View) -> Result<Basis> {
         let mut policies = Vec::new();
-        let image = |it: &Placement| self.placement_image(view, &it.program).ok();
+        let image = |it: &Placement| self.decisions.placement_image(view, &it.program).ok();
         for (_, stored) in kv::below(view, POLICIES)? {
             if let Ok(Rule { prefix, policy, .. }) = json::decode(POLICIES, &stored.value) {
                 let image = policy.placement.as_ref().and_then(image);
@@ -219,7 +219,8 @@ impl Review<'_> {
         for (path, record) in known.records.iter().rev() {
             let (rule, facts) =
                 (Rule::of(self.view, path).ok()?, CapsuleFacts::of(path, record, reads));
-            let answer = self.capsules.decide(self.view, &rule, facts.clone(), &self.nodes, draw);
+            let answer =
+                self.capsules.decisions.decide(self.view, &rule, facts.clone(), &self.nodes, draw);
             let has_failed = answer.as_ref().is_some_and(|placed| placed.warning.is_some());
             let kept = has_failed.then(|| self.keep_decision(known, facts)).flatten();
             answers.push(kept.or(answer));

@@ -1,12 +1,8 @@
 //! The decision for a put. It comes before the first chunk is stored, so that no byte is written twice.
 
-use super::{CapsuleFacts, Draw, Placed};
+use super::{CapsuleFacts, Decisions, Draw, Placed};
 use crate::{
-    Attributes, Body, Capsules, Content, body_of,
-    chunk::Packing,
-    limits::{PUTS_MAX, check_size},
-    put::Target,
-    tasks::turn,
+    Attributes, Body, body_of, chunk::Packing, limits::check_size, put::Target, tasks::turn,
 };
 use althing_protocol::{Hash, Result};
 use althing_realm::Freshness;
@@ -15,7 +11,7 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::OwnedSemaphorePermit;
 use uuid::Uuid;
 
 /// If the size is unknown, a put waits for this many bytes, or for the end.
@@ -59,50 +55,19 @@ pub(crate) struct Plan {
     pub(crate) packing: Packing,
 }
 
-pub(super) struct Arrivals {
-    /// Bounds the first bytes in memory.
-    puts: Arc<Semaphore>,
-    silent: Mutex<Option<(Instant, Vec<u64>)>>,
-}
-
-impl Default for Arrivals {
-    fn default() -> Self {
-        Self { puts: Arc::new(Semaphore::new(PUTS_MAX)), silent: Mutex::default() }
-    }
-}
-
-impl Capsules {
-    /// Stores `body` as the placement program of `target` says. Without a program, there is no plan.
-    pub(crate) async fn store_placed(
+impl Decisions {
+    /// Gives the whole body again. Its first bytes may lie in memory, so the caller keeps the place until it is stored.
+    pub(crate) async fn plan(
         self: &Arc<Self>,
         target: &Target,
+        known_size: Option<u64>,
         body: Body,
-    ) -> Result<(Content, Option<Plan>)> {
-        let keys = Arc::clone(&target.keys);
-        // The sender does not know the size of a transform's output.
-        let known_size = target.announced.size.filter(|_| !target.transforms());
-        // The whole of an upload in parts shares most chunks with its parts.
-        let new_bytes = known_size.filter(|_| target.announced.upload.is_none()).unwrap_or(0);
-        if target.rule.policy.placement.is_none() {
-            self.make_room_for_put(new_bytes).await?;
-            return Ok((self.store.write(keys, target.packing(), None, body).await?, None));
-        }
-        let _place = turn(&self.decisions.arrivals.puts, "puts").await?;
+    ) -> Result<(OwnedSemaphorePermit, Option<Plan>, Body)> {
+        let place = turn(&self.puts, "puts").await?;
         let (size, body) = match known_size {
             Some(size) => (size, body),
             None => first_bytes(body).await?,
         };
-        let plan = self.plan(target, size).await?;
-        let packing = plan.as_ref().map_or(target.packing(), |plan| plan.packing);
-        let layout = plan.as_ref().and_then(|plan| plan.placed.layout.as_ref());
-        // A layout has only members with room.
-        if layout.is_none() {
-            self.make_room_for_put(new_bytes).await?;
-        }
-        Ok((self.store.write(keys, packing, layout, body).await?, plan))
-    }
-
-    async fn plan(self: &Arc<Self>, target: &Target, size: u64) -> Result<Option<Plan>> {
         let attributes = &target.announced.attributes;
         let capsule = CapsuleFacts {
             path: target.path.clone(),
@@ -112,27 +77,29 @@ impl Capsules {
             reads_a_day: 0,
         };
         let (id, rule, silent) = (target.announced.id(), target.rule.clone(), self.silent().await);
-        let placed = self.look(Freshness::Local, move |this, view| {
+        let placed = self.records.look_with(self, Freshness::Local, move |this, view| {
             let draw = Draw { seed: id, old: None, silent: &silent };
             Ok(this.decide(view, &rule, capsule, &this.records.nodes(view)?, draw))
         });
-        Ok(placed.await?.map(|placed| {
+        let plan = placed.await?.map(|placed| {
             // Stored chunks never change. So the program's cipher holds even if its layout is impossible today.
             let (policy, decision) = (target.packing(), placed.decision.as_ref());
             let packing = decision.map_or(policy, |decision| decision.packing(policy));
             Plan { id, placed, packing }
-        }))
+        });
+        Ok((place, plan, body))
     }
 
     /// The members that do not answer now. A wrong list costs only a later move.
     async fn silent(&self) -> Vec<u64> {
-        let mut known = self.decisions.arrivals.silent.lock().await;
+        let mut known = self.silent.lock().await;
         if let Some((since, members)) = &*known
             && since.elapsed() < SILENCE_AGE_MAX
         {
             return members.clone();
         }
-        let members: Vec<_> = self.realm.silences().await.unwrap_or_default().into_keys().collect();
+        let members: Vec<_> =
+            self.records.realm.silences().await.unwrap_or_default().into_keys().collect();
         *known = Some((Instant::now(), members.clone()));
         members
     }

@@ -20,12 +20,16 @@ pub(crate) use facts::Recorded;
 pub use facts::{CapsuleFacts, Facts, Labels, NodeFacts};
 pub(crate) use members::Draw;
 
-use crate::{Capsules, Layout, Rule, json};
+use crate::{Layout, Rule, counters::Counters, json, limits::PUTS_MAX, records::Records};
 use althing_protocol::{Hash, Result};
 use althing_realm::View;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use std::time::{Duration, Instant};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::sync::Semaphore;
 
 /// The node's log gets one warning in this time. The counter and the records have all of them.
 const WARN_EVERY: Duration = Duration::from_secs(60);
@@ -53,16 +57,26 @@ pub(crate) struct Placed {
     pub(crate) layout: Option<Layout>,
 }
 
-/// The state of the decisions on one node.
-#[derive(Default)]
+/// Runs the placement programs on one node.
 pub(crate) struct Decisions {
-    arrivals: arrival::Arrivals,
-    warned: Mutex<Option<Instant>>,
+    records: Arc<Records>,
+    counters: Arc<Counters>,
+    /// Bounds the first bytes of puts in memory.
+    puts: Arc<Semaphore>,
+    /// The members that did not answer, and the time of that news.
+    silent: tokio::sync::Mutex<Option<(Instant, Vec<u64>)>>,
+    warned: LastWarning,
     /// The image that was missing last, and the time at which its fetch began.
     fetched: Mutex<Option<(Hash, Instant)>>,
 }
 
-impl Capsules {
+impl Decisions {
+    pub(crate) fn new(records: Arc<Records>, counters: Arc<Counters>) -> Self {
+        let (puts, (silent, warned, fetched)) =
+            (Arc::new(Semaphore::new(PUTS_MAX)), Default::default());
+        Self { records, counters, puts, silent, warned, fetched }
+    }
+
     /// None if `rule` names no placement program. Blocks.
     pub(crate) fn decide(
         &self,
@@ -76,10 +90,10 @@ impl Capsules {
         let facts = Facts { capsule, nodes: nodes.to_vec(), args: placement.args.clone() };
         let image = self.placement_image(view, &placement.program);
         let placed = self.place(&placement.program, image, &facts, draw);
-        self.store.counters.placement_decisions.add(1);
+        self.counters.placement_decisions.add(1);
         if let Some(warning) = &placed.warning {
-            self.store.counters.placement_warnings.add(1);
-            if self.decisions.may_warn(Instant::now()) {
+            self.counters.placement_warnings.add(1);
+            if self.warned.may_warn(Instant::now()) {
                 tracing::warn!(policy = ?rule.prefix, ?warning, "placement: the default holds");
             }
         }
@@ -113,9 +127,13 @@ impl Capsules {
     }
 }
 
-impl Decisions {
+/// The time of the last warning in the node's log.
+#[derive(Default)]
+struct LastWarning(Mutex<Option<Instant>>);
+
+impl LastWarning {
     fn may_warn(&self, now: Instant) -> bool {
-        let mut warned = self.warned.lock();
+        let mut warned = self.0.lock();
         let is_due = warned.is_none_or(|last| now.duration_since(last) >= WARN_EVERY);
         if is_due {
             *warned = Some(now);
@@ -130,8 +148,8 @@ mod tests {
 
     #[test]
     fn the_log_gets_one_warning_a_minute() {
-        let (decisions, start) = (Decisions::default(), Instant::now());
+        let (last, start) = (LastWarning::default(), Instant::now());
         let times = [0, 1, 2, 3, 4].map(|halves| start + WARN_EVERY * halves / 2);
-        assert_eq!(times.map(|now| decisions.may_warn(now)), [true, false, true, false, true]);
+        assert_eq!(times.map(|now| last.may_warn(now)), [true, false, true, false, true]);
     }
 }

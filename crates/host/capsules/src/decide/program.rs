@@ -1,7 +1,7 @@
 //! Finds the image of a placement program, and runs it.
 
-use super::{Decision, Facts, Labels, NodeFacts, Scheme};
-use crate::{Capsules, Stripe};
+use super::{Decision, Decisions, Facts, Labels, NodeFacts, Scheme};
+use crate::Stripe;
 use althing_protocol::{Error, Hash, Result, v1::image_info::Kind};
 use althing_realm::View;
 use althing_sandbox::{Image, placement as guest};
@@ -14,11 +14,11 @@ use std::{
 /// A fetch asks all members, and a failed one is logged. So not each decision may begin one.
 const FETCH_EVERY: Duration = Duration::from_secs(10);
 
-impl Capsules {
+impl Decisions {
     /// The active image of the placement program `program`, or the reason why there is none. Blocks.
     pub(crate) fn placement_image(&self, view: &View, program: &str) -> Result<Hash> {
         let about = |fault: &str| format!("program {program}: {fault}");
-        let Some(info) = self.realm.program(view, program)? else {
+        let Some(info) = self.records.realm.program(view, program)? else {
             return Err(Error::not_found(about(
                 "is not in this realm; `althing deploy` adds it, and `althing packages install placement` the shipped one",
             )));
@@ -37,17 +37,18 @@ impl Capsules {
 
     /// The compiled placement program `hash`. If the image is not here, the node begins to fetch it. Blocks.
     pub(crate) fn placement_program(&self, hash: &Hash) -> Result<Arc<Image>> {
-        let missing =
-            || Error::not_found(format!("image {hash} is not on member {}", self.realm.me()));
-        let asked = *self.decisions.fetched.lock();
+        let missing = || {
+            Error::not_found(format!("image {hash} is not on member {}", self.records.realm.me()))
+        };
+        let asked = *self.fetched.lock();
         if asked.is_some_and(|(last, at)| last == *hash && at.elapsed() < FETCH_EVERY)
-            && matches!(self.realm.blobs().size(hash), Ok(None))
+            && matches!(self.records.realm.blobs().size(hash), Ok(None))
         {
             return Err(missing());
         }
-        let image = self.realm.image(hash).map_err(|error| match error.kind {
+        let image = self.records.realm.image(hash).map_err(|error| match error.kind {
             althing_protocol::Kind::NotFound => {
-                *self.decisions.fetched.lock() = Some((*hash, Instant::now()));
+                *self.fetched.lock() = Some((*hash, Instant::now()));
                 missing()
             }
             _ => error,
@@ -63,7 +64,7 @@ impl Capsules {
     /// The inner error is the program's fault, and the same on every node. The outer one is this node's. Blocks.
     pub(crate) fn ask_image(&self, hash: &Hash, facts: &Facts) -> Result<Result<Decision>> {
         let (image, facts) = (self.placement_program(hash)?, lower(facts));
-        let answer = self.realm.run_guest(move |_| {
+        let answer = self.records.realm.run_guest(move |_| {
             image.decide(&facts).map_err(|halt| Error::unavailable(halt.to_string()))
         })?;
         Ok(answer.map(lift))

@@ -6,7 +6,7 @@ use crate::{
     access::{self, need},
     api,
     care::Row,
-    decide::{Draw, Placed, Recorded},
+    decide::{Decisions, Draw, Placed, Recorded},
     layout::Form,
     path::{has_policy, rooted},
 };
@@ -138,8 +138,8 @@ async fn explain(
         let now = found.rule.policy.placement.as_ref().map(|Placement { program, args }| {
             let facts = facts(&found, reads, this.records.nodes(view)?, args.clone());
             let draw = Draw { seed: found.record.details.id, old: chosen.as_ref(), silent: &[] };
-            let image = this.placement_image(view, program);
-            Result::<Run>::Ok(this.place(program, image, &facts, draw).into())
+            let image = this.decisions.placement_image(view, program);
+            Result::<Run>::Ok(this.decisions.place(program, image, &facts, draw).into())
         });
         let now = now.transpose()?;
         let decided = row.placed.map(|placed| shown(placed.into(), &found, &context));
@@ -147,7 +147,7 @@ async fn explain(
             path: found.path,
             layout: this.store.layout(chosen.as_ref())?,
             is_settled,
-            again: decided.as_ref().map(|run| again(this, run)),
+            again: decided.as_ref().map(|run| again(&this.decisions, run)),
             decided,
             now,
             chunks,
@@ -177,14 +177,14 @@ fn shown(run: Run, found: &Found, context: &Context) -> Run {
 }
 
 /// Blocks.
-fn again(capsules: &Capsules, run: &Run) -> Again {
+fn again(decisions: &Decisions, run: &Run) -> Again {
     let answer = match (&run.image, &run.facts) {
         (None, _) => Err(Error::not_found("no image ran")),
         (_, None) => Err(Error::not_found(
             "the facts were too large for the record, or the caller may not see them",
         )),
         (Some(image), Some(facts)) => {
-            image.parse().and_then(|image| capsules.ask_image(&image, facts))
+            image.parse().and_then(|image| decisions.ask_image(&image, facts))
         }
     };
     let is_same = answer.as_ref().ok().and_then(|answer| match (answer, &run.decision) {
@@ -284,7 +284,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     let reads = capsules.reads_a_day().await;
     let forecasts = capsules.look(context.read, move |this, view| {
         // A wrong image is the caller's mistake, and no warning for each capsule.
-        this.placement_program(&image)?;
+        this.decisions.placement_program(&image)?;
         let (nodes, default, mut all) =
             (this.records.nodes(view)?, this.store.layout(None)?, Vec::new());
         for found in listing.capsules.iter().filter(|found| has_policy(&found.path)) {
@@ -295,7 +295,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
             let row = Row::in_force(&this.keyring, view, &found.record)?;
             let before = row.layout().unwrap_or(&default).clone();
             let draw = Draw { seed: found.record.details.id, old: Some(&before), silent: &[] };
-            let answer = this.ask_image(&image, &facts)?.map_err(|error| error.message);
+            let answer = this.decisions.ask_image(&image, &facts)?.map_err(|error| error.message);
             let after = answer.clone().and_then(|decision| draw.layout(&decision, &facts));
             all.push(Forecast {
                 path: found.path.clone(),

@@ -4,7 +4,7 @@ use crate::{
     BucketOptions, care,
     change::Pending,
     decide::Decisions,
-    derive::{Cache, Chains},
+    derive::{Chains, Results},
     keys::Keyring,
     records::Records,
     store::Store,
@@ -51,9 +51,9 @@ pub struct Capsules {
     pub(crate) store: Arc<Store>,
     pub(crate) records: Arc<Records>,
     pub(crate) care: care::Care,
-    pub(crate) chains: Chains,
+    pub(crate) chains: Arc<Chains>,
     pub(crate) decisions: Arc<Decisions>,
-    pub(crate) cache: Arc<Cache>,
+    pub(crate) results: Arc<Results>,
     pub(crate) uploads: Uploads,
     pub(crate) pending: Pending,
     /// One collection runs on a node at a time.
@@ -65,7 +65,7 @@ pub struct Capsules {
 }
 
 althing_realm::prove_send_sync! { Capsules {
-    realm, options, tasks, keyring, store, records, care, chains, decisions, cache, uploads, pending,
+    realm, options, tasks, keyring, store, records, care, chains, decisions, results, uploads, pending,
     collecting, filling_trash, making_room,
 } }
 
@@ -82,11 +82,17 @@ impl Capsules {
         let records =
             Arc::new(Records::new(Arc::clone(realm), Arc::clone(&keyring), node, tasks.clone()));
         let decisions = Arc::new(Decisions::new(Arc::clone(&records), Arc::clone(&store.counters)));
+        let chains = Arc::new(Chains::new(records.clone(), store.clone(), tasks.clone(), &options));
+        let results = Arc::new(Results::new(
+            records.clone(),
+            store.clone(),
+            tasks.clone(),
+            chains.clone(),
+            options.cache_bytes,
+        ));
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
             care: care::Care::new(&options),
-            chains: Chains::new(options.chains_max),
-            cache: Arc::new(Cache::new(Arc::clone(&store.local_chunks.disk), options.cache_bytes)),
             uploads: Uploads::default(),
             pending: Pending::default(),
             collecting: tokio::sync::Mutex::default(),
@@ -98,6 +104,8 @@ impl Capsules {
             store,
             records,
             decisions,
+            chains,
+            results,
         });
         realm.attach(Arc::<Self>::downgrade(&capsules));
         if !realm.observes() {

@@ -233,13 +233,21 @@ impl Capsules {
         }
         self.note_read(&found.record);
         let named = move |error: Error| error.at(format_args!("capsule {path}"));
-        let body = self.bytes(found, range).await.map_err(&named)?.map_err(named);
+        let body = self.results.bytes(found, range).await.map_err(&named)?.map_err(named);
         // A token that is revoked ends its downloads.
         let allowed = body.map(move |piece| {
             needs.iter().try_for_each(|need| context.authority.allow(&context.caller, need))?;
             piece
         });
         started(allowed.boxed()).await
+    }
+
+    /// Size and ETag of the bytes that a read gives. If they are not known, the transforms run.
+    ///
+    /// # Errors
+    /// `guest-failed` when the transforms fail on this capsule.
+    pub async fn measure(&self, found: &Found) -> Result<Measure> {
+        self.results.measure(found).await
     }
 
     /// The capsule at `path`, if there is one. Blocks.

@@ -49,7 +49,7 @@ impl Capsules {
             let (record, guard) =
                 self.find_module(context, &rule, &transform, uploads).await.map_err(named)?;
             let hold = self.store.ledger.hold(&record.links);
-            let module = self.module(&keys, &record.links).await.map_err(named)?;
+            let module = self.chains.module(&keys, &record.links).await.map_err(named)?;
             let (hash, module) = blocking(move || Ok((sha256(&module), module))).await?;
             // The compiler refuses a module that has another hash than the author wrote.
             transform.verification.sha256.get_or_insert(hash).make_ascii_lowercase();
@@ -66,8 +66,8 @@ impl Capsules {
             rule.policy.transform.push(transform);
         }
         let modules = Arc::new(modules);
-        self.compile(rule.transforms(Trigger::OnWrite), Arc::clone(&modules)).await?;
-        let on_read = self.compile(rule.transforms(Trigger::OnRead), modules).await?;
+        self.chains.compile(rule.transforms(Trigger::OnWrite), Arc::clone(&modules)).await?;
+        let on_read = self.chains.compile(rule.transforms(Trigger::OnRead), modules).await?;
         rule.seekable = on_read.is_seekable();
         let change = change.put(&Rule::key(&rule.prefix), rule.encode());
         Ok(Pinned { rule, change, on_read })

@@ -242,9 +242,9 @@ impl Capsules {
         let made = Arc::new(Mutex::new(Md5::new()));
         if target.transforms() {
             let (sent, made) = (Arc::clone(&sent), Arc::clone(&made));
-            let chain = self.chain(&target.rule, Trigger::OnWrite).await?;
+            let chain = self.chains.chain(&target.rule, Trigger::OnWrite).await?;
             let input = body.inspect_ok(move |piece| _ = sent.lock().update(piece)).boxed();
-            let output = self.run(&chain, Trigger::OnWrite, input).await?;
+            let output = self.chains.run(&chain, Trigger::OnWrite, input).await?;
             body = output.inspect_ok(move |piece| made.lock().update(piece)).boxed();
         }
         let (content, plan) = self.store_placed(&target, body).await?;

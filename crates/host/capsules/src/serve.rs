@@ -35,7 +35,7 @@ impl Capsules {
         match line.hear().await? {
             Request::Parts(request) => self.store.serve(line, request).await,
             Request::Run { path, index, result, range } => {
-                self.serve_run(line, &path, index, &result, range).await
+                self.results.serve_run(line, &path, index, &result, range).await
             }
             Request::Care(question) => line.send(self.reply(question).await?.into()).await,
             Request::Witness => self.serve_witness(line).await,

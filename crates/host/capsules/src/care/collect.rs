@@ -63,7 +63,7 @@ impl Capsules {
             }
         }
         if self.realm.leads() {
-            self.prune_measures().await?;
+            self.results.prune_measures().await?;
         }
         Ok(collected)
     }

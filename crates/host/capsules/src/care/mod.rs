@@ -131,7 +131,7 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     repeat(capsules, "ending the time in the trash", SCHEDULE_LOOK, |this| async move {
         if this.realm.leads() { this.expire_trash().await } else { Ok(()) }
     });
-    repeat(capsules, "measuring results", LOOK, Capsules::measure_backlog);
+    repeat(capsules, "measuring results", LOOK, |this| Arc::clone(&this.results).measure_backlog());
     repeat(capsules, "collecting unused chunks", SCHEDULE_LOOK, |this| async move {
         this.if_due("collected", this.options.collect_every, this.collect()).await
     });

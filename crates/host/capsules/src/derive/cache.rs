@@ -35,7 +35,7 @@ const BLOCK_PIECES_MAX: usize = 16;
 /// A small block counts as this many bytes, which bounds the number of blocks in memory.
 const BLOCK_COST_BYTES_MIN: u64 = 4 << 10;
 
-pub(crate) struct Cache {
+pub(super) struct Cache {
     disk: Arc<Disk>,
     keys: Keys,
     bytes_max: u64,
@@ -79,12 +79,12 @@ enum End {
 }
 
 impl Cache {
-    pub(crate) fn new(disk: Arc<Disk>, bytes_max: u64) -> Self {
+    pub(super) fn new(disk: Arc<Disk>, bytes_max: u64) -> Self {
         let keys = Keys::of(Secret::random());
         Self { disk, keys, bytes_max, bytes: Arc::default(), runs: Mutex::default() }
     }
 
-    pub(crate) fn bytes(&self) -> u64 {
+    pub(super) fn bytes(&self) -> u64 {
         self.bytes.load(Relaxed)
     }
 

@@ -1,47 +1,51 @@
 //! Compiles the transforms of policies, and bounds how many of them run.
 
 use crate::{
-    Body, Capsules, Rule, WHOLE,
+    Body, Options, Rule, WHOLE,
     chunk::Link,
     json,
     keys::Keys,
-    tasks::{in_time, turn},
+    records::Records,
+    store::Store,
+    tasks::{Tasks, in_time, turn},
 };
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, blocking};
 use althing_transforms::{Chain, Transform, Transforms, Trigger, limits::IMAGE_BYTES_MAX};
 use futures::{FutureExt, StreamExt, TryStreamExt, future, stream};
 use parking_lot::Mutex;
-use std::{collections::HashMap, sync::Arc};
+use std::{collections::HashMap, path::PathBuf, sync::Arc};
 use tokio::sync::{OnceCell, OwnedSemaphorePermit, Semaphore, mpsc};
 
 /// Compiled chains in memory. The engine keeps their code on disk, too.
 const COMPILED_MAX: usize = 32;
-/// Reads that other nodes transform for this one at once. Each takes a pipe of the log's connection.
-const ELSEWHERE_MAX: usize = 32;
 /// Pieces between a chain and its reader.
 const PIECES_MAX: usize = 16;
 
 pub(crate) struct Chains {
+    records: Arc<Records>,
+    store: Arc<Store>,
+    tasks: Tasks,
+    /// The folder for compiled code.
+    dir: PathBuf,
     /// Made at the first use: most nodes never run a transform.
     engine: OnceCell<Arc<Transforms>>,
     compiled: Mutex<HashMap<Hash, Arc<OnceCell<Chain>>>>,
     /// Reads and puts have their own places, because a copy needs one of each.
     reading: Arc<Semaphore>,
     writing: Arc<Semaphore>,
-    pub(super) elsewhere: Arc<Semaphore>,
 }
 
 impl Chains {
-    pub(crate) fn new(runs_max: usize) -> Self {
-        let room = |places: usize| Arc::new(Semaphore::new(places.min(Semaphore::MAX_PERMITS)));
-        Self {
-            engine: OnceCell::new(),
-            compiled: Mutex::default(),
-            reading: room(runs_max),
-            writing: room(runs_max),
-            elsewhere: room(ELSEWHERE_MAX),
-        }
+    pub(crate) fn new(
+        records: Arc<Records>,
+        store: Arc<Store>,
+        tasks: Tasks,
+        options: &Options,
+    ) -> Self {
+        let room = || Arc::new(Semaphore::new(options.chains_max.min(Semaphore::MAX_PERMITS)));
+        let (dir, (engine, compiled)) = (options.dir.join("compiled"), Default::default());
+        Self { records, store, tasks, dir, engine, compiled, reading: room(), writing: room() }
     }
 
     fn slot(&self, transforms: &[Transform]) -> Arc<OnceCell<Chain>> {
@@ -51,11 +55,9 @@ impl Chains {
         }
         Arc::clone(compiled.entry(name).or_default())
     }
-}
 
-impl Capsules {
     /// The transforms of a rule that the realm has, compiled.
-    pub(crate) async fn chain(self: &Arc<Self>, rule: &Rule, trigger: Trigger) -> Result<Chain> {
+    pub(crate) async fn chain(&self, rule: &Rule, trigger: Trigger) -> Result<Chain> {
         let transforms = rule.transforms(trigger);
         let load = || async {
             let mut modules = HashMap::new();
@@ -67,7 +69,7 @@ impl Capsules {
             }
             self.compile(transforms.clone(), Arc::new(modules)).await
         };
-        self.chains.slot(&transforms).get_or_try_init(load).await.cloned()
+        self.slot(&transforms).get_or_try_init(load).await.cloned()
     }
 
     /// The bytes of a module in the store.
@@ -86,9 +88,9 @@ impl Capsules {
         transforms: Vec<Transform>,
         modules: Arc<HashMap<String, Vec<u8>>>,
     ) -> Result<Chain> {
-        let dir = self.options.dir.join("compiled");
+        let dir = self.dir.clone();
         let start = || blocking(move || Transforms::new(&dir).map(Arc::new));
-        let engine = Arc::clone(self.chains.engine.get_or_try_init(start).await?);
+        let engine = Arc::clone(self.engine.get_or_try_init(start).await?);
         let module = move |transform: &Transform| {
             Ok(modules.get(&transform.image).cloned().unwrap_or_default())
         };
@@ -97,8 +99,7 @@ impl Capsules {
 
     /// Sends `input` through `chain`, once a place is free.
     pub(crate) async fn run(&self, chain: &Chain, trigger: Trigger, input: Body) -> Result<Body> {
-        let room =
-            if trigger == Trigger::OnRead { &self.chains.reading } else { &self.chains.writing };
+        let room = if trigger == Trigger::OnRead { &self.reading } else { &self.writing };
         let place = turn(room, "transforms (capsules.chains_max)").await?;
         self.store.counters.chain_runs.add(1);
         Ok(self.lend(place, chain.stream(input)))

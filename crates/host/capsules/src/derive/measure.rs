@@ -1,6 +1,7 @@
 //! Size and ETag of results. Lists of S3 need both before anybody reads, so the realm keeps them.
 
-use crate::{Capsules, Change, Found, WHOLE, json, keys::Keys, path::RESULTS, records::Path};
+use super::Results;
+use crate::{Change, Found, WHOLE, json, keys::Keys, path::RESULTS, records::Path};
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::{Freshness, View, kv};
 use data_encoding::HEXLOWER;
@@ -91,12 +92,9 @@ impl Found {
     }
 }
 
-impl Capsules {
-    /// Size and ETag of the bytes that a read gives. If they are not known, the transforms run.
-    ///
-    /// # Errors
-    /// `guest-failed` when the transforms fail on this capsule.
-    pub async fn measure(self: &Arc<Self>, found: &Found) -> Result<Measure> {
+impl Results {
+    /// If the measure is not known, the transforms run.
+    pub(crate) async fn measure(self: &Arc<Self>, found: &Found) -> Result<Measure> {
         if let Some(measure) = found.measure() {
             return Ok(measure);
         }
@@ -109,7 +107,7 @@ impl Capsules {
             let sealed = found.keys.seal(key.as_bytes(), &json::encode(&measured))?;
             let (this, change) = (Arc::clone(self), Change::default().put(&key, sealed));
             // If the realm takes no write now, the measure is right all the same.
-            drop(self.tasks.spawn(async move { this.commit_as_node(change).await }).await);
+            drop(self.tasks.spawn(async move { this.records.commit(change).await }).await);
         }
         found.measure_of(measured)
     }
@@ -128,13 +126,13 @@ impl Capsules {
     /// Runs the transforms of capsules whose result has no measure yet. A capsule that fails stays in the backlog,
     /// and holds up no other one.
     pub(crate) async fn measure_backlog(self: Arc<Self>) -> Result<()> {
-        if !self.realm.leads() {
+        if !self.records.realm.leads() {
             return Ok(());
         }
         let paths = self.records.index().to_measure.clone();
         if !paths.is_empty() {
             // After a start, the state may still have records whose chunks a collection has deleted.
-            self.realm.view(Freshness::Linearizable).await?;
+            self.records.realm.view(Freshness::Linearizable).await?;
         }
         let mut outcome = Ok(());
         for path in paths {
@@ -163,12 +161,12 @@ impl Capsules {
     }
 
     /// Deletes the measures of results that no capsule has any more.
-    pub(crate) async fn prune_measures(self: &Arc<Self>) -> Result<()> {
+    pub(crate) async fn prune_measures(&self) -> Result<()> {
         self.records.catch_up(Freshness::Local).await?;
-        let unused = self.look(Freshness::Local, |this, view| {
+        let unused = self.records.look(Freshness::Local, |this, view| {
             let all = kv::below(view, RESULTS)?.into_iter();
             let mut unused: HashSet<_> = all.map(|(name, _)| format!("{RESULTS}{name}")).collect();
-            let paths = this.records.index().under("/");
+            let paths = this.index().under("/");
             for path in paths {
                 if let Ok(Some(Found { result: Some(result), .. })) = this.find(view, &path) {
                     unused.remove(&key(&result));

@@ -10,31 +10,63 @@ mod cache;
 mod chains;
 mod measure;
 
-pub(crate) use cache::Cache;
 pub(crate) use chains::Chains;
 pub use measure::Measure;
 pub(crate) use measure::Measured;
 
 use crate::{
-    Body, Capsules, Found, WHOLE,
+    Body, Found, WHOLE,
     care::Row,
     get::started,
-    tasks::turn,
+    records::Records,
+    store::Store,
+    tasks::{Tasks, turn},
     wire::{Line, Request},
 };
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
 use althing_transforms::Trigger;
+use cache::Cache;
 use futures::{StreamExt, TryStreamExt, stream};
 use std::{ops::Range, sync::Arc};
+use tokio::sync::Semaphore;
 
-impl Capsules {
+/// Reads that other nodes transform for this one at once. Each takes a pipe of the log's connection.
+const ELSEWHERE_MAX: usize = 32;
+
+/// Gives the bytes of reads, and runs each transform as seldom as it can.
+pub(crate) struct Results {
+    records: Arc<Records>,
+    store: Arc<Store>,
+    tasks: Tasks,
+    chains: Arc<Chains>,
+    cache: Arc<Cache>,
+    elsewhere: Arc<Semaphore>,
+}
+
+impl Results {
+    pub(crate) fn new(
+        records: Arc<Records>,
+        store: Arc<Store>,
+        tasks: Tasks,
+        chains: Arc<Chains>,
+        cache_bytes: u64,
+    ) -> Self {
+        let cache = Arc::new(Cache::new(Arc::clone(&store.local_chunks.disk), cache_bytes));
+        let elsewhere = Arc::new(Semaphore::new(ELSEWHERE_MAX));
+        Self { records, store, tasks, chains, cache, elsewhere }
+    }
+
+    pub(crate) fn cached_bytes(&self) -> u64 {
+        self.cache.bytes()
+    }
+
     /// The bytes that a read of `found` gives. No grant is checked.
     pub(crate) async fn bytes(self: &Arc<Self>, found: &Found, range: Range<u64>) -> Result<Body> {
         let Some(result) = found.result else { return Ok(found.original(&self.store, range)) };
         found.trust.clone()?;
         let keepers = self.keepers_of(found).await?;
-        if !keepers.contains(&self.realm.me()) {
+        if !keepers.contains(&self.records.realm.me()) {
             for keeper in keepers {
                 match self.derive_at(keeper, found, result, range.clone()).await {
                     // The keeper is away, or has a newer capsule. At worst, the chunks come here.
@@ -47,9 +79,10 @@ impl Capsules {
     }
 
     /// The members that have a copy or a shard of each chunk of `found`, those that answer first.
-    async fn keepers_of(self: &Arc<Self>, found: &Found) -> Result<Vec<u64>> {
+    async fn keepers_of(&self, found: &Found) -> Result<Vec<u64>> {
         let record = found.record.clone();
         let row = self
+            .records
             .look(Freshness::Local, move |this, view| Row::in_force(&this.keyring, view, &record))
             .await?;
         let mut keepers = self.store.layout(row.layout())?.members;
@@ -65,7 +98,7 @@ impl Capsules {
         result: Hash,
         range: Range<u64>,
     ) -> Result<Body> {
-        let place = turn(&self.chains.elsewhere, "transformed reads").await?;
+        let place = turn(&self.elsewhere, "transformed reads").await?;
         let (path, index, result) = (found.path.clone(), found.index, result.to_string());
         let request = Request::Run { path, index, result, range };
         let line = self.store.ask(keeper, &request).await;
@@ -73,7 +106,7 @@ impl Capsules {
         let frames = stream::try_unfold(line?, |mut line| async move {
             Ok(line.next().await?.map(|frame| (frame, line)))
         });
-        started(self.lend(place, frames.boxed())).await
+        started(self.chains.lend(place, frames.boxed())).await
     }
 
     /// The keeper's side of [`derive_at`](Self::derive_at).
@@ -112,13 +145,13 @@ impl Capsules {
     }
 
     /// A run of the transforms for one reader.
-    fn compute(self: &Arc<Self>, found: &Found, range: Range<u64>) -> Body {
+    fn compute(&self, found: &Found, range: Range<u64>) -> Body {
         let (before, after) = if found.rule.seekable { (range, WHOLE) } else { (WHOLE, range) };
-        let (this, rule, input) =
-            (Arc::clone(self), found.rule.clone(), found.original(&self.store, before));
+        let (chains, rule, input) =
+            (Arc::clone(&self.chains), found.rule.clone(), found.original(&self.store, before));
         let start = async move {
-            let chain = this.chain(&rule, Trigger::OnRead).await?;
-            this.run(&chain, Trigger::OnRead, input).await
+            let chain = chains.chain(&rule, Trigger::OnRead).await?;
+            chains.run(&chain, Trigger::OnRead, input).await
         };
         cut(stream::once(start).try_flatten().boxed(), after)
     }

@@ -136,6 +136,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Res
         let before_bytes = capsules.measure(&found).await.ok().map(|measure| measure.size);
         let after = if rule.has(Trigger::OnRead) {
             let body = capsules
+                .chains
                 .run(&on_read, Trigger::OnRead, found.original(&capsules.store, WHOLE))
                 .await?;
             body.try_fold(0, |size, piece| future::ok(size + piece.len() as u64)).await

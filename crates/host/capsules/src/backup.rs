@@ -9,7 +9,7 @@ use crate::{
     store::{Disk, Hold, Part, write_whole},
 };
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
-use althing_realm::View;
+use althing_realm::{Freshness, View};
 use bytes::Bytes;
 use std::{collections::BTreeSet, mem, path::Path, sync::Arc};
 use zeroize::Zeroizing;
@@ -42,6 +42,14 @@ impl Needed {
 }
 
 impl Capsules {
+    /// Returns once the trash has all records that were dropped up to a state as fresh as `read`.
+    ///
+    /// # Errors
+    /// When the realm takes no write.
+    pub async fn fill_trash(&self, read: Freshness) -> Result<()> {
+        self.trash.fill(read).await
+    }
+
     /// The realm keys in the clear. None in a realm that never had a capsule. Blocks.
     ///
     /// # Errors

@@ -9,6 +9,7 @@ use crate::{
     records::Records,
     store::Store,
     tasks::Tasks,
+    trash::Trash,
     uploads::Uploads,
 };
 use althing_protocol::{Result, SecretKey};
@@ -54,19 +55,18 @@ pub struct Capsules {
     pub(crate) chains: Arc<Chains>,
     pub(crate) decisions: Arc<Decisions>,
     pub(crate) results: Arc<Results>,
+    pub(crate) trash: Arc<Trash>,
     pub(crate) uploads: Uploads,
     pub(crate) pending: Pending,
     /// One collection runs on a node at a time.
     pub(crate) collecting: tokio::sync::Mutex<()>,
-    /// One task of a node fills the trash at a time.
-    pub(crate) filling_trash: tokio::sync::Mutex<()>,
     /// Two tasks that lack the same room must not both take it from the trash.
     pub(crate) making_room: tokio::sync::Mutex<()>,
 }
 
 althing_realm::prove_send_sync! { Capsules {
     realm, options, tasks, keyring, store, records, care, chains, decisions, results, uploads, pending,
-    collecting, filling_trash, making_room,
+    collecting, trash, making_room,
 } }
 
 impl Capsules {
@@ -90,13 +90,13 @@ impl Capsules {
             chains.clone(),
             options.cache_bytes,
         ));
+        let trash = Arc::new(Trash::new(records.clone(), store.ledger.clone()));
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
             care: care::Care::new(&options),
             uploads: Uploads::default(),
             pending: Pending::default(),
             collecting: tokio::sync::Mutex::default(),
-            filling_trash: tokio::sync::Mutex::default(),
             making_room: tokio::sync::Mutex::default(),
             options,
             tasks,
@@ -106,6 +106,7 @@ impl Capsules {
             decisions,
             chains,
             results,
+            trash,
         });
         realm.attach(Arc::<Self>::downgrade(&capsules));
         if !realm.observes() {

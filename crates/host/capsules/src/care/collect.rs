@@ -32,7 +32,7 @@ impl Capsules {
     pub(crate) async fn collect(self: &Arc<Self>) -> Result<Collected> {
         let _alone = self.collecting.lock().await;
         // If the log takes no write now, the witnesses still protect the records that wait for the trash.
-        if let Err(error) = self.expire_trash().await {
+        if let Err(error) = self.trash.expire().await {
             tracing::debug!(%error, "gc: the trash stays as it is");
         }
         let here = self.store.local_chunks.list().await?;

@@ -29,6 +29,7 @@ mod reads;
 mod repair_backlog;
 mod report;
 mod review;
+mod room;
 mod row;
 mod saved;
 mod settle;
@@ -120,16 +121,18 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
         Arc::clone(&this).review().await.and(this.settle().await)
     });
     repeat(capsules, "filling the trash", LOOK, |this| async move {
-        if this.realm.leads() { this.fill_trash(Freshness::Local).await } else { Ok(()) }
+        if this.realm.leads() { this.trash.fill(Freshness::Local).await } else { Ok(()) }
     });
     // The leader may have an older binary, so the other nodes fill the trash too, at a slower pace.
     repeat(capsules, "making room in the trash", SLOW_LOOK, |this| async move {
-        this.fill_trash(Freshness::Local).await?;
+        this.trash.fill(Freshness::Local).await?;
         this.keep_room().await
     });
-    repeat(capsules, "taking snapshots of folders", SLOW_LOOK, Capsules::take_due_snapshots);
+    repeat(capsules, "taking snapshots of folders", SLOW_LOOK, |this| {
+        Arc::clone(&this.trash).take_due_snapshots()
+    });
     repeat(capsules, "ending the time in the trash", SCHEDULE_LOOK, |this| async move {
-        if this.realm.leads() { this.expire_trash().await } else { Ok(()) }
+        if this.realm.leads() { this.trash.expire().await } else { Ok(()) }
     });
     repeat(capsules, "measuring results", LOOK, |this| Arc::clone(&this.results).measure_backlog());
     repeat(capsules, "collecting unused chunks", SCHEDULE_LOOK, |this| async move {

@@ -58,7 +58,7 @@ impl Capsules {
         // A snapshot that is saved from now on has no record that the collection has not seen.
         let view = self.realm.view(Freshness::AtLeast(index)).await?;
         let testify = blocking_with(self, move |this| {
-            let mut links = this.links_new_to_trash(&view, index)?;
+            let mut links = this.trash.new_links(&view, index)?;
             drop(view);
             this.realm.wait_for_snapshots();
             links.extend(saved::links(&this.options.snapshot_dirs)?);

@@ -93,7 +93,7 @@ async fn pinned(capsules: &Arc<Capsules>, context: &Context, input: &SetInput) -
 async fn set(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Result<Concluded> {
     let pinned = pinned(&capsules, &context, &input).await?;
     // Earlier deletions get the time in the trash that the old policy promised.
-    capsules.fill_trash(Freshness::Linearizable).await?;
+    capsules.trash.fill(Freshness::Linearizable).await?;
     capsules.conclude(&context, pinned.change, input.sign).await
 }
 
@@ -188,7 +188,7 @@ async fn remove(
     input: RemoveInput,
 ) -> Result<Concluded> {
     let prefix = path::prefix(&input.prefix)?;
-    capsules.fill_trash(Freshness::Linearizable).await?;
+    capsules.trash.fill(Freshness::Linearizable).await?;
     let change = capsules.look(Freshness::Linearizable, move |_, view| {
         match kv::get(view, &Rule::key(&prefix))? {
             Some(_) => pin::removal(view, &prefix),

@@ -105,7 +105,7 @@ async fn ask_all<T: DeserializeOwned>(
 
 async fn status(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Answers<Report>> {
     // The figures of the trash may lag, rather than fail the report on a realm in trouble.
-    let _ = timeout(REPORT_WAIT, capsules.fill_trash(Freshness::Local)).await;
+    let _ = timeout(REPORT_WAIT, capsules.trash.fill(Freshness::Local)).await;
     let index = capsules.realm.view(context.read).await?.applied().index;
     ask_all(&capsules, Question::Report { index }, REPORT_WAIT).await
 }

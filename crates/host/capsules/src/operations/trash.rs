@@ -100,11 +100,11 @@ async fn list(
 ) -> Result<TrashPage> {
     let limit = Selection::limit(input.limit)?;
     let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
-    capsules.catch_up_trash(context.read).await?;
-    let check = capsules.trash_check(&context, "list", &filter).await?;
+    capsules.trash.catch_up(context.read).await?;
+    let check = capsules.trash.read_check(&context, "list", &filter).await?;
     let page = capsules.look(Freshness::Local, move |this, view| {
         let (mut versions, mut last, mut listed) = (Visible::default(), None, HashSet::new());
-        let all = this.restorable(view, &filter, input.snapshot.as_deref(), &check)?;
+        let all = this.trash.restorable(view, &filter, input.snapshot.as_deref(), &check)?;
         for (clearance, version) in all {
             let present = this.find(view, &version.path)?.map(|found| found.record.details.id);
             // A version that came back may have lost its path again.
@@ -189,12 +189,13 @@ async fn undelete(
     let filter = Filter { path: rooted(&path), exact: version.is_some(), after };
     context.allow(&need("get", &filter.path)).await?;
     let plan = capsules
+        .trash
         .undelete(&context, filter, Choice { snapshot, version, since_us, replace })
         .await?;
     let change = conclude(&capsules, &context, plan.change, sign).await?;
     // A version that stays does no harm: lists hide it while its path has the same capsule.
     if change.index.is_some()
-        && let Err(error) = capsules.remove_versions(&plan.spent).await
+        && let Err(error) = capsules.trash.remove(&plan.spent).await
     {
         tracing::debug!(%error, "trash: keeps versions that are back at their paths");
     }
@@ -237,11 +238,11 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
         return Err(Error::invalid("path: is empty; for the whole trash, name /"));
     }
     let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
-    capsules.catch_up_trash(Freshness::Linearizable).await?;
+    capsules.trash.catch_up(Freshness::Linearizable).await?;
     let planned = capsules.look(Freshness::Local, move |this, view| {
         let (snapshots, mut step, mut change) =
             (Snapshots::of(view)?, TrashStep::default(), Change::default());
-        for version in this.versions(&filter)? {
+        for version in this.trash.versions(&filter)? {
             // Lists hide a version that is back at its path, and no file is lost with it.
             let present = this.find(view, &version.path).ok().flatten();
             let is_back = present.is_some_and(|found| found.record.details.id == version.id);

@@ -1,7 +1,7 @@
 //! Takes versions out of the trash. The next collection frees their chunks.
 
-use super::{Position, Snapshots, Version};
-use crate::{Capsules, Change, json, limits::TRASH_VERSIONS_MAX};
+use super::{Position, Snapshots, Trash, Version};
+use crate::{Change, json, limits::TRASH_VERSIONS_MAX};
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv, now_us};
 use std::sync::Arc;
@@ -17,33 +17,33 @@ pub(crate) fn recent_cut_us(view: &View) -> Result<Option<u64>> {
     Ok(cut_us.filter(|cut_us| now_us().saturating_sub(*cut_us) < CUT_TOLD_US))
 }
 
-impl Capsules {
+impl Trash {
     /// Removes the versions whose time has ended, and those beyond the limit.
-    pub(crate) async fn expire_trash(self: &Arc<Self>) -> Result<()> {
-        self.catch_up_trash(Freshness::Linearizable).await?;
-        let due = self.look(Freshness::Local, |this, view| {
-            let (snapshots, index) = (Snapshots::of(view)?, this.records.index());
+    pub(crate) async fn expire(self: &Arc<Self>) -> Result<()> {
+        self.catch_up(Freshness::Linearizable).await?;
+        let due = self.records.look(Freshness::Local, |this, view| {
+            let (snapshots, index) = (Snapshots::of(view)?, this.index());
             let free = index.trash.oldest_first().filter(|version| !snapshots.have(version));
             Ok(due(free, now_us()))
         });
         let (ended, surplus) = due.await?;
-        self.remove_versions(&ended).await?;
-        self.cut_trash(&surplus).await
+        self.remove(&ended).await?;
+        self.cut(&surplus).await
     }
 
     /// Removes versions before their time, and tells the house.
-    pub(super) async fn cut_trash(&self, positions: &[Position]) -> Result<()> {
+    pub(crate) async fn cut(&self, positions: &[Position]) -> Result<()> {
         if !positions.is_empty() {
             tracing::warn!(
                 versions = positions.len(),
                 "trash: room is short, so the oldest versions go"
             );
-            self.commit_as_node(Change::default().put(CUT, json::encode(&now_us()))).await?;
+            self.records.commit(Change::default().put(CUT, json::encode(&now_us()))).await?;
         }
-        self.remove_versions(positions).await
+        self.remove(positions).await
     }
 
-    pub(crate) async fn remove_versions(&self, positions: &[Position]) -> Result<()> {
+    pub(crate) async fn remove(&self, positions: &[Position]) -> Result<()> {
         self.records.delete(positions.iter().map(|it| it.key()).collect()).await
     }
 }

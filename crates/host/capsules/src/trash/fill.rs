@@ -3,10 +3,8 @@
 //! All nodes see the same records. A cursor moves in the same transaction, so each record comes in once, and a node
 //! that lags brings back nothing that was destroyed.
 
-use super::{Origin, Position, Snapshots, VERSIONS, Version, file_of};
-use crate::{
-    Capsules, Change, Rule, attached, chunk::Link, json, keys::Keys, mount, record::Record,
-};
+use super::{Origin, Position, Snapshots, Trash, VERSIONS, Version, file_of};
+use crate::{Change, Rule, attached, chunk::Link, json, keys::Keys, mount, record::Record};
 use althing_machine::capsules::{AtPath, Dropped};
 use althing_operations::text::encode_base64;
 use althing_protocol::{Kind, Result};
@@ -22,19 +20,18 @@ use uuid::Uuid;
 /// Has the first position that no node has dealt with.
 const CURSOR: &str = "/.althing/nodes/trash-cursor";
 
-impl Capsules {
+impl Trash {
     /// Returns once the trash has all records that were dropped up to a state as fresh as `read`.
-    ///
-    /// # Errors
-    /// When the realm takes no write.
-    pub async fn fill_trash(self: &Arc<Self>, read: Freshness) -> Result<()> {
-        let last = self.realm.view(read).await?.applied().index;
-        let (_alone, mut read) = (self.filling_trash.lock().await, Freshness::Local);
+    pub(crate) async fn fill(self: &Arc<Self>, read: Freshness) -> Result<()> {
+        let last = self.records.realm.view(read).await?.applied().index;
+        let (_alone, mut read) = (self.filling.lock().await, Freshness::Local);
         let mut refused = None;
-        while let Some((revision, change)) =
-            self.look(read, move |this, view| this.next_filling(view, last)).await?
+        while let Some((revision, change)) = self
+            .records
+            .look_with(self, read, move |this, view| this.next_filling(view, last))
+            .await?
         {
-            match self.commit_as_node(change).await {
+            match self.records.commit(change).await {
                 // Another node came first.
                 Err(error)
                     if error.kind == Kind::Conflict
@@ -53,7 +50,8 @@ impl Capsules {
             None => (Position::default(), 0),
         };
         // A new member replays deletions whose chunks were collected without its testimony.
-        let me = self.realm.members()?.into_iter().find(|member| member.id == self.realm.me());
+        let realm = &self.records.realm;
+        let me = realm.members()?.into_iter().find(|member| member.id == realm.me());
         let joined = me.map_or(view.applied().index + 1, |member| member.joined);
         Ok((cursor.max(Position { index: joined, number: 0 }), revision))
     }
@@ -61,15 +59,16 @@ impl Capsules {
     /// The revision of the cursor, and the next transaction for the entries up to `last`. Blocks.
     fn next_filling(&self, view: &View, last: u64) -> Result<Option<(u64, Change)>> {
         let (mut next, revision) = self.cursor(view)?;
-        self.realm.forget_dropped(next.index);
-        let waiting =
-            |index| self.realm.dropped_from(view, index).map(|it| it.filter(|(at, _)| *at <= last));
+        self.records.realm.forget_dropped(next.index);
+        let waiting = |index| {
+            self.records.realm.dropped_from(view, index).map(|it| it.filter(|(at, _)| *at <= last))
+        };
         if waiting(next.index)?.is_none() {
             return Ok(None);
         }
-        let Some(keys) = self.keyring.get(view)? else {
+        let Some(keys) = self.records.keyring.get(view)? else {
             // A realm without keys never had a capsule, so these values only look like records.
-            self.realm.forget_dropped(last + 1);
+            self.records.realm.forget_dropped(last + 1);
             return Ok(None);
         };
         let (snapshots, mut change) = (Snapshots::of(view)?, Change::default());
@@ -98,9 +97,9 @@ impl Capsules {
 
     /// The links of the records that came into the trash after the entry `index`, or still wait for that. A collection
     /// that has read the state of that entry finds them nowhere else. Blocks.
-    pub(crate) fn links_new_to_trash(&self, view: &View, index: u64) -> Result<HashSet<Link>> {
+    pub(crate) fn new_links(&self, view: &View, index: u64) -> Result<HashSet<Link>> {
         let (mut links, mut next) = (HashSet::new(), self.cursor(view)?.0.index);
-        while let Some((at, dropped)) = self.realm.dropped_from(view, next)? {
+        while let Some((at, dropped)) = self.records.realm.dropped_from(view, next)? {
             links.extend(
                 dropped.old.iter().filter_map(|old| Record::claimed_links(&old.value)).flatten(),
             );

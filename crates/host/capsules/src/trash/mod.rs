@@ -3,7 +3,7 @@
 //! ```text
 //!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select ─> undelete
 //!                                                  ├─> expire     when their time ends
-//!                                                  ├─> room       earlier, when a disk is short
+//!                                                  ├─> care/room  earlier, when a disk is short
 //!                                                  └─> snapshots  keep the versions of one moment
 //! ```
 //!
@@ -11,7 +11,6 @@
 
 mod expire;
 mod fill;
-mod room;
 mod select;
 mod snapshots;
 mod undelete;
@@ -24,14 +23,28 @@ pub use snapshots::{FolderSnapshot, SnapshotSchedule};
 pub(crate) use undelete::Choice;
 pub(crate) use versions::{Version, Versions};
 
-use crate::{attached, keys::Keys, record::Record};
+use crate::{attached, keys::Keys, record::Record, records::Records, store::Ledger};
 use althing_protocol::Result;
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, sync::Arc};
 
 /// Each version lies at this path and its position. The key does not tell the old path, which may be private.
 const VERSIONS: &str = "/.althing/nodes/trash/";
+
+/// Fills, searches and empties the trash.
+pub(crate) struct Trash {
+    records: Arc<Records>,
+    ledger: Ledger,
+    /// One task of a node fills the trash at a time.
+    filling: tokio::sync::Mutex<()>,
+}
+
+impl Trash {
+    pub(crate) fn new(records: Arc<Records>, ledger: Ledger) -> Self {
+        Self { records, ledger, filling: tokio::sync::Mutex::default() }
+    }
+}
 
 /// The place of a dropped record in the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

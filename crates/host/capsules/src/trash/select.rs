@@ -1,7 +1,7 @@
 //! Finds versions in the trash.
 
-use super::{Position, Snapshots, Version, file_of};
-use crate::{Capsules, access::need, records::Path};
+use super::{Position, Snapshots, Trash, Version, file_of};
+use crate::{access::need, records::Path};
 use althing_operations::Context;
 use althing_protocol::{Error, Result, is_prefix};
 use althing_realm::{
@@ -21,10 +21,10 @@ pub(crate) struct Filter {
     pub(crate) after: Option<String>,
 }
 
-impl Capsules {
+impl Trash {
     /// Brings the trash and the catalog to a state that is as fresh as `read`.
-    pub(crate) async fn catch_up_trash(self: &Arc<Self>, read: Freshness) -> Result<()> {
-        self.fill_trash(read).await?;
+    pub(crate) async fn catch_up(self: &Arc<Self>, read: Freshness) -> Result<()> {
+        self.fill(read).await?;
         self.records.catch_up(Freshness::Local).await
     }
 
@@ -48,7 +48,7 @@ impl Capsules {
     }
 
     /// The check for a caller that wants to use `method` on versions.
-    pub(crate) async fn trash_check(
+    pub(crate) async fn read_check(
         &self,
         context: &Context,
         method: &str,
@@ -61,8 +61,8 @@ impl Capsules {
             .oldest_first()
             .next()
             .map_or(u64::MAX, |it| it.position.index);
-        let check = ReadCheck::of(&self.realm, context, need(method, &filter.path))?;
-        check.with_past(&self.realm, first).await
+        let check = ReadCheck::of(&self.records.realm, context, need(method, &filter.path))?;
+        check.with_past(&self.records.realm, first).await
     }
 
     /// The files among these versions that pass `check`, and that are still in their time or else in `snapshot`. Blocks.

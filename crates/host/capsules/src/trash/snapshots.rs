@@ -3,8 +3,8 @@
 //! A snapshot is one key, and copies nothing. Its files are those that had their paths when the key was written.
 //! Each of them is still at its path, or it is a version that the trash keeps for as long as the key exists.
 
-use super::Version;
-use crate::{Capsules, Change, json, limits::SNAPSHOTS_MAX, path};
+use super::{Trash, Version};
+use crate::{Change, json, limits::SNAPSHOTS_MAX, path};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv, now_us};
 use schemars::JsonSchema;
@@ -162,12 +162,12 @@ impl Snapshots {
     }
 }
 
-impl Capsules {
+impl Trash {
     pub(crate) async fn take_due_snapshots(self: Arc<Self>) -> Result<()> {
-        if !self.realm.leads() {
+        if !self.records.realm.leads() {
             return Ok(());
         }
-        let steps = self.look(Freshness::Local, |_, view| {
+        let steps = self.records.look(Freshness::Local, |_, view| {
             let snapshots = Snapshots::of(view)?;
             SnapshotSchedule::all(view)?
                 .iter()
@@ -176,7 +176,7 @@ impl Capsules {
         });
         for change in steps.await? {
             if !change.is_empty() {
-                self.commit_as_node(change).await?;
+                self.records.commit(change).await?;
             }
         }
         Ok(())

@@ -1,9 +1,9 @@
 //! Gives versions their old paths back. No other way leads out of the trash, so the grants and the policy of that
 //! path always hold.
 
-use super::{Filter, Position, Snapshots, Version, record};
+use super::{Filter, Position, Snapshots, Trash, Version, record};
 use crate::{
-    Capsules, Change,
+    Change,
     access::{SEAL, may},
     attached,
     keys::Keys,
@@ -52,7 +52,7 @@ pub(crate) struct Undeletion {
     pub(crate) spent: Vec<Position>,
 }
 
-impl Capsules {
+impl Trash {
     /// Prepares the next transaction. It leaves out the paths that the caller may not read and write.
     pub(crate) async fn undelete(
         self: &Arc<Self>,
@@ -60,15 +60,15 @@ impl Capsules {
         filter: Filter,
         choice: Choice,
     ) -> Result<Undeletion> {
-        self.catch_up_trash(Freshness::Linearizable).await?;
-        let check = self.trash_check(context, "get", &filter).await?;
+        self.catch_up(Freshness::Linearizable).await?;
+        let check = self.read_check(context, "get", &filter).await?;
         let context = context.clone();
-        let plan = self.look(Freshness::Local, move |this, view| {
+        let plan = self.records.look_with(self, Freshness::Local, move |this, view| {
             this.plan_undeletion(view, &context, &check, &filter, &choice)
         });
         let plan = plan.await?;
         // The change holds the chunks now. If the sources are still there, no collection came before the holds.
-        let checked = self.look(Freshness::Linearizable, move |_, view| {
+        let checked = self.records.look(Freshness::Linearizable, move |_, view| {
             for version in &plan.sources {
                 kv::get(view, &version.position.key())?.ok_or_else(|| gone(version))?;
             }
@@ -86,7 +86,7 @@ impl Capsules {
         choice: &Choice,
     ) -> Result<Undeletion> {
         let (mut plan, snapshots) = (Undeletion::default(), Snapshots::of(view)?);
-        let Some(keys) = self.keyring.get(view)? else { return Ok(plan) };
+        let Some(keys) = self.records.keyring.get(view)? else { return Ok(plan) };
         let all = self.restorable(view, filter, choice.snapshot.as_deref(), check)?;
         let mut all = all.map(|(_, version)| version).peekable();
         while let Some(newest) = all.next() {
@@ -96,7 +96,7 @@ impl Capsules {
             if !may("put") && !may(SEAL) {
                 continue;
             }
-            let (present, revision) = match self.find(view, &path)? {
+            let (present, revision) = match self.records.find(view, &path)? {
                 Some(found) => (Some(found.record.details.id), found.revision),
                 None => (None, kv::revision(view, &path)?),
             };
@@ -164,7 +164,7 @@ impl Capsules {
             values.into_iter().take(attached::KEYS_MAX).chain([(path.to_owned(), value)])
         {
             let links = Record::claimed_links(&value).unwrap_or_default();
-            change = change.put(&key, value).holding(self.store.ledger.hold(&links));
+            change = change.put(&key, value).holding(self.ledger.hold(&links));
         }
         Ok(change)
     }

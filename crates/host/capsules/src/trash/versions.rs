@@ -85,7 +85,7 @@ impl Versions {
         Some(version)
     }
 
-    pub(super) fn oldest_first(&self) -> impl Iterator<Item = &Version> {
+    pub(crate) fn oldest_first(&self) -> impl Iterator<Item = &Version> {
         self.by_age.values()
     }
 

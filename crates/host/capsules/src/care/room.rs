@@ -1,6 +1,6 @@
 //! When this node's disk is short, the oldest versions leave the trash.
 
-use super::{Position, Snapshots, record};
+use crate::trash::{Position, Snapshots, record};
 use crate::{Capsules, chunk::Link};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};
@@ -45,7 +45,7 @@ impl Capsules {
         }
         let (_alone, mut is_collected) = (self.making_room.lock().await, false);
         while let lack @ 1.. = self.lack(bytes).await? {
-            self.catch_up_trash(Freshness::Linearizable).await?;
+            self.trash.catch_up(Freshness::Linearizable).await?;
             let index = *self.realm.applied().borrow();
             let held = self.testify(self.store.ledger.witness(), Some((index, &[]))).await?;
             let oldest = self
@@ -58,7 +58,7 @@ impl Capsules {
             }
             // The first collection may free enough. If it fails, no version goes in vain.
             if is_collected {
-                self.cut_trash(&oldest).await?;
+                self.trash.cut(&oldest).await?;
             }
             self.collect().await?;
             is_collected = true;

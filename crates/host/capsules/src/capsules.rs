@@ -51,22 +51,18 @@ pub struct Capsules {
     pub(crate) keyring: Arc<Keyring>,
     pub(crate) store: Arc<Store>,
     pub(crate) records: Arc<Records>,
-    pub(crate) care: care::Care,
+    pub(crate) care: Arc<care::Care>,
     pub(crate) chains: Arc<Chains>,
     pub(crate) decisions: Arc<Decisions>,
     pub(crate) results: Arc<Results>,
     pub(crate) trash: Arc<Trash>,
     pub(crate) uploads: Uploads,
     pub(crate) pending: Pending,
-    /// One collection runs on a node at a time.
-    pub(crate) collecting: tokio::sync::Mutex<()>,
-    /// Two tasks that lack the same room must not both take it from the trash.
-    pub(crate) making_room: tokio::sync::Mutex<()>,
 }
 
 althing_realm::prove_send_sync! { Capsules {
-    realm, options, tasks, keyring, store, records, care, chains, decisions, results, uploads, pending,
-    collecting, trash, making_room,
+    realm, options, tasks, keyring, store, records, care, chains, decisions, results,
+    trash, uploads, pending,
 } }
 
 impl Capsules {
@@ -91,13 +87,18 @@ impl Capsules {
             options.cache_bytes,
         ));
         let trash = Arc::new(Trash::new(records.clone(), store.ledger.clone()));
+        let care = care::Care::new(
+            records.clone(),
+            store.clone(),
+            trash.clone(),
+            decisions.clone(),
+            &options,
+        );
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
-            care: care::Care::new(&options),
+            care: Arc::new(care),
             uploads: Uploads::default(),
             pending: Pending::default(),
-            collecting: tokio::sync::Mutex::default(),
-            making_room: tokio::sync::Mutex::default(),
             options,
             tasks,
             keyring,

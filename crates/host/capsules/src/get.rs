@@ -231,7 +231,7 @@ impl Capsules {
         for need in &needs {
             context.allow(need).await?;
         }
-        self.note_read(&found.record);
+        self.care.reads.note(&found.record);
         let named = move |error: Error| error.at(format_args!("capsule {path}"));
         let body = self.results.bytes(found, range).await.map_err(&named)?.map_err(named);
         // A token that is revoked ends its downloads.

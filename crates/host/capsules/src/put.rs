@@ -265,7 +265,7 @@ impl Capsules {
         // The whole of an upload in parts shares most chunks with its parts.
         let new_bytes = known_size.filter(|_| target.announced.upload.is_none()).unwrap_or(0);
         if target.rule.policy.placement.is_none() {
-            self.make_room_for_put(new_bytes).await?;
+            self.care.collector.make_room_for_put(new_bytes).await?;
             return Ok((self.store.write(keys, target.packing(), None, body).await?, None));
         }
         let (_place, plan, body) = self.decisions.plan(target, known_size, body).await?;
@@ -273,7 +273,7 @@ impl Capsules {
         let layout = plan.as_ref().and_then(|plan| plan.placed.layout.as_ref());
         // A layout has only members with room.
         if layout.is_none() {
-            self.make_room_for_put(new_bytes).await?;
+            self.care.collector.make_room_for_put(new_bytes).await?;
         }
         Ok((self.store.write(keys, packing, layout, body).await?, plan))
     }

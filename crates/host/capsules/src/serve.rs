@@ -2,8 +2,10 @@
 
 use crate::{
     Capsules,
+    care::{complete, doubt},
+    json::encode,
     record::{Record, claimed_size},
-    wire::{Line, Request},
+    wire::{Line, Question, Request},
 };
 use althing_peers::Pipe;
 use althing_protocol::Result;
@@ -31,14 +33,28 @@ impl Bulk for Capsules {
 }
 
 impl Capsules {
+    /// The answer, as JSON.
+    async fn reply(self: &Arc<Self>, question: Question) -> Result<Vec<u8>> {
+        let (care, records) = (&self.care, &self.records);
+        Ok(match question {
+            Question::Reads => encode(&care.reads.of_this_node()),
+            Question::Complete { index, ids } => encode(&complete(records, index, ids).await?),
+            Question::Doubt { ids } => encode(&doubt(records, ids).await?),
+            Question::Standing { index } => encode(&care.repair_backlog(index).await?),
+            Question::Report { index } => encode(&self.report_at(index).await?),
+            Question::Collect => encode(&care.collector.collect().await?),
+            Question::Verify { prefix } => encode(&care.repair.verify(&prefix, None).await?),
+        })
+    }
+
     async fn answer(self: &Arc<Self>, line: &mut Line) -> Result<()> {
         match line.hear().await? {
             Request::Parts(request) => self.store.serve(line, request).await,
             Request::Run { path, index, result, range } => {
                 self.results.serve_run(line, &path, index, &result, range).await
             }
-            Request::Care(question) => line.send(self.reply(question).await?.into()).await,
-            Request::Witness => self.serve_witness(line).await,
+            Request::Care(question) => line.send(self.reply(question).boxed().await?.into()).await,
+            Request::Witness => self.care.collector.serve_witness(line).await,
         }
     }
 }

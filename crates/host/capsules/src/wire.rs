@@ -6,6 +6,7 @@ use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{ops::Range, sync::Arc};
+use uuid::Uuid;
 
 /// A long list travels in frames of this size.
 const FRAME_BYTES: usize = 1 << 20;
@@ -24,7 +25,28 @@ pub(crate) enum Request {
     /// Note your holds, and send them when the sender asks.
     Witness,
     /// Answer a question about your store.
-    Care(crate::care::Question),
+    Care(Question),
+}
+
+/// A question about the store of a member.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub(crate) enum Question {
+    /// Say how often each capsule was read in the last day.
+    Reads,
+    /// Say of which of these capsules you have all parts, as of entry `index` or later.
+    Complete { index: u64, ids: Vec<Uuid> },
+    /// Read your parts of these capsules, because one of them is missing or damaged.
+    Doubt { ids: Vec<Uuid> },
+    /// Say which work you have left, as of entry `index` or later.
+    // The name is part of the message between nodes.
+    Standing { index: u64 },
+    /// Say how your store is, as of entry `index` or later.
+    Report { index: u64 },
+    /// Delete your unused chunks.
+    Collect,
+    /// Read your chunks of the capsules under a prefix.
+    Verify { prefix: String },
 }
 
 /// A pipe that counts its bytes, and does not wait for a stalled node.

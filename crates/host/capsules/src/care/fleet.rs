@@ -1,12 +1,18 @@
 //! The members as repair sees them. The leader writes down the members that are gone, so all nodes agree.
 
-use super::{Question, space};
+use super::space;
 use crate::{
-    Capsules, Change, KEEPS, LABEL, Layout, decide::NodeFacts, json, limits::COPIES_MAX,
-    records::Records, store::Placement,
+    Change, KEEPS, LABEL, Layout,
+    decide::NodeFacts,
+    json,
+    limits::COPIES_MAX,
+    records::Records,
+    store::{Placement, Store},
+    wire::Question,
 };
 use althing_protocol::{Error, Result, v1};
 use althing_realm::{Freshness, View, kv, now_us};
+use futures::{FutureExt, future};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -168,37 +174,40 @@ impl Records {
     }
 }
 
-impl Capsules {
-    /// The leader writes down the members that are gone, and those that are back.
-    pub(super) async fn watch_members(self: Arc<Self>) -> Result<()> {
-        let is_idle = {
-            let census = &self.records.index().census;
-            census.is_empty() && census.fleet.roster == Roster::default()
-        };
-        if is_idle || !self.realm.leads() {
-            return Ok(());
-        }
-        self.records.catch_up(Freshness::Local).await?;
-        let (gone_after, members) = (self.options.gone_after, self.store.placement()?.members);
-        let mut silences = self.realm.silences().await?;
-        // A new leader has not missed anybody yet, so a member is back only if it answers.
-        let mut back = Vec::from_iter(self.records.index().census.fleet.roster.gone.clone());
-        back.retain(|member| !silences.contains_key(member));
-        let answers = self.ask_each::<()>(back, Question::Doubt { ids: Vec::new() }).await;
-        let failed = answers.into_iter().filter(|(_, answer)| answer.is_err());
-        silences.extend(failed.map(|(member, _)| (member, Duration::ZERO)));
-        self.records
-            .change_roster(move |roster| {
-                roster.note_silences(&silences, gone_after);
-                let (ended, going): (BTreeMap<_, _>, _) =
-                    roster.leaving.iter().partition(|(_, until_us)| **until_us < now_us());
-                roster.leaving = going;
-                roster.returning.extend(ended.into_keys());
-                roster.gone.retain(|member| members.contains(member));
-                roster.returning.retain(|member| members.contains(member));
-            })
-            .await
+/// The leader writes down the members that are gone, and those that are back.
+pub(super) async fn watch_members(
+    records: &Arc<Records>,
+    store: &Store,
+    gone_after: Duration,
+) -> Result<()> {
+    let is_idle = {
+        let census = &records.index().census;
+        census.is_empty() && census.fleet.roster == Roster::default()
+    };
+    if is_idle || !records.realm.leads() {
+        return Ok(());
     }
+    records.catch_up(Freshness::Local).await?;
+    let members = store.placement()?.members;
+    let mut silences = records.realm.silences().await?;
+    // A new leader has not missed anybody yet, so a member is back only if it answers.
+    let mut back = Vec::from_iter(records.index().census.fleet.roster.gone.clone());
+    back.retain(|member| !silences.contains_key(member));
+    let question = Question::Doubt { ids: Vec::new() };
+    let answers = store.ask_each(back, question, future::ok(()).boxed()).await;
+    let failed = answers.into_iter().filter(|(_, answer)| answer.is_err());
+    silences.extend(failed.map(|(member, _)| (member, Duration::ZERO)));
+    records
+        .change_roster(move |roster| {
+            roster.note_silences(&silences, gone_after);
+            let (ended, going): (BTreeMap<_, _>, _) =
+                roster.leaving.iter().partition(|(_, until_us)| **until_us < now_us());
+            roster.leaving = going;
+            roster.returning.extend(ended.into_keys());
+            roster.gone.retain(|member| members.contains(member));
+            roster.returning.retain(|member| members.contains(member));
+        })
+        .await
 }
 
 #[cfg(test)]

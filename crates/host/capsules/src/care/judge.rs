@@ -1,14 +1,15 @@
 //! Makes one health out of the layouts and the backlogs of the members.
 
 use super::{
-    Affected, Census, Drained, Fleet, Health, MemberHealth, Presence, Question, State, Warning,
+    Affected, Care, Census, Drained, Fleet, Health, MemberHealth, Presence, State, Warning,
     census::Shape,
     fleet::spare,
     repair_backlog::{RepairBacklog, Sample},
 };
-use crate::{Capsules, Layout, limits::PATHS_SHOWN_MAX};
+use crate::{Layout, limits::PATHS_SHOWN_MAX, wire::Question};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking_with};
+use futures::FutureExt;
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, HashMap},
@@ -21,32 +22,25 @@ const WARNINGS_MAX: usize = 16;
 
 type Backlogs = BTreeMap<u64, Result<RepairBacklog>>;
 
-impl Capsules {
-    /// Asks all members.
-    ///
-    /// # Errors
-    /// When the realm has stopped, or this node is no member.
-    pub async fn health(self: &Arc<Self>, read: Freshness) -> Result<Health> {
-        Ok(self.survey_members(read, None).await?.health)
-    }
-
+impl Care {
     /// The health, and the capsules that depend on the member that is `leaving`.
     pub(crate) async fn survey_members(
         self: &Arc<Self>,
         read: Freshness,
         leaving: Option<u64>,
     ) -> Result<Drained> {
-        self.keyring.check_is_member()?;
-        let index = self.realm.view(read).await?.applied().index;
+        self.records.keyring.check_is_member()?;
+        let index = self.records.realm.view(read).await?.applied().index;
         self.records.catch_up(Freshness::AtLeast(index)).await?;
         // A move that ends while the members answer leaves a surplus that they have not seen yet.
         let was_moving = self.records.index().census.moving.len() > 0;
-        let backlogs: Backlogs = self.ask_members(Question::Standing { index }).await;
+        let own = self.repair_backlog(index).boxed();
+        let backlogs = self.store.ask_members(Question::Standing { index }, own).await;
         blocking_with(self, move |this| {
             let census = &this.records.index().census;
             let mut health = health(census, &backlogs);
             health.is_settled &= !was_moving;
-            health.bytes_per_second_max = this.options.background_bytes_per_second;
+            health.bytes_per_second_max = this.pace.bytes_per_second;
             let dependent = leaving.map_or(0, |member| dependent(census, &backlogs, member));
             Ok(Drained { dependent, health })
         })

@@ -1,24 +1,19 @@
 //! The work that keeps capsules whole while nobody asks.
 //!
 //! ```text
-//!   all nodes    fill      obtains the parts that the layouts give this node
+//!   all nodes    repair/   obtains the parts that the layouts give this node, and replaces damaged ones
 //!                surplus   deletes the parts that they give other members
-//!                collect   deletes chunks that nothing needs; saved: the capsules in snapshots
-//!                witness   the holds of all members, before either of them deletes
-//!                verify    reads all parts, and replaces damaged ones
+//!                collect/  deletes chunks that nothing needs; saved: the capsules in snapshots
 //!                space     free space; reads: the reads of a day
 //!   the leader   fleet     writes down the members that are gone
-//!                review    decides again, and begins moves; step: whether data moves now
-//!                settle    records the end of moves
+//!                review/   decides again, begins moves and records their end; step: whether data moves now
 //!   state        row       the layout in force; census, queue, known: all capsules, and their work
 //!   reports      judge     makes the health of the realm out of each member's repair backlog
 //!                report    says how this node's store is
 //! ```
 
-mod ask;
 mod census;
 mod collect;
-mod fill;
 mod fleet;
 mod health;
 mod inventory;
@@ -26,41 +21,49 @@ mod judge;
 mod known;
 mod queue;
 mod reads;
+mod repair;
 mod repair_backlog;
 mod report;
 mod review;
-mod room;
 mod row;
 mod saved;
-mod settle;
 mod space;
 mod step;
 mod surplus;
-mod verify;
-mod witness;
 
-pub(crate) use ask::Question;
 pub(crate) use census::{Census, Name, Place};
 pub use collect::Collected;
-use fleet::Fleet;
 pub use health::{Affected, Drained, Health, MemberHealth, Presence, State, Warning};
 pub use inventory::{Inventory, inventory};
 pub(crate) use known::{each_held, each_record};
-use parking_lot::Mutex;
+pub use repair::Checked;
+pub(crate) use repair::doubt;
 pub use report::Report;
+pub(crate) use review::complete;
 pub(crate) use row::Row;
 pub use saved::incomplete;
-pub use verify::Checked;
 
-use crate::{Capsules, Options, store::write_whole};
+use crate::{
+    Capsules, Options,
+    decide::Decisions,
+    derive::Results,
+    records::Records,
+    store::{Store, write_whole},
+    tasks::Tasks,
+    trash::Trash,
+};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking};
-use std::{sync::Arc, time::Duration};
-use tokio::{
-    sync::Semaphore,
-    time::{Instant, sleep, sleep_until},
-};
-use uuid::Uuid;
+use collect::Collector;
+use fleet::Fleet;
+use parking_lot::Mutex;
+use reads::ReadCounts;
+use repair::Repair;
+use review::Reviewer;
+use space::DiskWatch;
+use std::{path::PathBuf, sync::Arc, time::Duration};
+use surplus::Surplus;
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// Between two looks for new work.
 const LOOK: Duration = Duration::from_millis(500);
@@ -71,87 +74,109 @@ const SLOW_LOOK: Duration = Duration::from_secs(5);
 /// Between two looks at the schedules.
 const SCHEDULE_LOOK: Duration = Duration::from_secs(60);
 
-/// The state of the work on one node. A start makes all of it anew.
+/// The parts of the work on one node. A start makes all of them anew.
 pub(crate) struct Care {
-    obtains: Semaphore,
+    records: Arc<Records>,
+    store: Arc<Store>,
     /// Repairs, moves and their checks share one rate limit.
-    pace: Pace,
-    progress: Mutex<fill::Progress>,
-    surplus: surplus::Surplus,
-    reviews: Mutex<review::Reviews>,
-    /// The last move that the leader has looked at.
-    settled_up_to: Mutex<Option<Uuid>>,
-    reads: Mutex<reads::Reads>,
-    births: Mutex<space::Births>,
+    pace: Arc<Pace>,
+    surplus: Arc<Surplus>,
+    reviewer: Arc<Reviewer>,
+    disk: Arc<DiskWatch>,
+    pub(crate) reads: Arc<ReadCounts>,
+    pub(crate) repair: Arc<Repair>,
+    pub(crate) collector: Arc<Collector>,
 }
 
 impl Care {
-    pub(crate) fn new(options: &Options) -> Self {
+    pub(crate) fn new(
+        records: Arc<Records>,
+        store: Arc<Store>,
+        trash: Arc<Trash>,
+        decisions: Arc<Decisions>,
+        options: &Options,
+    ) -> Self {
+        let pace = Arc::new(Pace::new(options.background_bytes_per_second));
+        let (reads, dirs) = (Arc::<ReadCounts>::default(), options.snapshot_dirs.clone());
+        let surplus = Arc::new(Surplus::new(records.clone(), store.clone(), pace.clone()));
+        let repair = Repair::new(records.clone(), store.clone(), surplus.clone(), pace.clone());
+        let collector =
+            Collector::new(records.clone(), store.clone(), trash, surplus.clone(), dirs).into();
+        let reviewer = Reviewer::new(
+            records.clone(),
+            store.clone(),
+            decisions,
+            reads.clone(),
+            options.steady_for,
+        )
+        .into();
+        let disk = DiskWatch::new(records.clone(), store.clone(), options.clone()).into();
         Self {
-            obtains: Semaphore::new(fill::OBTAINS_MAX),
-            pace: Pace::new(options.background_bytes_per_second),
-            progress: Mutex::default(),
-            surplus: surplus::Surplus::default(),
-            reviews: Mutex::default(),
-            settled_up_to: Mutex::default(),
-            reads: Mutex::default(),
-            births: Mutex::default(),
+            records,
+            store,
+            pace,
+            surplus,
+            reviewer,
+            disk,
+            reads,
+            repair: repair.into(),
+            collector,
         }
-    }
-
-    fn basis(&self) -> Arc<review::Basis> {
-        Arc::clone(&self.reviews.lock().basis)
     }
 }
 
 pub(crate) fn start(capsules: &Arc<Capsules>) {
-    repeat(capsules, "sharing the realm keys", LOOK, |this| async move {
+    let Capsules { tasks, care, trash, results, .. } = &**capsules;
+    repeat(tasks, capsules, "sharing the realm keys", LOOK, |this| async move {
         this.uploads.expire();
         this.pending.expire();
         this.keyring.share().await
     });
-    repeat(capsules, "looking for chunks", LOOK, Capsules::check_backlog);
-    repeat(capsules, "fetching chunks", LOOK, Capsules::obtain_backlog);
-    repeat(capsules, "looking for lost chunks", SLOW_LOOK, Capsules::look_for_lost);
-    repeat(capsules, "deleting the surplus", LOOK, Capsules::shed_backlog);
-    repeat(capsules, "watching the disk", LOOK, Capsules::watch_disk);
-    repeat(capsules, "watching the members", LOOK, Capsules::watch_members);
-    // One task writes all rows, so no two of its transactions get in each other's way.
-    repeat(capsules, "deciding on layouts", LOOK, |this| async move {
-        Arc::clone(&this).review().await.and(this.settle().await)
+    repeat(tasks, &care.repair, "looking for chunks", LOOK, Repair::check_backlog);
+    repeat(tasks, &care.repair, "fetching chunks", LOOK, Repair::obtain_backlog);
+    repeat(tasks, &care.repair, "looking for lost chunks", SLOW_LOOK, Repair::look_for_lost);
+    repeat(tasks, &care.surplus, "deleting the surplus", LOOK, Surplus::shed_backlog);
+    repeat(tasks, care, "watching the disk", LOOK, |care| {
+        Arc::clone(&care.disk).watch(care.reviewer.has_programs())
     });
-    repeat(capsules, "filling the trash", LOOK, |this| async move {
+    repeat(tasks, capsules, "watching the members", LOOK, |this| async move {
+        fleet::watch_members(&this.records, &this.store, this.options.gone_after).await
+    });
+    repeat(tasks, &care.reviewer, "deciding on layouts", LOOK, Reviewer::write_layouts);
+    repeat(tasks, capsules, "filling the trash", LOOK, |this| async move {
         if this.realm.leads() { this.trash.fill(Freshness::Local).await } else { Ok(()) }
     });
     // The leader may have an older binary, so the other nodes fill the trash too, at a slower pace.
-    repeat(capsules, "making room in the trash", SLOW_LOOK, |this| async move {
+    repeat(tasks, capsules, "making room in the trash", SLOW_LOOK, |this| async move {
         this.trash.fill(Freshness::Local).await?;
-        this.keep_room().await
+        this.care.collector.keep_room().await
     });
-    repeat(capsules, "taking snapshots of folders", SLOW_LOOK, |this| {
-        Arc::clone(&this.trash).take_due_snapshots()
-    });
-    repeat(capsules, "ending the time in the trash", SCHEDULE_LOOK, |this| async move {
+    repeat(tasks, trash, "taking snapshots of folders", SLOW_LOOK, Trash::take_due_snapshots);
+    repeat(tasks, capsules, "ending the time in the trash", SCHEDULE_LOOK, |this| async move {
         if this.realm.leads() { this.trash.expire().await } else { Ok(()) }
     });
-    repeat(capsules, "measuring results", LOOK, |this| Arc::clone(&this.results).measure_backlog());
-    repeat(capsules, "collecting unused chunks", SCHEDULE_LOOK, |this| async move {
-        this.if_due("collected", this.options.collect_every, this.collect()).await
+    repeat(tasks, results, "measuring results", LOOK, Results::measure_backlog);
+    repeat(tasks, capsules, "collecting unused chunks", SCHEDULE_LOOK, |this| async move {
+        let Options { dir, collect_every, .. } = &this.options;
+        if_due(&this.records, dir.join("collected"), *collect_every, this.care.collector.collect())
+            .await
     });
-    repeat(capsules, "scrubbing", SCHEDULE_LOOK, |this| async move {
-        let scrub = this.verify("/", this.options.background_bytes_per_second);
-        this.if_due("scrubbed", this.options.scrub_every, scrub).await
+    repeat(tasks, capsules, "scrubbing", SCHEDULE_LOOK, |this| async move {
+        let scrub = this.care.repair.verify("/", this.options.background_bytes_per_second);
+        if_due(&this.records, this.options.dir.join("scrubbed"), this.options.scrub_every, scrub)
+            .await
     });
 }
 
-fn repeat<F: Future<Output = Result<()>> + Send>(
-    capsules: &Arc<Capsules>,
+fn repeat<P: Send + Sync + 'static, F: Future<Output = Result<()>> + Send>(
+    tasks: &Tasks,
+    part: &Arc<P>,
     work: &'static str,
     pause: Duration,
-    round: impl Fn(Arc<Capsules>) -> F + Send + 'static,
+    round: impl Fn(Arc<P>) -> F + Send + 'static,
 ) {
-    let this = Arc::clone(capsules);
-    capsules.tasks.detach(async move {
+    let this = Arc::clone(part);
+    tasks.detach(async move {
         let mut backoff = 1;
         loop {
             sleep(pause * backoff).await;
@@ -169,27 +194,25 @@ fn repeat<F: Future<Output = Result<()>> + Send>(
     });
 }
 
-impl Capsules {
-    /// Does `work` if the file `stamp` is older than `every`. So a machine that starts each morning keeps its schedule.
-    async fn if_due<T>(
-        self: &Arc<Self>,
-        stamp: &str,
-        every: Option<Duration>,
-        work: impl Future<Output = Result<T>>,
-    ) -> Result<()> {
-        let has_keys =
-            self.look(Freshness::Local, |this, view| Ok(this.keyring.get(view)?.is_some())).await?;
-        let Some(every) = every.filter(|_| has_keys) else { return Ok(()) };
-        let stamp = self.options.dir.join(stamp);
-        let done = tokio::fs::metadata(&stamp).await.and_then(|file| file.modified());
-        match done.map(|done| done.elapsed()) {
-            Ok(Ok(age)) if age < every => return Ok(()),
-            Ok(Ok(_)) => drop(work.await?),
-            // There is no stamp yet, or the clock went back. The interval begins now.
-            _ => {}
-        }
-        blocking(move || write_whole(&stamp, b"")).await
+/// Does `work` if the file `stamp` is older than `every`. So a machine that starts each morning keeps its schedule.
+async fn if_due<T>(
+    records: &Arc<Records>,
+    stamp: PathBuf,
+    every: Option<Duration>,
+    work: impl Future<Output = Result<T>>,
+) -> Result<()> {
+    let has_keys = records
+        .look(Freshness::Local, |records, view| Ok(records.keyring.get(view)?.is_some()))
+        .await?;
+    let Some(every) = every.filter(|_| has_keys) else { return Ok(()) };
+    let done = tokio::fs::metadata(&stamp).await.and_then(|file| file.modified());
+    match done.map(|done| done.elapsed()) {
+        Ok(Ok(age)) if age < every => return Ok(()),
+        Ok(Ok(_)) => drop(work.await?),
+        // There is no stamp yet, or the clock went back. The interval begins now.
+        _ => {}
     }
+    blocking(move || write_whole(&stamp, b"")).await
 }
 
 /// Holds work to a number of bytes per second.

@@ -1,8 +1,9 @@
 //! Counts the reads of each capsule, for placement programs. The counts lie only in memory.
 
-use super::Question;
-use crate::{Capsules, record::Record};
-use std::{collections::HashMap, mem, sync::Arc, time::Duration};
+use crate::{record::Record, store::Store, wire::Question};
+use futures::FutureExt;
+use parking_lot::Mutex;
+use std::{collections::HashMap, mem, time::Duration};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -10,7 +11,7 @@ pub(super) const DAY: Duration = Duration::from_hours(24);
 /// Capsules whose reads a node counts in one day. Their counts fit into one frame.
 const COUNTED_MAX: usize = 16_384;
 
-pub(super) struct Reads {
+struct Reads {
     morning: Instant,
     today: HashMap<Uuid, u32>,
     yesterday: HashMap<Uuid, u32>,
@@ -43,7 +44,7 @@ impl Reads {
     }
 
     /// The reads of today, and the share of yesterday that lies in the last 24 hours.
-    pub(super) fn of_last_day(&mut self, now: Instant) -> Vec<(Uuid, u32)> {
+    fn of_last_day(&mut self, now: Instant) -> Vec<(Uuid, u32)> {
         self.turn(now);
         let share = 1.0 - (now - self.morning).div_duration_f64(DAY);
         let mut all = self.today.clone();
@@ -58,16 +59,25 @@ impl Reads {
     }
 }
 
-impl Capsules {
+#[derive(Default)]
+pub(crate) struct ReadCounts(Mutex<Reads>);
+
+impl ReadCounts {
     /// Counts one read by a client.
-    pub(crate) fn note_read(&self, record: &Record) {
-        self.care.reads.lock().note(record.details.id, Instant::now());
+    pub(crate) fn note(&self, record: &Record) {
+        self.0.lock().note(record.details.id, Instant::now());
+    }
+
+    /// The reads of the last day.
+    pub(crate) fn of_this_node(&self) -> Vec<(Uuid, u32)> {
+        self.0.lock().of_last_day(Instant::now())
     }
 
     /// The reads of the last day on all members that answer.
-    pub(crate) async fn reads_a_day(self: &Arc<Self>) -> HashMap<Uuid, u32> {
+    pub(crate) async fn of_all_members(&self, store: &Store) -> HashMap<Uuid, u32> {
         let mut all = HashMap::<Uuid, u32>::new();
-        let answers = self.ask_members::<Vec<(Uuid, u32)>>(Question::Reads).await;
+        let answers =
+            store.ask_members(Question::Reads, async { Ok(self.of_this_node()) }.boxed()).await;
         for (id, count) in answers.into_values().flat_map(Result::unwrap_or_default) {
             let sum = all.entry(id).or_default();
             *sum = sum.saturating_add(count);

@@ -1,7 +1,6 @@
 //! The work that one node has left. Health is made of the backlogs of all members.
 
-use super::{census::Job, queue::Mark};
-use crate::Capsules;
+use super::{Care, census::Job, queue::Mark};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking_with};
 use serde::{Deserialize, Serialize};
@@ -16,7 +15,7 @@ const CHECK_WAIT: Duration = Duration::from_secs(1);
 const CHECK_LOOK: Duration = Duration::from_millis(25);
 
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(super) struct RepairBacklog {
+pub(crate) struct RepairBacklog {
     pub(super) leads: bool,
     pub(super) to_check: u64,
     pub(super) to_obtain: u64,
@@ -51,13 +50,13 @@ impl FromIterator<Uuid> for Sample {
     }
 }
 
-impl Capsules {
+impl Care {
     /// The backlog once this node has noted the capsules up to entry `index`.
-    pub(super) async fn repair_backlog(self: &Arc<Self>, index: u64) -> Result<RepairBacklog> {
+    pub(crate) async fn repair_backlog(self: &Arc<Self>, index: u64) -> Result<RepairBacklog> {
         self.records.catch_up(Freshness::AtLeast(index)).await?;
-        self.queue_decisions().await?;
+        self.reviewer.queue_decisions().await?;
         let look = |this: &Self| {
-            this.notice_new_disk();
+            this.disk.notice_new_disk();
             Ok(())
         };
         blocking_with(self, look).await?;
@@ -74,15 +73,15 @@ impl Capsules {
     }
 
     fn backlog_at(&self, mark: Mark) -> RepairBacklog {
-        let (census, leads) = (&self.records.index().census, self.realm.leads());
+        let (census, leads) = (&self.records.index().census, self.records.realm.leads());
         let jobs = |test: fn(&Job) -> bool| {
             census.to_obtain.iter().filter(|(_, job)| test(job)).map(|(id, _)| id).collect()
         };
         let left_bytes = census.to_obtain.iter().map(|(_, job)| job.left_bytes).sum();
         let is_stuck = census.to_obtain.iter().any(|(_, job)| job.is_stuck);
-        let progress = self.care.progress.lock();
+        let progress = self.repair.progress();
         let seen = progress.done_bytes as f64 / progress.began.elapsed().as_secs_f64();
-        let limit = self.options.background_bytes_per_second.map(|limit| limit as f64);
+        let limit = self.pace.bytes_per_second.map(|limit| limit as f64);
         let rate = if progress.done_bytes > 0 { Some(seen) } else { limit }.filter(|_| !is_stuck);
         RepairBacklog {
             leads,
@@ -90,11 +89,11 @@ impl Capsules {
             to_obtain: census.to_obtain.len(),
             to_decide: census.to_decide.before(mark).count() as u64,
             moving: census.moving.len(),
-            surplus: self.care.surplus.count(),
+            surplus: self.surplus.count(),
             done_bytes: progress.done_bytes,
             left_bytes,
             seconds_left: rate.map(|rate| (left_bytes as f64 / rate).ceil() as u64),
-            obstacle: progress.obstacle.clone().filter(|_| is_stuck),
+            obstacle: progress.obstacle.filter(|_| is_stuck),
             repairing: jobs(|job| !job.is_move && !job.is_stuck),
             stuck: jobs(|job| !job.is_move && job.is_stuck),
             unreadable: jobs(|job| job.is_unreadable),

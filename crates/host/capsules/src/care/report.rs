@@ -1,7 +1,7 @@
 //! The state of one node's store, for people and metrics.
 
 use super::{State, judge};
-use crate::{Capsules, Layout, halted, trash};
+use crate::{Capsules, Health, Layout, halted, trash};
 use althing_machine::capsules::{holdings, mounts};
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, View};
@@ -71,6 +71,14 @@ pub struct Report {
 }
 
 impl Capsules {
+    /// The health of all capsules. Asks all members.
+    ///
+    /// # Errors
+    /// When the realm has stopped, or this node is no member.
+    pub async fn health(&self, read: Freshness) -> Result<Health> {
+        Ok(self.care.survey_members(read, None).await?.health)
+    }
+
     /// The state of this node's store. No other node is asked.
     ///
     /// # Errors

@@ -1,8 +1,9 @@
 //! Looks at this node's disk: reports the free space as a label, and notices a disk that was replaced.
 
-use crate::Capsules;
+use crate::{Options, records::Records, store::Store};
 use althing_protocol::Result;
 use althing_realm::blocking;
+use parking_lot::Mutex;
 use std::{fs, sync::Arc, time::SystemTime};
 
 /// The label with the bytes that a member can still take. A member without the label sets no bound.
@@ -13,7 +14,7 @@ const STEP_BYTES_MIN: u64 = 64 << 20;
 const FOLDERS: [&str; 2] = ["chunks", "shards"];
 
 /// For each of the folders that exists, the time at which it was made, if the file system knows that time.
-pub(super) type Births = [Option<Option<SystemTime>>; FOLDERS.len()];
+type Births = [Option<Option<SystemTime>>; FOLDERS.len()];
 
 /// `free`, rounded down to a power of two. A disk near the edge of a step keeps the step that it has `said`.
 fn step(free: u64, said: Option<u64>) -> u64 {
@@ -24,21 +25,32 @@ fn step(free: u64, said: Option<u64>) -> u64 {
     }
 }
 
-impl Capsules {
-    pub(super) async fn watch_disk(self: Arc<Self>) -> Result<()> {
-        if self.records.index().census.is_empty() && !self.care.basis().has_programs() {
+pub(super) struct DiskWatch {
+    records: Arc<Records>,
+    store: Arc<Store>,
+    options: Options,
+    births: Mutex<Births>,
+}
+
+impl DiskWatch {
+    pub(super) fn new(records: Arc<Records>, store: Arc<Store>, options: Options) -> Self {
+        Self { records, store, options, births: Mutex::default() }
+    }
+
+    pub(super) async fn watch(self: Arc<Self>, has_programs: bool) -> Result<()> {
+        if self.records.index().census.is_empty() && !has_programs {
             return Ok(());
         }
         blocking(move || {
             self.notice_new_disk();
-            self.report_space()
+            if has_programs { self.report_space() } else { Ok(()) }
         })
         .await
     }
 
     /// If a folder of parts is gone, new or back, all capsules need a check. Blocks.
     pub(super) fn notice_new_disk(&self) {
-        for (name, before) in FOLDERS.iter().zip(self.care.births.lock().iter_mut()) {
+        for (name, before) in FOLDERS.iter().zip(self.births.lock().iter_mut()) {
             let folder = fs::metadata(self.options.dir.join(name)).ok();
             let birth = folder.map(|it| it.created().unwrap_or(std::time::UNIX_EPOCH));
             // A folder that comes back may bring parts that a running repair has not seen.
@@ -53,18 +65,15 @@ impl Capsules {
 
     /// Each new label is an entry of the log, so only a realm with a placement program pays for it. Blocks.
     fn report_space(&self) -> Result<()> {
-        if !self.care.basis().has_programs() {
-            return Ok(());
-        }
         let local_chunks = &self.store.local_chunks;
         let free = local_chunks.disk.free_bytes().filter(|_| self.options.bucket.is_none());
         let room = |free: u64| free.saturating_sub(self.options.free_bytes_min);
         let free = free.map(|free| if local_chunks.is_full() { 0 } else { room(free) });
-        let members = self.realm.members()?;
-        let own = members.iter().filter(|member| member.id == self.realm.me());
+        let members = self.records.realm.members()?;
+        let own = members.iter().filter(|member| member.id == self.records.realm.me());
         let label = own.flat_map(|member| &member.labels).find(|label| label.name == LABEL);
         let said = label.and_then(|label| label.value.parse().ok());
-        self.realm.set_label(LABEL, free.map(|free| step(free, said).to_string()));
+        self.records.realm.set_label(LABEL, free.map(|free| step(free, said).to_string()));
         Ok(())
     }
 }

@@ -2,11 +2,23 @@
 //!
 //! The order of the steps keeps each chunk readable; `docs/internals/capsules.md` says why.
 
-use super::{Question, Row, ask::ANSWER_WAIT, known::each_record, witness};
-use crate::{Capsules, Layout, chunk::Link, record::Record, store::Part, wire::Line};
+use super::{
+    Pace, Row,
+    collect::{strike, witness},
+    doubt,
+    known::each_record,
+};
+use crate::{
+    Layout,
+    chunk::Link,
+    record::Record,
+    records::Records,
+    store::{ANSWER_WAIT, Part, Store},
+    wire::{Line, Question},
+};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, View, blocking_with};
-use futures::future::join_all;
+use futures::{FutureExt, future::join_all};
 use parking_lot::Mutex;
 use std::{
     collections::{HashMap, HashSet},
@@ -19,9 +31,11 @@ use uuid::Uuid;
 /// A pass reads all records. The pause behind the pass is so many times as long as that took.
 const PAUSE_FACTOR: u32 = 20;
 
-/// The parts that may be surplus.
-#[derive(Default)]
 pub(super) struct Surplus {
+    records: Arc<Records>,
+    store: Arc<Store>,
+    pace: Arc<Pace>,
+    /// The parts that may be surplus.
     parts: Mutex<Parts>,
     /// One pass runs at a time. The value is the earliest time for the next pass.
     turn: tokio::sync::Mutex<Option<Instant>>,
@@ -37,6 +51,11 @@ struct Parts {
 }
 
 impl Surplus {
+    pub(super) fn new(records: Arc<Records>, store: Arc<Store>, pace: Arc<Pace>) -> Self {
+        let (parts, turn) = Default::default();
+        Self { records, store, pace, parts, turn }
+    }
+
     pub(super) fn note(&self, parts: impl IntoIterator<Item = Part>) {
         self.parts.lock().new.extend(parts);
     }
@@ -71,22 +90,21 @@ struct Pass {
     failed: HashSet<u64>,
 }
 
-impl Capsules {
+impl Surplus {
     pub(super) async fn shed_backlog(self: Arc<Self>) -> Result<()> {
-        let next = self.care.surplus.turn.try_lock().map(|next| *next);
+        let next = self.turn.try_lock().map(|next| *next);
         let is_due = next.is_ok_and(|next| next.is_none_or(|at| Instant::now() >= at));
         if is_due { self.shed(Vec::new()).await.map(drop) } else { Ok(()) }
     }
 
     /// Looks at the parts that were noted and at `more`, and gives those that it has deleted.
     pub(super) async fn shed(self: &Arc<Self>, more: Vec<Part>) -> Result<Vec<Part>> {
-        let surplus = &self.care.surplus;
-        let mut next = surplus.turn.lock().await;
-        if !self.records.index().census.fleet.may_shed(self.realm.me()) {
+        let mut next = self.turn.lock().await;
+        if !self.records.index().census.fleet.may_shed(self.records.realm.me()) {
             return Ok(Vec::new());
         }
         let parts = {
-            let mut parts = surplus.parts.lock();
+            let mut parts = self.parts.lock();
             let mut all = mem::take(&mut parts.new);
             parts.taken = all.len();
             all.extend(mem::take(&mut parts.held).into_iter().chain(more));
@@ -98,7 +116,7 @@ impl Capsules {
         self.store.local_chunks.doom(parts.clone()).await;
         let outcome = self.pass(&parts, &mut next).await;
         self.store.local_chunks.doom(HashSet::new()).await;
-        let mut left = surplus.parts.lock();
+        let mut left = self.parts.lock();
         left.taken = 0;
         let pass = outcome.inspect_err(|_| left.new.extend(parts))?;
         left.new.extend(pass.early);
@@ -114,19 +132,19 @@ impl Capsules {
         let mut pass = Pass::default();
         let (witness, lines) = (self.store.ledger.witness(), self.call_witnesses(&mut pass).await?);
         let names: HashSet<Hash> = parts.iter().map(|part| part.name).collect();
-        let view = self.realm.view(Freshness::Linearizable).await?;
+        let view = self.records.realm.view(Freshness::Linearizable).await?;
         let began = Instant::now();
         let (claims, unread) = self.claims(view, names.clone()).await?;
         *next = Some(Instant::now() + began.elapsed() * PAUSE_FACTOR);
         let mut free = names;
-        let mut held = self.testify(witness, None).await?;
+        let mut held = witness.retire(&HashSet::new(), 0);
         for line in lines {
             held.extend(witness::hear(line, None).await?);
         }
-        self.strike(&mut free, held).await?;
+        strike(&self.store, &mut free, held).await?;
         for &part in parts {
             let claims = claims.get(&part.name).map_or(&[][..], Vec::as_slice);
-            let Some(proofs) = proofs(self.realm.me(), part, claims) else { continue };
+            let Some(proofs) = proofs(self.records.realm.me(), part, claims) else { continue };
             if !free.contains(&part.name) {
                 pass.held.insert(part);
             } else if self.is_proven(&proofs, &mut pass.failed).await
@@ -175,12 +193,12 @@ impl Capsules {
     /// The links of all records that are lists, or that name one of `names`. Blocks.
     fn linked(&self, view: &View, names: &HashSet<Hash>) -> Result<Vec<(Link, Claim)>> {
         let (fleet, mut linked) = (self.records.fleet(view)?, Vec::new());
-        if !fleet.may_shed(self.realm.me()) {
+        if !fleet.may_shed(self.records.realm.me()) {
             return Err(Error::unavailable(
                 "node: counts as absent, so it keeps its files for now",
             ));
         }
-        let Some(keys) = self.keyring.get(view)? else { return Ok(linked) };
+        let Some(keys) = self.records.keyring.get(view)? else { return Ok(linked) };
         each_record(view, |path, value, mut links| {
             links.retain(|link| link.is_list || names.contains(&link.name));
             if links.is_empty() {
@@ -188,7 +206,7 @@ impl Capsules {
             }
             let (id, row) = match Record::open_any(&keys, path, value) {
                 Ok(Some(record)) => {
-                    (record.details.id, Some(Row::in_force(&self.keyring, view, &record)?))
+                    (record.details.id, Some(Row::in_force(&self.records.keyring, view, &record)?))
                 }
                 Ok(None) => return Ok(()),
                 // Without the key, the layout is unknown. So the chunks count as moving, and all their parts stay.
@@ -204,7 +222,7 @@ impl Capsules {
     }
 
     /// Whether each member has read its part back just now. A member whose part is bad is told to mend it.
-    async fn is_proven(self: &Arc<Self>, proofs: &Proofs, failed: &mut HashSet<u64>) -> bool {
+    async fn is_proven(&self, proofs: &Proofs, failed: &mut HashSet<u64>) -> bool {
         if proofs.keys().any(|(member, _)| failed.contains(member)) {
             return false;
         }
@@ -218,18 +236,19 @@ impl Capsules {
             }
             failed.insert(member);
             if read.is_ok() {
-                self.ask_each::<()>(vec![member], Question::Doubt { ids: vec![id] }).await;
+                let own = doubt(&self.records, vec![id]).boxed();
+                self.store.ask_each(vec![member], Question::Doubt { ids: vec![id] }, own).await;
             }
         }
-        self.care.pace.spend(largest).await;
+        self.pace.spend(largest).await;
         !proofs.keys().any(|(member, _)| failed.contains(member))
     }
 
     /// Has the other members note their holds. Without the holds of a silent member, each chunk still stays readable.
-    async fn call_witnesses(self: &Arc<Self>, pass: &mut Pass) -> Result<Vec<Line>> {
+    async fn call_witnesses(&self, pass: &mut Pass) -> Result<Vec<Line>> {
         let (mut others, fleet) =
             (self.store.placement()?.members, self.records.index().census.fleet.clone());
-        others.retain(|member| *member != self.realm.me() && fleet.is_there(*member));
+        others.retain(|member| *member != self.records.realm.me() && fleet.is_there(*member));
         let call = |member| timeout(ANSWER_WAIT, witness::call(&self.store, member));
         let calls: Vec<_> = others.iter().copied().map(call).collect();
         let mut lines = Vec::new();

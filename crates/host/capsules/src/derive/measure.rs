@@ -1,7 +1,12 @@
 //! Size and ETag of results. Lists of S3 need both before anybody reads, so the realm keeps them.
 
 use super::Results;
-use crate::{Change, Found, WHOLE, json, keys::Keys, path::RESULTS, records::Path};
+use crate::{
+    Change, Found, WHOLE, json,
+    keys::Keys,
+    path::RESULTS,
+    records::{Path, Records},
+};
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::{Freshness, View, kv};
 use data_encoding::HEXLOWER;
@@ -159,21 +164,21 @@ impl Results {
         }
         Ok(())
     }
+}
 
-    /// Deletes the measures of results that no capsule has any more.
-    pub(crate) async fn prune_measures(&self) -> Result<()> {
-        self.records.catch_up(Freshness::Local).await?;
-        let unused = self.records.look(Freshness::Local, |this, view| {
-            let all = kv::below(view, RESULTS)?.into_iter();
-            let mut unused: HashSet<_> = all.map(|(name, _)| format!("{RESULTS}{name}")).collect();
-            let paths = this.index().under("/");
-            for path in paths {
-                if let Ok(Some(Found { result: Some(result), .. })) = this.find(view, &path) {
-                    unused.remove(&key(&result));
-                }
+/// Deletes the measures of results that no capsule has any more.
+pub(crate) async fn prune_measures(records: &Arc<Records>) -> Result<()> {
+    records.catch_up(Freshness::Local).await?;
+    let unused = records.look(Freshness::Local, |records, view| {
+        let all = kv::below(view, RESULTS)?.into_iter();
+        let mut unused: HashSet<_> = all.map(|(name, _)| format!("{RESULTS}{name}")).collect();
+        let paths = records.index().under("/");
+        for path in paths {
+            if let Ok(Some(Found { result: Some(result), .. })) = records.find(view, &path) {
+                unused.remove(&key(&result));
             }
-            Ok(Vec::from_iter(unused))
-        });
-        self.records.delete(unused.await?).await
-    }
+        }
+        Ok(Vec::from_iter(unused))
+    });
+    records.delete(unused.await?).await
 }

@@ -12,7 +12,7 @@ mod measure;
 
 pub(crate) use chains::Chains;
 pub use measure::Measure;
-pub(crate) use measure::Measured;
+pub(crate) use measure::{Measured, prune_measures};
 
 use crate::{
     Body, Found, WHOLE,

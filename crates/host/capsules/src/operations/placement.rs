@@ -131,7 +131,8 @@ async fn explain(
     let path = capsules.locate(&context, &input.path).await?;
     let found = capsules.open(&context, &path, false).await?;
     let (chunks, members) = keepers(&capsules, &found).await?;
-    let reads = capsules.reads_a_day().await.get(&found.record.details.id).copied();
+    let reads = capsules.care.reads.of_all_members(&capsules.store).await;
+    let reads = reads.get(&found.record.details.id).copied();
     let explained = capsules.look(context.read, move |this, view| {
         let row = Row::in_force(&this.keyring, view, &found.record)?;
         let (chosen, is_settled) = (row.layout().cloned(), row.is_settled());
@@ -281,7 +282,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     Placement::check_args(args.as_ref().unwrap_or(&Labels::new()))?;
     let selection = Selection { prefix, after, limit, ..Selection::default() };
     let listing = capsules.list(&context, selection).await?;
-    let reads = capsules.reads_a_day().await;
+    let reads = capsules.care.reads.of_all_members(&capsules.store).await;
     let forecasts = capsules.look(context.read, move |this, view| {
         // A wrong image is the caller's mistake, and no warning for each capsule.
         this.decisions.placement_program(&image)?;

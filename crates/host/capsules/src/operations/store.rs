@@ -4,14 +4,13 @@ use super::{on_sys, with};
 use crate::{
     Capsules, Checked, Collected, Drained, Health, Report,
     access::{may, need},
-    api,
-    care::Question,
-    path,
+    api, path,
+    wire::Question,
 };
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{Result, SYS};
 use althing_realm::{Freshness, access::is_private};
-use futures::future::join_all;
+use futures::{FutureExt, future::BoxFuture};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
@@ -87,15 +86,16 @@ pub struct Answer<T> {
 
 /// Asks all members. This node answers even before the realm knows its label.
 async fn ask_all<T: DeserializeOwned>(
-    capsules: &Arc<Capsules>,
+    capsules: &Capsules,
     question: Question,
     wait: Duration,
+    own: BoxFuture<'_, Result<T>>,
 ) -> Result<Answers<T>> {
     capsules.keyring.check_is_member()?;
     let mut members = BTreeSet::from_iter(capsules.store.placement()?.members);
     members.insert(capsules.realm.me());
-    let ask = |member| Arc::clone(capsules).ask_one(member, question.clone(), wait);
-    let answers = join_all(members.into_iter().map(ask)).await;
+    let waits = members.into_iter().map(|member| (member, wait)).collect();
+    let answers = capsules.store.ask_within(waits, question, own).await;
     let members = answers.into_iter().map(|(member, answer)| match answer {
         Ok(answer) => Answer { member, answer: Some(answer), error: None },
         Err(error) => Answer { member, answer: None, error: Some(error.message) },
@@ -107,7 +107,8 @@ async fn status(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result
     // The figures of the trash may lag, rather than fail the report on a realm in trouble.
     let _ = timeout(REPORT_WAIT, capsules.trash.fill(Freshness::Local)).await;
     let index = capsules.realm.view(context.read).await?.applied().index;
-    ask_all(&capsules, Question::Report { index }, REPORT_WAIT).await
+    ask_all(&capsules, Question::Report { index }, REPORT_WAIT, capsules.report_at(index).boxed())
+        .await
 }
 
 async fn health(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Health> {
@@ -138,7 +139,7 @@ async fn drain(capsules: Arc<Capsules>, context: Context, input: DrainInput) -> 
     capsules.keyring.check_is_member()?;
     let member = input.member.unwrap_or_else(|| capsules.realm.me());
     capsules.records.mark_leaving(member).await?;
-    let mut drained = capsules.survey_members(Freshness::Linearizable, Some(member)).await?;
+    let mut drained = capsules.care.survey_members(Freshness::Linearizable, Some(member)).await?;
     hide_paths(&context, &mut drained.health);
     Ok(drained)
 }
@@ -158,8 +159,9 @@ async fn verify(
     input: VerifyInput,
 ) -> Result<Answers<Checked>> {
     let prefix = path::prefix(&input.prefix)?;
-    let mut answers =
-        ask_all::<Checked>(&capsules, Question::Verify { prefix }, Duration::MAX).await?;
+    let own = capsules.care.repair.verify(&prefix, None).boxed();
+    let question = Question::Verify { prefix: prefix.clone() };
+    let mut answers = ask_all(&capsules, question, Duration::MAX, own).await?;
     let (table, now_us) = capsules.realm.grants()?;
     // A reader of the log knows all names, and an owner needs them to get the files from a backup.
     let is_known = |path: &String| {
@@ -174,5 +176,6 @@ async fn verify(
 }
 
 async fn collect(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Answers<Collected>> {
-    ask_all(&capsules, Question::Collect, Duration::MAX).await
+    ask_all(&capsules, Question::Collect, Duration::MAX, capsules.care.collector.collect().boxed())
+        .await
 }

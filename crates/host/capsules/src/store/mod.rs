@@ -8,9 +8,11 @@
 //!   pulse      the members that answer late        room       the free space of the keepers
 //!   placement  the keepers                         ledger     prints for dedupe, and holds
 //!   local_chunks  the parts of this node: disk, or bucket
+//!   ask        questions to the members
 //!   workers    the threads that compute for puts   disk_id    a disk that is not mounted
 //! ```
 
+mod ask;
 mod bucket;
 mod disk;
 mod disk_id;
@@ -29,6 +31,7 @@ mod spread;
 mod workers;
 mod write;
 
+pub(crate) use ask::ANSWER_WAIT;
 pub use bucket::BucketOptions;
 pub(crate) use disk::{Disk, failed, found, read_part, write_whole};
 pub use disk_id::{accept_disk, is_other_disk};
@@ -92,7 +95,7 @@ pub(crate) struct Store {
     /// Bounds the chunks on their way here.
     fetches: Arc<Semaphore>,
     /// Bounds the pipes that operations open.
-    pub(crate) questions: Arc<Semaphore>,
+    questions: Arc<Semaphore>,
     /// The members that gave the last chunk.
     trail: Trail,
     pub(crate) pulses: Pulses,

@@ -3,7 +3,7 @@
 //! ```text
 //!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select ─> undelete
 //!                                                  ├─> expire     when their time ends
-//!                                                  ├─> care/room  earlier, when a disk is short
+//!                                                  ├─> a cut      earlier, when a disk is short: care/collect/room
 //!                                                  └─> snapshots  keep the versions of one moment
 //! ```
 //!

@@ -2,16 +2,28 @@
 //!
 //! The order of the steps makes this safe beside puts; `docs/internals/capsules.md` says why.
 
-use super::{known::each_record, witness};
-use crate::{Capsules, chunk::Link, record::Record, store::Placement};
+mod room;
+pub(super) mod witness;
+
+use super::{known::each_record, surplus::Surplus};
+use crate::{
+    chunk::Link,
+    derive::prune_measures,
+    record::Record,
+    records::Records,
+    store::{Placement, Store},
+    trash::Trash,
+};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{HashMap, HashSet},
+    path::PathBuf,
     sync::Arc,
 };
+use tokio::sync::Mutex;
 
 /// The result of a collection on one node.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -28,7 +40,31 @@ pub struct Collected {
     pub held_bytes: u64,
 }
 
-impl Capsules {
+/// Frees the room that no capsule needs.
+pub(crate) struct Collector {
+    records: Arc<Records>,
+    store: Arc<Store>,
+    trash: Arc<Trash>,
+    surplus: Arc<Surplus>,
+    snapshot_dirs: Vec<PathBuf>,
+    /// One collection runs on a node at a time.
+    collecting: Mutex<()>,
+    /// Two tasks that lack the same room must not both take it from the trash.
+    making_room: Mutex<()>,
+}
+
+impl Collector {
+    pub(super) fn new(
+        records: Arc<Records>,
+        store: Arc<Store>,
+        trash: Arc<Trash>,
+        surplus: Arc<Surplus>,
+        snapshot_dirs: Vec<PathBuf>,
+    ) -> Self {
+        let (collecting, making_room) = Default::default();
+        Self { records, store, trash, surplus, snapshot_dirs, collecting, making_room }
+    }
+
     pub(crate) async fn collect(self: &Arc<Self>) -> Result<Collected> {
         let _alone = self.collecting.lock().await;
         // If the log takes no write now, the witnesses still protect the records that wait for the trash.
@@ -48,7 +84,8 @@ impl Capsules {
         // A part may also be surplus because the last capsule that needed it here is gone.
         let recorded =
             here.iter().map(|(part, _)| *part).filter(|part| !unrecorded.contains(&part.name));
-        let surplus: HashSet<_> = self.shed(recorded.collect()).await?.into_iter().collect();
+        let surplus: HashSet<_> =
+            self.surplus.shed(recorded.collect()).await?.into_iter().collect();
         let mut collected = Collected::default();
         for (part, bytes) in here {
             let name = part.name;
@@ -62,14 +99,14 @@ impl Capsules {
                 collected.held_bytes += if unrecorded.contains(&name) { bytes } else { 0 };
             }
         }
-        if self.realm.leads() {
-            self.results.prune_measures().await?;
+        if self.records.realm.leads() {
+            prune_measures(&self.records).await?;
         }
         Ok(collected)
     }
 
     async fn fresh_placement(&self) -> Result<Placement> {
-        self.realm.view(Freshness::Linearizable).await?;
+        self.records.realm.view(Freshness::Linearizable).await?;
         self.store.placement()
     }
 
@@ -80,13 +117,14 @@ impl Capsules {
         mut names: HashSet<Hash>,
     ) -> Result<(HashSet<Hash>, HashSet<Hash>)> {
         let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
-        for &member in placement.members.iter().filter(|member| **member != self.realm.me()) {
+        for &member in placement.members.iter().filter(|member| **member != self.records.realm.me())
+        {
             let line = witness::call(&self.store, member).await;
             others.push((member, line.map_err(silent(member))?));
         }
         let Recorded { index, links, owners } =
-            self.look(Freshness::Linearizable, recorded).await?;
-        let lost = self.strike(&mut names, links).await?;
+            self.records.look(Freshness::Linearizable, recorded).await?;
+        let lost = strike(&self.store, &mut names, links).await?;
         // The list may be on its way back from a backup, and its chunks look unused until then.
         if let Some(path) = lost.iter().find_map(|list| owners.get(list)) {
             return Err(Error::conflict(format!(
@@ -100,26 +138,8 @@ impl Capsules {
         for (member, line) in others {
             needed.extend(witness::hear(line, found).await.map_err(silent(member))?);
         }
-        self.strike(&mut names, needed).await?;
+        strike(&self.store, &mut names, needed).await?;
         Ok((names, unrecorded.into_iter().collect()))
-    }
-
-    /// Removes from `names` the chunks that `links` lead to. Gives the lists that no member has.
-    pub(super) async fn strike(
-        &self,
-        names: &mut HashSet<Hash>,
-        links: HashSet<Link>,
-    ) -> Result<Vec<Hash>> {
-        let mut lost = Vec::new();
-        for link in links {
-            names.remove(&link.name);
-            let leaves = self.store.leaves(link).await?;
-            lost.extend(leaves.is_none().then_some(link.name));
-            for leaf in leaves.unwrap_or_default() {
-                names.remove(&leaf.name);
-            }
-        }
-        Ok(lost)
     }
 }
 
@@ -134,9 +154,9 @@ struct Recorded {
     owners: HashMap<Hash, String>,
 }
 
-fn recorded(capsules: &Capsules, view: &View) -> Result<Recorded> {
+fn recorded(records: &Records, view: &View) -> Result<Recorded> {
     let mut recorded = Recorded { index: view.applied().index, ..Recorded::default() };
-    let keys = capsules.keyring.get(view)?;
+    let keys = records.keyring.get(view)?;
     each_record(view, |path, value, links| {
         let is_sealed = |keys| Record::open(keys, path, value) != Ok(None);
         if links.iter().any(|link| link.is_list) && keys.as_deref().is_some_and(is_sealed) {
@@ -157,4 +177,22 @@ fn silent(member: u64) -> impl Fn(Error) -> Error {
             error.message
         ))
     }
+}
+
+/// Removes from `names` the chunks that `links` lead to. Gives the lists that no member has.
+pub(super) async fn strike(
+    store: &Store,
+    names: &mut HashSet<Hash>,
+    links: HashSet<Link>,
+) -> Result<Vec<Hash>> {
+    let mut lost = Vec::new();
+    for link in links {
+        names.remove(&link.name);
+        let leaves = store.leaves(link).await?;
+        lost.extend(leaves.is_none().then_some(link.name));
+        for leaf in leaves.unwrap_or_default() {
+            names.remove(&leaf.name);
+        }
+    }
+    Ok(lost)
 }

@@ -2,9 +2,9 @@
 //!
 //! The node calls the witnesses, reads the records, and then hears the witnesses. So it misses no hold in between.
 
-use super::saved;
+use super::Collector;
 use crate::{
-    Capsules,
+    care::saved,
     chunk::Link,
     store::{Store, Witness},
     wire::{Line, Request},
@@ -17,13 +17,13 @@ use std::{collections::HashSet, sync::Arc};
 pub(crate) type Unrecorded<'a> = Option<(u64, &'a [Hash])>;
 
 /// Makes `member` a witness, until the line is heard or dropped.
-pub(super) async fn call(store: &Store, member: u64) -> Result<Line> {
+pub(crate) async fn call(store: &Store, member: u64) -> Result<Line> {
     let mut line = store.ask(member, &Request::Witness).await?;
     line.hear::<()>().await.map(|()| line)
 }
 
 /// The links that the witness at `line` needs.
-pub(super) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<Vec<Link>> {
+pub(crate) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<Vec<Link>> {
     let (index, names) = unrecorded.unzip();
     line.say(&index).await?;
     line.send_list(Vec::from_iter(names.unwrap_or_default().iter().flat_map(|it| it.0))).await?;
@@ -32,7 +32,7 @@ pub(super) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<V
     links.ok_or_else(|| Error::invalid("list of chunks: is cut off"))
 }
 
-impl Capsules {
+impl Collector {
     /// The other side of [`call`] and [`hear`].
     pub(crate) async fn serve_witness(self: &Arc<Self>, line: &mut Line) -> Result<()> {
         let witness = self.store.ledger.witness();
@@ -56,12 +56,12 @@ impl Capsules {
         };
         let names = names.iter().copied().collect();
         // A snapshot that is saved from now on has no record that the collection has not seen.
-        let view = self.realm.view(Freshness::AtLeast(index)).await?;
+        let view = self.records.realm.view(Freshness::AtLeast(index)).await?;
         let testify = blocking_with(self, move |this| {
             let mut links = this.trash.new_links(&view, index)?;
             drop(view);
-            this.realm.wait_for_snapshots();
-            links.extend(saved::links(&this.options.snapshot_dirs)?);
+            this.records.realm.wait_for_snapshots();
+            links.extend(saved::links(&this.snapshot_dirs)?);
             links.extend(witness.retire(&names, index));
             Ok(links)
         });

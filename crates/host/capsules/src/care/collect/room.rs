@@ -1,7 +1,10 @@
 //! When this node's disk is short, the oldest versions leave the trash.
 
-use crate::trash::{Position, Snapshots, record};
-use crate::{Capsules, chunk::Link};
+use super::Collector;
+use crate::{
+    chunk::Link,
+    trash::{Position, Snapshots, record},
+};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};
 use futures::FutureExt;
@@ -12,7 +15,7 @@ const MARGIN_DIVISOR: u64 = 8;
 const MARGIN_BYTES_MIN: u64 = 4 << 20;
 const MARGIN_BYTES_MAX: u64 = 1 << 30;
 
-impl Capsules {
+impl Collector {
     /// Gives up versions until the margin is free.
     pub(crate) async fn keep_room(self: &Arc<Self>) -> Result<()> {
         let part = self.records.index().trash.bytes / MARGIN_DIVISOR;
@@ -27,7 +30,7 @@ impl Capsules {
         }
         let (wanted, trash) = (bytes + MARGIN_BYTES_MIN, self.records.index().trash.bytes);
         self.store.check_room(bytes, trash).await?;
-        let keeps = self.store.placement()?.keepers.contains(&self.realm.me());
+        let keeps = self.store.placement()?.keepers.contains(&self.records.realm.me());
         // The put may fit all the same, after compression.
         if keeps
             && self.lack(bytes).await? <= trash
@@ -46,10 +49,11 @@ impl Capsules {
         let (_alone, mut is_collected) = (self.making_room.lock().await, false);
         while let lack @ 1.. = self.lack(bytes).await? {
             self.trash.catch_up(Freshness::Linearizable).await?;
-            let index = *self.realm.applied().borrow();
+            let index = *self.records.realm.applied().borrow();
             let held = self.testify(self.store.ledger.witness(), Some((index, &[]))).await?;
             let oldest = self
-                .look(Freshness::Local, move |this, view| this.oldest(view, lack, &held))
+                .records
+                .look_with(self, Freshness::Local, move |this, view| this.oldest(view, lack, &held))
                 .await?;
             if oldest.is_empty() {
                 return Err(Error::exhausted(
@@ -73,7 +77,7 @@ impl Capsules {
 
     /// The oldest versions that take `lack` bytes of this disk. Blocks.
     fn oldest(&self, view: &View, mut lack: u64, held: &HashSet<Link>) -> Result<Vec<Position>> {
-        let Some(keys) = self.keyring.get(view)? else { return Ok(Vec::new()) };
+        let Some(keys) = self.records.keyring.get(view)? else { return Ok(Vec::new()) };
         let snapshots = Snapshots::of(view)?;
         let candidates: Vec<_> = {
             let index = self.records.index();

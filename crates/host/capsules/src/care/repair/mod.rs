@@ -1,21 +1,34 @@
 //! Gets the parts that the layouts give this node. A quick check finds the work, and a paced job does the work.
 
+mod verify;
+
+pub use verify::Checked;
+
 use super::{
+    Pace,
     census::Job,
     known::{Known, PAGE_CAPSULES},
     queue::Ticket,
+    surplus::Surplus,
 };
-use crate::{Capsules, chunk::Link, store::Part};
+use crate::{
+    chunk::Link,
+    records::Records,
+    store::{Part, Store},
+};
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
 use futures::{StreamExt, TryStreamExt, stream};
+use parking_lot::Mutex;
 use std::{collections::HashSet, sync::Arc};
-use tokio::time::Instant;
+use tokio::{sync::Semaphore, time::Instant};
+use uuid::Uuid;
 
 /// Parts that a node obtains at once. One at a time would leave network and disk idle by turns.
-pub(super) const OBTAINS_MAX: usize = 4;
+const OBTAINS_MAX: usize = 4;
 
 /// The work since this node last had none.
+#[derive(Clone)]
 pub(super) struct Progress {
     pub(super) began: Instant,
     pub(super) done_bytes: u64,
@@ -30,16 +43,40 @@ impl Default for Progress {
 }
 
 /// The parts of one capsule on this node.
-pub(super) struct Survey {
+struct Survey {
     /// The parts that this node must obtain or read back, each with the bytes of the capsule in it.
-    pub(super) due: Vec<(Part, u64)>,
+    due: Vec<(Part, u64)>,
     /// A list of chunks that no member has.
-    pub(super) lost: Option<Hash>,
+    lost: Option<Hash>,
     /// False if a collection has overtaken the state, so that the prints need another try.
     is_learned: bool,
 }
 
-impl Capsules {
+/// Makes this node's parts whole.
+pub(crate) struct Repair {
+    records: Arc<Records>,
+    store: Arc<Store>,
+    surplus: Arc<Surplus>,
+    pace: Arc<Pace>,
+    obtains: Semaphore,
+    progress: Mutex<Progress>,
+}
+
+impl Repair {
+    pub(super) fn new(
+        records: Arc<Records>,
+        store: Arc<Store>,
+        surplus: Arc<Surplus>,
+        pace: Arc<Pace>,
+    ) -> Self {
+        let (obtains, progress) = (Semaphore::new(OBTAINS_MAX), Mutex::default());
+        Self { records, store, surplus, pace, obtains, progress }
+    }
+
+    pub(super) fn progress(&self) -> Progress {
+        self.progress.lock().clone()
+    }
+
     /// Learns the prints of new capsules, and finds out which parts this node lacks or has too many.
     pub(super) async fn check_backlog(self: Arc<Self>) -> Result<()> {
         self.records.catch_up(Freshness::Local).await?;
@@ -49,7 +86,7 @@ impl Capsules {
             let Some(last) = tickets.last() else { return Ok(()) };
             if after.replace(last.id).is_none() {
                 // After a start, the state may still have records whose chunks a collection has deleted.
-                self.realm.view(Freshness::Linearizable).await?;
+                self.records.realm.view(Freshness::Linearizable).await?;
             }
             let all = Known::read(&self.records, tickets.iter().map(|ticket| ticket.id).collect())
                 .await?;
@@ -76,7 +113,7 @@ impl Capsules {
 
     /// With `reads_back`, all parts that the layout gives this node are due. Otherwise only the missing ones are.
     /// Also lets puts share the chunks, and notes the parts that the layout does not give this node.
-    pub(super) async fn survey(&self, known: &Known, reads_back: bool) -> Result<Survey> {
+    async fn survey(&self, known: &Known, reads_back: bool) -> Result<Survey> {
         let (mut links, mut lost) = (known.links(), None);
         for list in links.clone().into_iter().filter(|link| link.is_list) {
             match self.store.leaves(list).await? {
@@ -87,11 +124,11 @@ impl Capsules {
         let is_learned = self.store.ledger.learn(&links, known.index);
         let mut seen = HashSet::new();
         links.retain(|link| seen.insert(link.name));
-        let me = self.realm.me();
+        let me = self.records.realm.me();
         if known.row.moving_from.is_none() {
             let names: Vec<_> = links.iter().map(|link| link.name).collect();
             let here = links.iter().zip(self.store.forms_at(me, &names).await?);
-            self.care.surplus.note(here.flat_map(|(link, forms)| {
+            self.surplus.note(here.flat_map(|(link, forms)| {
                 let (name, wanted) = (link.name, known.part(link, me));
                 let parts = forms.into_iter().map(move |form| Part { name, form });
                 parts.filter(move |part| Some(*part) != wanted)
@@ -112,7 +149,7 @@ impl Capsules {
     /// Does the jobs. A job that fails stays, and holds up no other one.
     pub(super) async fn obtain_backlog(self: Arc<Self>) -> Result<()> {
         if self.records.index().census.to_fill() == 0 {
-            *self.care.progress.lock() = Progress::default();
+            *self.progress.lock() = Progress::default();
             return Ok(());
         }
         let next = |after| {
@@ -123,12 +160,12 @@ impl Capsules {
         let worse = |so_far: Result<()>, one: Result<()>| std::future::ready(so_far.and(one));
         let outcome = jobs.buffer_unordered(OBTAINS_MAX).fold(Ok(()), worse).await;
         if outcome.is_ok() {
-            self.care.progress.lock().obstacle = None;
+            self.progress.lock().obstacle = None;
         }
         outcome
     }
 
-    async fn do_job(self: &Arc<Self>, ticket: Ticket) -> Result<()> {
+    async fn do_job(&self, ticket: Ticket) -> Result<()> {
         let outcome = self.obtain_all(ticket).await;
         let census = &mut self.records.index().census;
         let Some(job) = census.to_obtain.get(ticket) else {
@@ -138,7 +175,7 @@ impl Capsules {
         };
         let lost = outcome.inspect_err(|error| {
             job.is_stuck = true;
-            self.care.progress.lock().obstacle = Some(error.message.clone());
+            self.progress.lock().obstacle = Some(error.message.clone());
         })?;
         // Only a job that read all parts can clear the finding of a scrub.
         if job.reads_back || lost.is_some() {
@@ -149,7 +186,7 @@ impl Capsules {
     }
 
     /// Gives a chunk that no member has.
-    async fn obtain_all(self: &Arc<Self>, ticket: Ticket) -> Result<Option<Hash>> {
+    async fn obtain_all(&self, ticket: Ticket) -> Result<Option<Hash>> {
         let Some(known) = Known::read(&self.records, vec![ticket.id]).await?.pop() else {
             return Ok(None);
         };
@@ -163,7 +200,7 @@ impl Capsules {
 
     /// Gives the name of the chunk if no member has the chunk.
     async fn obtain_one(&self, ticket: Ticket, part: Part, bytes: u64) -> Result<Option<Hash>> {
-        let _place = self.care.obtains.acquire().await;
+        let _place = self.obtains.acquire().await;
         let Some(reads_back) = self.with_job(ticket, |job| job.reads_back) else { return Ok(None) };
         let spent = match self.provide(part, reads_back).await {
             Ok(provided) => provided.map(|provided| provided.bytes),
@@ -178,14 +215,14 @@ impl Capsules {
             (job.is_stuck, job.is_unreadable) = (false, false);
             job.left_bytes = job.left_bytes.saturating_sub(bytes);
         });
-        self.care.progress.lock().done_bytes += bytes;
-        self.care.pace.spend(spent.unwrap_or(0)).await;
+        self.progress.lock().done_bytes += bytes;
+        self.pace.spend(spent.unwrap_or(0)).await;
         Ok(spent.is_none().then_some(part.name))
     }
 
     /// Rebuilds `part` here. With `reads_back`, a part that is whole stays, and a new part is read from the disk.
     /// None if the chunk is lost.
-    pub(super) async fn provide(&self, part: Part, reads_back: bool) -> Result<Option<Provided>> {
+    async fn provide(&self, part: Part, reads_back: bool) -> Result<Option<Provided>> {
         if reads_back && let Some(bytes) = self.store.local_chunks.read_back(part).await? {
             return Ok(Some(Provided { bytes, is_mended: false }));
         }
@@ -221,8 +258,15 @@ impl Capsules {
 }
 
 /// A part that is whole on this node.
-pub(super) struct Provided {
+struct Provided {
     /// The bytes that were read for it.
-    pub(super) bytes: u64,
-    pub(super) is_mended: bool,
+    bytes: u64,
+    is_mended: bool,
+}
+
+/// Has this node read its parts of the capsules `ids`.
+pub(crate) async fn doubt(records: &Records, ids: Vec<Uuid>) -> Result<()> {
+    let census = &mut records.index().census;
+    ids.into_iter().for_each(|id| census.doubt(id));
+    Ok(())
 }

@@ -1,15 +1,16 @@
 //! Reads this node's copies and shards against their hashes. A scrub is the same work at a slow pace.
 
-use super::{Pace, fill::Survey, known::Known};
-use crate::{Capsules, limits::PATHS_SHOWN_MAX, store::Part};
+use super::{Repair, Survey};
+use crate::{
+    care::{Pace, known::Known},
+    limits::PATHS_SHOWN_MAX,
+    store::Part,
+};
 use althing_protocol::{Hash, Result};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{
-    collections::{HashMap, hash_map::Entry},
-    sync::Arc,
-};
+use std::collections::{HashMap, hash_map::Entry};
 
 /// The findings of one node. A node that keeps no chunks checks nothing.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -34,9 +35,9 @@ struct Pass {
     seen: HashMap<Part, bool>,
 }
 
-impl Capsules {
+impl Repair {
     pub(crate) async fn verify(
-        self: &Arc<Self>,
+        &self,
         prefix: &str,
         bytes_per_second: Option<u64>,
     ) -> Result<Checked> {
@@ -47,7 +48,7 @@ impl Capsules {
         let mut outcome = Ok(());
         for id in ids {
             let Some(known) = Known::read(&self.records, vec![id]).await?.pop() else { continue };
-            let is_here = known.layout.members.contains(&self.realm.me());
+            let is_here = known.layout.members.contains(&self.records.realm.me());
             let Some((path, _)) = known.records.first().filter(|_| is_here) else { continue };
             // A capsule that cannot be mended now holds up no other one.
             match self.verify_one(&known, &mut pass).await {

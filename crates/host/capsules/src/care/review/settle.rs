@@ -1,23 +1,28 @@
 //! The leader records the end of a move, once each member of the new layout has read its parts back.
 
-use super::{
-    Question, Row,
-    known::{Known, PAGE_CAPSULES},
+use super::Reviewer;
+use crate::{
+    care::{
+        Row,
+        known::{Known, PAGE_CAPSULES},
+    },
+    records::Records,
+    wire::Question,
 };
-use crate::Capsules;
 use althing_protocol::Result;
 use althing_realm::Freshness;
+use futures::FutureExt;
 use std::{collections::HashSet, sync::Arc};
 use uuid::Uuid;
 
-impl Capsules {
+impl Reviewer {
     /// Goes on until a page has no move that has ended. The next round begins behind that page, so moves that are
     /// stuck hide no others.
-    pub(super) async fn settle(self: Arc<Self>) -> Result<()> {
-        while self.realm.leads() {
-            let after = self.care.settled_up_to.lock().take();
+    pub(super) async fn settle(&self) -> Result<()> {
+        while self.records.realm.leads() {
+            let after = self.settled_up_to.lock().take();
             let tickets = self.records.index().census.moving.page(after, PAGE_CAPSULES);
-            *self.care.settled_up_to.lock() = tickets.get(PAGE_CAPSULES - 1).map(|last| last.id);
+            *self.settled_up_to.lock() = tickets.get(PAGE_CAPSULES - 1).map(|last| last.id);
             let ids: Vec<_> = tickets.iter().map(|ticket| ticket.id).collect();
             if ids.is_empty() || !self.settle_page(ids).await? {
                 break;
@@ -27,14 +32,15 @@ impl Capsules {
     }
 
     /// Whether any move has ended.
-    async fn settle_page(self: &Arc<Self>, ids: Vec<Uuid>) -> Result<bool> {
+    async fn settle_page(&self, ids: Vec<Uuid>) -> Result<bool> {
         let mut all = Known::read(&self.records, ids.clone()).await?;
         all.retain(|known| known.row.moving_from.is_some() && !known.records.is_empty());
         let Some(index) = all.first().map(|known| known.index) else { return Ok(false) };
         let targets: HashSet<_> =
             all.iter().flat_map(|known| known.layout.members.clone()).collect();
+        let own = complete(&self.records, index, ids.clone()).boxed();
         let question = Question::Complete { index, ids };
-        let complete = self.ask_each::<HashSet<Uuid>>(Vec::from_iter(targets), question).await;
+        let complete = self.store.ask_each(Vec::from_iter(targets), question, own).await;
         all.retain(|Known { id, layout, .. }| {
             let has = |member| matches!(complete.get(member), Some(Ok(ids)) if ids.contains(id));
             !layout.members.is_empty() && layout.members.iter().all(has)
@@ -43,16 +49,16 @@ impl Capsules {
         let changes = all.iter().map(settle).collect::<Result<_>>()?;
         self.write_rows(changes).await.map(|()| !all.is_empty())
     }
+}
 
-    /// Those of `ids` for which this node has done its work, by the rows at entry `index` or later.
-    pub(super) async fn complete(
-        self: &Arc<Self>,
-        index: u64,
-        mut ids: Vec<Uuid>,
-    ) -> Result<Vec<Uuid>> {
-        self.records.catch_up(Freshness::AtLeast(index)).await?;
-        let census = &self.records.index().census;
-        ids.retain(|id| census.is_complete(*id));
-        Ok(ids)
-    }
+/// Those of `ids` for which this node has done its work, by the rows at entry `index` or later.
+pub(crate) async fn complete(
+    records: &Arc<Records>,
+    index: u64,
+    mut ids: Vec<Uuid>,
+) -> Result<Vec<Uuid>> {
+    records.catch_up(Freshness::AtLeast(index)).await?;
+    let census = &records.index().census;
+    ids.retain(|id| census.is_complete(*id));
+    Ok(ids)
 }

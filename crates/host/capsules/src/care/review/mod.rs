@@ -1,21 +1,28 @@
 //! The leader asks the placement programs again, and writes the rows that begin moves.
 
+mod settle;
+
+pub(crate) use settle::complete;
+
 use super::{
     Fleet, Row,
     known::{Known, PAGE_CAPSULES},
     queue::{Queue, Ticket},
-    reads::DAY,
+    reads::{DAY, ReadCounts},
     step::Situation,
 };
 use crate::{
-    Capsules, Change, Layout, Rule,
-    decide::{CapsuleFacts, Draw, Facts, NodeFacts, Placed, Recorded},
+    Change, Layout, Rule,
+    decide::{CapsuleFacts, Decisions, Draw, Facts, NodeFacts, Placed, Recorded},
     json,
     path::POLICIES,
+    records::Records,
+    store::Store,
 };
 use althing_protocol::{Hash, Result};
 use althing_realm::{Freshness, View, kv, now_us};
 use althing_transforms::Placement;
+use parking_lot::Mutex;
 use std::{collections::HashMap, sync::Arc, time::Duration};
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -27,7 +34,7 @@ const RETRY_FIRST: Duration = Duration::from_secs(2);
 
 /// The facts whose change makes the leader decide for all capsules again.
 #[derive(Clone, Default, PartialEq)]
-pub(super) struct Basis {
+struct Basis {
     /// Each prefix with a policy, its placement program and the program's active image.
     policies: Vec<(String, Option<Placement>, Option<Hash>)>,
     /// Of the free space, only a full disk counts here.
@@ -36,15 +43,15 @@ pub(super) struct Basis {
 }
 
 impl Basis {
-    pub(super) fn has_programs(&self) -> bool {
+    fn has_programs(&self) -> bool {
         self.policies.iter().any(|(_, placement, _)| placement.is_some())
     }
 }
 
 /// The state of the reviews on this node.
 #[derive(Default)]
-pub(super) struct Reviews {
-    pub(super) basis: Arc<Basis>,
+struct Reviews {
+    basis: Arc<Basis>,
     /// The entry at which the basis was read.
     index: u64,
     /// When all capsules were queued last. None if the basis has changed since, or another node has led.
@@ -55,16 +62,44 @@ pub(super) struct Reviews {
     reads: Option<Arc<HashMap<Uuid, u32>>>,
 }
 
-impl Capsules {
+/// Begins and ends the moves of capsules, while this node leads.
+pub(super) struct Reviewer {
+    records: Arc<Records>,
+    store: Arc<Store>,
+    decisions: Arc<Decisions>,
+    reads: Arc<ReadCounts>,
+    steady_for: Duration,
+    reviews: Mutex<Reviews>,
+    /// The last move that the leader has looked at.
+    settled_up_to: Mutex<Option<Uuid>>,
+}
+
+impl Reviewer {
+    pub(super) fn new(
+        records: Arc<Records>,
+        store: Arc<Store>,
+        decisions: Arc<Decisions>,
+        reads: Arc<ReadCounts>,
+        steady_for: Duration,
+    ) -> Self {
+        let (reviews, settled_up_to) = Default::default();
+        Self { records, store, decisions, reads, steady_for, reviews, settled_up_to }
+    }
+
+    /// Whether a policy named a placement program at the last look.
+    pub(super) fn has_programs(&self) -> bool {
+        self.reviews.lock().basis.has_programs()
+    }
+
     /// Reads the basis. On the leader, queues the capsules whose decision is due.
     pub(super) async fn queue_decisions(self: &Arc<Self>) -> Result<()> {
         self.records.catch_up(Freshness::Local).await?;
-        self.look(Freshness::Local, |this, view| {
+        let queued = self.records.look_with(self, Freshness::Local, |this, view| {
             let index = view.applied().index;
             let is_new =
-                this.care.reviews.lock().index < index && this.keyring.get(view)?.is_some();
-            let basis = is_new.then(|| this.basis(view)).transpose()?;
-            let mut reviews = this.care.reviews.lock();
+                this.reviews.lock().index < index && this.records.keyring.get(view)?.is_some();
+            let basis = is_new.then(|| this.read_basis(view)).transpose()?;
+            let mut reviews = this.reviews.lock();
             if let Some(basis) = basis.filter(|_| reviews.index < index) {
                 reviews.index = index;
                 if *reviews.basis != basis {
@@ -73,11 +108,11 @@ impl Capsules {
             }
             this.queue_due(&mut reviews);
             Ok(())
-        })
-        .await
+        });
+        queued.await
     }
 
-    fn basis(&self, view: &View) -> Result<Basis> {
+    fn read_basis(&self, view: &View) -> Result<Basis> {
         let mut policies = Vec::new();
         let image = |it: &Placement| self.decisions.placement_image(view, &it.program).ok();
         for (_, stored) in kv::below(view, POLICIES)? {
@@ -93,12 +128,12 @@ impl Capsules {
 
     fn queue_due(&self, reviews: &mut Reviews) {
         let (census, now) = (&mut self.records.index().census, Instant::now());
-        if !self.realm.leads() {
+        if !self.records.realm.leads() {
             reviews.queued = None;
             census.to_decide = Queue::default();
             return;
         }
-        let period = self.options.steady_for.clamp(PERIOD_MIN, DAY);
+        let period = self.steady_for.clamp(PERIOD_MIN, DAY);
         let is_idle = census.to_decide.len() == 0;
         if reviews.queued.is_none_or(|queued| is_idle && now >= queued + period) {
             census.decide_all(reviews.basis.has_programs());
@@ -123,14 +158,19 @@ impl Capsules {
     }
 
     fn steady_us(&self) -> u64 {
-        self.options.steady_for.as_micros().try_into().unwrap_or(u64::MAX)
+        self.steady_for.as_micros().try_into().unwrap_or(u64::MAX)
+    }
+
+    /// One task writes all rows, so no two of its transactions get in each other's way.
+    pub(super) async fn write_layouts(self: Arc<Self>) -> Result<()> {
+        self.review().await.and(self.settle().await)
     }
 
     /// Decides for the capsules in the queue.
-    pub(super) async fn review(self: Arc<Self>) -> Result<()> {
+    async fn review(self: &Arc<Self>) -> Result<()> {
         self.queue_decisions().await?;
-        let (basis, mut after) = (self.care.basis(), None);
-        while self.realm.leads() {
+        let (basis, mut after) = (Arc::clone(&self.reviews.lock().basis), None);
+        while self.records.realm.leads() {
             let tickets = self.records.index().census.to_decide.page(after, PAGE_CAPSULES);
             let Some(last) = tickets.last() else { return self.end_returns(&basis).await };
             after = Some(last.id);
@@ -142,9 +182,9 @@ impl Capsules {
     }
 
     /// The review has given the members that are back their places, so their other parts are surplus.
-    async fn end_returns(self: &Arc<Self>, basis: &Basis) -> Result<()> {
+    async fn end_returns(&self, basis: &Basis) -> Result<()> {
         let returned = &basis.fleet.roster.returning;
-        if returned.is_empty() || self.care.reviews.lock().queued.is_none() {
+        if returned.is_empty() || self.reviews.lock().queued.is_none() {
             return Ok(());
         }
         self.records
@@ -162,11 +202,12 @@ impl Capsules {
             return Ok(());
         }
         let reads = self.reads_for_review().await;
-        let changes = self.look(Freshness::Local, move |this, view| {
+        let changes = self.records.look_with(self, Freshness::Local, move |this, view| {
             let (fleet, nodes) = (this.records.fleet(view)?, this.records.nodes(view)?);
             let situation =
                 Situation { fleet: &fleet, now_us: now_us(), steady_us: this.steady_us() };
-            let review = Review { capsules: this, view, nodes, reads: &reads, situation };
+            let review =
+                Review { decisions: &this.decisions, view, nodes, reads: &reads, situation };
             let mut changes = Vec::new();
             for known in Known::read_in(&this.records, view, ids)? {
                 if known.records.is_empty() {
@@ -184,25 +225,25 @@ impl Capsules {
         self.write_rows(changes.await?).await
     }
 
-    async fn reads_for_review(self: &Arc<Self>) -> Arc<HashMap<Uuid, u32>> {
-        if let Some(reads) = &self.care.reviews.lock().reads {
+    async fn reads_for_review(&self) -> Arc<HashMap<Uuid, u32>> {
+        if let Some(reads) = &self.reviews.lock().reads {
             return Arc::clone(reads);
         }
-        let reads = Arc::new(self.reads_a_day().await);
-        Arc::clone(self.care.reviews.lock().reads.insert(reads))
+        let reads = Arc::new(self.reads.of_all_members(&self.store).await);
+        Arc::clone(self.reviews.lock().reads.insert(reads))
     }
 
     /// Returns once the census has the rows, so health never misses a move that has just begun.
-    pub(super) async fn write_rows(self: &Arc<Self>, changes: Vec<Change>) -> Result<()> {
+    async fn write_rows(&self, changes: Vec<Change>) -> Result<()> {
         let Some(change) = changes.into_iter().reduce(Change::and) else { return Ok(()) };
-        self.commit_as_node(change).await?;
+        self.records.commit(change).await?;
         self.records.catch_up(Freshness::Linearizable).await
     }
 }
 
 /// The things that the decisions of one page share.
 struct Review<'a> {
-    capsules: &'a Capsules,
+    decisions: &'a Decisions,
     view: &'a View,
     nodes: Vec<NodeFacts>,
     reads: &'a HashMap<Uuid, u32>,
@@ -219,8 +260,7 @@ impl Review<'_> {
         for (path, record) in known.records.iter().rev() {
             let (rule, facts) =
                 (Rule::of(self.view, path).ok()?, CapsuleFacts::of(path, record, reads));
-            let answer =
-                self.capsules.decisions.decide(self.view, &rule, facts.clone(), &self.nodes, draw);
+            let answer = self.decisions.decide(self.view, &rule, facts.clone(), &self.nodes, draw);
             let has_failed = answer.as_ref().is_some_and(|placed| placed.warning.is_some());
             let kept = has_failed.then(|| self.keep_decision(known, facts)).flatten();
             answers.push(kept.or(answer));

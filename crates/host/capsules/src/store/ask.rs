@@ -1,0 +1,76 @@
+//! The questions that members ask each other about their stores.
+
+use super::Store;
+use crate::{
+    json,
+    tasks::turn,
+    wire::{Question, Request},
+};
+use althing_protocol::{Error, Result};
+use futures::{
+    FutureExt,
+    future::{BoxFuture, OptionFuture, join, join_all},
+};
+use serde::de::DeserializeOwned;
+use std::{collections::BTreeMap, time::Duration};
+use tokio::time::timeout;
+
+/// Neither a page nor a move must wait long for a member that is off.
+pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(4);
+
+impl Store {
+    /// The answers of `members`, by their numbers. If this node is among them, `own` gives its answer.
+    pub(crate) async fn ask_each<T: DeserializeOwned>(
+        &self,
+        members: Vec<u64>,
+        question: Question,
+        own: BoxFuture<'_, Result<T>>,
+    ) -> BTreeMap<u64, Result<T>> {
+        // The leader has waited for these members already.
+        let silent = timeout(ANSWER_WAIT, self.realm.silences()).await.ok().and_then(Result::ok);
+        let wait = |member| match silent.as_ref().is_some_and(|all| all.contains_key(&member)) {
+            true => ANSWER_WAIT / 16,
+            false => ANSWER_WAIT,
+        };
+        let waits = members.into_iter().map(|member| (member, wait(member))).collect();
+        self.ask_within(waits, question, own).await
+    }
+
+    /// The same for all members.
+    pub(crate) async fn ask_members<T: DeserializeOwned>(
+        &self,
+        question: Question,
+        own: BoxFuture<'_, Result<T>>,
+    ) -> BTreeMap<u64, Result<T>> {
+        let members = self.placement().map(|placement| placement.members);
+        self.ask_each(members.unwrap_or_default(), question, own).await
+    }
+
+    /// The same, with a time for each member. No time bounds `own`.
+    pub(crate) async fn ask_within<T: DeserializeOwned>(
+        &self,
+        mut waits: BTreeMap<u64, Duration>,
+        question: Question,
+        own: BoxFuture<'_, Result<T>>,
+    ) -> BTreeMap<u64, Result<T>> {
+        let (me, request) = (self.realm.me(), Request::Care(question));
+        let own = OptionFuture::from(waits.remove(&me).map(|_| own));
+        let ask = |(member, wait)| self.ask_one(member, &request, wait).map(move |it| (member, it));
+        let (own, others) = join(own, join_all(waits.into_iter().map(ask))).await;
+        others.into_iter().chain(own.map(|answer| (me, answer))).collect()
+    }
+
+    async fn ask_one<T: DeserializeOwned>(
+        &self,
+        member: u64,
+        request: &Request,
+        wait: Duration,
+    ) -> Result<T> {
+        let ask = async {
+            let _place = turn(&self.questions, "questions to other nodes").await?;
+            self.ask(member, request).await?.awaited().await
+        };
+        let answer = timeout(wait, ask).await.map_err(|_| Error::unavailable("does not answer"));
+        json::decode("message of another node", &answer??)
+    }
+}

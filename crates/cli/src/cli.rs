@@ -336,13 +336,29 @@ fn trace(cli: &Cli, format: Format) {
         (2, _) => "debug",
         _ => "trace",
     };
-    let filter = EnvFilter::try_from_env("ALTHING_LOG").unwrap_or_else(|_| {
+    let wish = std::env::var("ALTHING_LOG").ok().map(|wish| with_moved_targets(&wish));
+    let filter = wish.and_then(|wish| EnvFilter::try_new(wish).ok()).unwrap_or_else(|| {
         // The crates below follow -v late, and consensus warns of what is no news with one voter.
         let below = if cli.globals.verbose > 2 { "debug" } else { "warn,openraft=error" };
         // s3s and rmcp log each refusal as an error, and signatures and inputs for debugging.
         EnvFilter::new(format!("{below},s3s=off,rmcp=off,althing={level}"))
     });
     format.start(filter);
+}
+
+/// The released target `althing_neighbours` selects the crates that have its code now.
+fn with_moved_targets(filter: &str) -> String {
+    let directives =
+        filter.split(',').map(|it| match it.trim().strip_prefix("althing_neighbours") {
+            None => it.to_owned(),
+            Some(rest) => match rest.strip_prefix("::mqtt") {
+                Some(rest) => format!("althing_mqtt{rest}"),
+                None => format!(
+                    "althing_outbound{rest},althing_mqtt{rest},althing_context::lease{rest}"
+                ),
+            },
+        });
+    Vec::from_iter(directives).join(",")
 }
 
 #[cfg(test)]
@@ -352,6 +368,14 @@ mod tests {
     #[test]
     fn the_command_line_is_well_formed() {
         command().debug_assert();
+    }
+
+    #[test]
+    fn the_target_of_the_neighbours_selects_their_parts() {
+        assert_eq!(
+            with_moved_targets("warn,althing_neighbours=debug,althing_neighbours::mqtt::inbox=off"),
+            "warn,althing_outbound=debug,althing_mqtt=debug,althing_context::lease=debug,althing_mqtt::inbox=off"
+        );
     }
 
     #[test]

@@ -1,139 +1,91 @@
-//! The features above the realm: how they start and stop, and their operations.
+//! The one list of a node's features, and the grants with which they found a realm.
 
 use crate::config::Settings;
-use crate::{job_types, plugins, spokes};
+use crate::plugins::Plugins;
+use crate::{job_types, spokes};
 use althing_ai::Ai;
-use althing_alarms::Alarms;
 use althing_backup::{Backups, schedule::Schedule};
 use althing_capsules::{Capsules, Supplier};
+use althing_context::Features;
 use althing_drivers::Drivers;
 use althing_extensions::Extensions;
 use althing_mail::Mail;
-use althing_neighbours::Neighbours;
-use althing_operations::{Operation, task::spawn_blocking};
-use althing_protocol::{Error, Result, SecretKey};
+use althing_mqtt::Mqtt;
+use althing_outbound::Outbound;
+use althing_protocol::{PublicKey, Result, SecretKey, v1};
 use althing_realm::Realm;
 use althing_spokes::Spokes;
 use althing_vdfs::Tree;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The features of one node.
+/// The list, and those of its features that the node's own routes and checks use.
 #[derive(Clone)]
-pub(crate) struct Features {
+pub(crate) struct NodeFeatures {
+    pub(crate) all: Features,
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) supplier: Arc<Supplier>,
     pub(crate) extensions: Arc<Extensions>,
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
     pub(crate) spokes: Arc<Spokes>,
-    pub(crate) neighbours: Arc<Neighbours>,
-    pub(crate) mail: Arc<Mail>,
-    pub(crate) alarms: Arc<Alarms>,
-    pub(crate) backups: Arc<Backups>,
     pub(crate) schedule: Arc<Schedule>,
-    /// The section `[backup]`.
-    usual_backup: crate::config::Backup,
-    tree: Arc<Tree>,
-    ai: Arc<Ai>,
     /// `DATA/pages`: the pages of this machine's owner.
     pub(crate) own_pages: PathBuf,
 }
 
-impl Features {
-    /// Starts the features of the node in `dir`. Extensions start later, because they call operations.
-    pub(crate) async fn start(
+impl NodeFeatures {
+    /// Makes the features of the node in `dir`. The node stops them in reverse.
+    pub(crate) async fn new(
         dir: &Path,
         settings: &Settings,
         realm: &Arc<Realm>,
         secret: SecretKey,
         supplier: Arc<Supplier>,
     ) -> Result<Self> {
-        let capsules = Capsules::start(realm, secret.clone(), settings.for_capsules(dir)?)?;
+        let mut all = Features::new(realm, secret.clone());
+        let capsules = all.try_add(|node| Capsules::start(node, settings.for_capsules(dir)?))?;
         supplier.attach(&capsules);
-        let drivers = match realm.observes() {
-            true => None,
-            false => {
-                // A client that asks now finds this node among the members as it is.
-                realm.announced().await;
-                plugins::start(dir, settings, realm, secret.clone()).await?
-            }
-        };
-        let spokes = spokes::start(dir, settings, realm, secret.clone(), drivers.as_ref())?;
-        let neighbours = Neighbours::start(realm, &capsules, secret.clone());
-        let extensions = Extensions::new(neighbours.site(), dir.join("extensions"));
-        let mail = Mail::start(neighbours.site());
+        let outbound = all.add(|node| Outbound::new(node, &capsules));
         let tree = Tree::new(&capsules);
-        let ai = Ai::start(neighbours.site(), &tree, &settings.ai)?;
-        let alarms =
-            Alarms::start(Arc::clone(realm), secret, Arc::<Neighbours>::clone(&neighbours));
-        let reserve_bytes = settings.data.disk_low_water_bytes.saturating_mul(2);
-        let backups =
-            Backups::new(&neighbours, dir.to_owned(), reserve_bytes, &settings.backup.heartbeat);
-        let schedule = Schedule::start(neighbours.site(), &backups, settings.backup.schedule()?);
+        all.offer(&tree, althing_vdfs::operations);
+        all.offer(&capsules, althing_s3::operations);
+        all.offer(&capsules, |capsules| vec![job_types::operation(capsules)]);
+        all.offer(&Ai::start(&capsules, &outbound, &tree, &settings.ai)?, althing_ai::operations);
+        all.offer(realm, althing_readings::operations);
+        let drivers = Plugins::add(&mut all, dir, settings, realm, &secret).await?;
+        let spokes = all.try_add(|node| spokes::start(node, dir, settings, drivers.as_ref()))?;
+        let mqtt = all.add(|node| Mqtt::new(node, &capsules));
+        all.add(|node| Mail::new(node, &capsules, &outbound));
+        all.add(|node| althing_alarms::Alarms::new(node, &outbound, &mqtt));
+        // Extensions call the operations of all other features.
+        let extensions = all.add(|node| Extensions::new(node, &capsules, dir.join("extensions")));
+        let schedule = all.try_add(|node| {
+            let reserve_bytes = settings.data.disk_low_water_bytes.saturating_mul(2);
+            let webhook = &settings.backup.heartbeat;
+            let backups =
+                Backups::new(node, &capsules, &outbound, dir.into(), reserve_bytes, webhook);
+            Ok(Schedule::new(backups, settings.backup.schedule()?))
+        })?;
+        let usual = settings.backup.clone();
+        all.offer(&schedule.backups, move |backups| {
+            vec![althing_backup::operation(backups, crate::LOCAL, usual.to.clone(), usual.s3())]
+        });
         let own_pages = dir.join("pages");
-        Ok(Self {
-            schedule,
-            backups,
-            usual_backup: settings.backup.clone(),
-            tree,
-            ai,
-            own_pages,
-            capsules,
-            supplier,
-            extensions,
-            drivers,
-            spokes,
-            neighbours,
-            mail,
-            alarms,
-        })
+        Ok(Self { all, capsules, supplier, extensions, drivers, spokes, schedule, own_pages })
     }
+}
 
-    pub(crate) fn operations(&self, realm: &Arc<Realm>) -> Vec<Operation> {
-        let mut all = althing_readings::operations(realm);
-        all.extend(althing_drivers::operations(self.drivers.as_ref()));
-        all.extend(althing_spokes::operations(&self.spokes));
-        all.extend(althing_neighbours::operations(&self.neighbours));
-        all.extend(althing_mail::operations(&self.mail));
-        all.extend(althing_alarms::operations(&self.alarms));
-        all.extend(althing_capsules::operations::all(&self.capsules));
-        all.extend(althing_s3::operations(&self.capsules));
-        all.extend(althing_vdfs::operations(&self.tree));
-        all.extend(althing_extensions::operations(&self.extensions));
-        all.extend(althing_ai::operations(&self.ai));
-        all.push(job_types::operation(&self.capsules));
-        all.push(self.schedule.operation());
-        let (to, s3) = (self.usual_backup.to.clone(), self.usual_backup.s3());
-        all.push(althing_backup::operation(&self.backups, crate::LOCAL, to, s3));
-        all
-    }
-
-    /// Stops each feature before the features that it uses.
-    pub(crate) async fn stop(&self) -> Result<()> {
-        self.schedule.stop().await;
-        self.alarms.stop().await;
-        self.spokes.stop().await;
-        if let Some(drivers) = self.drivers.clone() {
-            // It waits until the plugins have saved their state.
-            let stopped = spawn_blocking(move || drivers.stop()).await;
-            stopped.map_err(|error| Error::internal(format!("stopping the plugins: {error}")))?;
-        }
-        self.mail.stop().await;
-        self.neighbours.stop().await;
-        self.extensions.stop().await;
-        self.capsules.stop().await;
-        Ok(())
-    }
-
-    /// Tells the features to stop, and does not wait.
-    pub(crate) fn abandon(&self) {
-        drop(self.schedule.stop());
-        drop(self.alarms.stop());
-        drop(self.spokes.stop());
-        drop(self.mail.stop());
-        drop(self.neighbours.stop());
-        drop(self.extensions.stop());
-        drop(self.capsules.stop());
-    }
+/// The grants of a new realm. They exist before any feature does, and their order gives their ids.
+pub(crate) fn founding_grants(
+    owners: &[PublicKey],
+    recovery: Option<&PublicKey>,
+) -> Vec<v1::Grant> {
+    let mut grants = althing_readings::grants();
+    grants.extend(althing_capsules::grants(owners));
+    grants.extend(althing_spokes::grants());
+    grants.extend(althing_context::lease::grants());
+    grants.extend(althing_alarms::grants());
+    grants.extend(recovery.into_iter().flat_map(althing_backup::recovery::founding_grants));
+    grants
 }

@@ -5,7 +5,7 @@ use crate::callers::{Callers, LOCAL, revoked};
 use crate::catalog;
 use crate::config::Settings;
 use crate::doctor;
-use crate::features::Features;
+use crate::features::NodeFeatures;
 use crate::house;
 use crate::membership;
 use crate::metrics::Metrics;
@@ -17,6 +17,7 @@ use crate::server::board::{self, Tickets};
 use crate::tokens;
 use crate::visitors::{Visitors, by_name};
 use crate::watch;
+use althing_context::{NeedReport, RunningNode};
 use althing_extensions::api::EVENTS_SUBSCRIBE;
 use althing_operations::{Authority, Caller, Context, Freshness, Need, Registry};
 use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
@@ -43,7 +44,7 @@ pub(crate) struct Host {
     pub(crate) metrics: Metrics,
     pub(crate) house: Arc<house::Reader>,
     pub(crate) watches: Arc<watch::Hub>,
-    pub(crate) features: Features,
+    pub(crate) features: NodeFeatures,
     pub(crate) tickets: Arc<Tickets>,
     pub(crate) settings: Settings,
     /// Cancelled when the node stops: what lasts ends then.
@@ -74,7 +75,7 @@ impl Host {
         realm: Arc<Realm>,
         callers: Arc<Callers>,
         settings: Settings,
-        features: Features,
+        features: NodeFeatures,
         (node, reach): (PublicKey, Reach),
         observer: Option<Arc<Observer>>,
     ) -> Result<Arc<Self>> {
@@ -84,9 +85,8 @@ impl Host {
         operations.extend(names::operations(&realm, &callers));
         let house = house::Reader::new(Arc::clone(&realm), features.clone(), observer);
         operations.extend(house::operations(&house));
-        let capsules = &features.capsules;
-        operations.extend(doctor::operations(&realm, capsules, &house, &settings, (node, &reach)));
-        operations.extend(features.operations(&realm));
+        operations.extend(doctor::operations(&realm, &features, &house, &settings, (node, &reach)));
+        operations.extend(features.all.operations());
         operations.push(ping::operation());
         let tickets = Arc::default();
         operations.extend(board::operations(&tickets, features.drivers.as_ref()));
@@ -287,7 +287,7 @@ fn is_of_node(need: &Need) -> bool {
     need.program == tokens::PROGRAM || (need.program == SYS && need.method == "status")
 }
 
-impl althing_extensions::Node for Host {
+impl RunningNode for Host {
     fn registry(&self) -> &Registry {
         &self.registry
     }
@@ -299,6 +299,10 @@ impl althing_extensions::Node for Host {
         input: Value,
     ) -> BoxFuture<'static, Result<Value>> {
         Box::pin(async move { self.run(context, &operation, input).await })
+    }
+
+    fn need_report(&self) -> BoxFuture<'_, Result<NeedReport>> {
+        Box::pin(self.house.report())
     }
 }
 

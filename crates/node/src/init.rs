@@ -135,12 +135,7 @@ fn build(
 ) -> Result<Initialised> {
     let (node, local) = build_machine(dir, &options.settings)?;
     let mut grants = vec![everything(&local)];
-    grants.extend(althing_readings::grants());
-    grants.extend(althing_capsules::grants(&[options.founder, local]));
-    grants.extend(althing_spokes::grants());
-    grants.extend(althing_neighbours::grants());
-    grants.extend(althing_alarms::grants());
-    grants.extend(recovery.into_iter().flat_map(althing_backup::recovery::founding_grants));
+    grants.extend(crate::features::founding_grants(&[options.founder, local], recovery));
     let founding = Founding { name: options.name.clone(), founder: options.founder, node, grants };
     let realm = Realm::create_at(&Options::new(data_dir::realm(dir)), founding, semantics)?;
     Ok(Initialised { dir: dir.to_owned(), realm, node, local })

@@ -4,7 +4,7 @@ use crate::callers::Callers;
 use crate::config::{self, Config, Observe};
 use crate::data_dir::{self, Lock};
 use crate::doctor::LastRun;
-use crate::features::Features;
+use crate::features::NodeFeatures;
 use crate::host::Host;
 use crate::labels;
 use crate::observer::Observer;
@@ -16,6 +16,7 @@ use crate::server::{
 use crate::worker::{self, Working};
 use althing_capsules::{Outside, Supplier};
 use althing_client::Keystore;
+use althing_context::RunningNode;
 use althing_operations::task::spawn;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
@@ -23,7 +24,7 @@ use futures::future::{BoxFuture, OptionFuture};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::pin::pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::task::{JoinHandle, JoinSet};
@@ -97,11 +98,11 @@ impl Node {
         let supplier =
             Supplier::open(&opening, secret.clone(), &settings.for_capsules(&dir)?, outside);
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
-        let features = Features::start(&dir, &settings, &realm, secret, supplier).await?;
+        let features = NodeFeatures::new(&dir, &settings, &realm, secret, supplier).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
         let host = Host::new(realm, callers, settings, features, (key, reach), observer)?;
         write_address(&dir, address)?;
-        host.features.extensions.start(Arc::<Host>::downgrade(&host));
+        host.features.all.start(&(Arc::downgrade(&host) as Weak<dyn RunningNode>));
         tracing::info!(%address, realm = %host.realm.id(), "listening");
         let server = spawn(server::run(listener, s3, Arc::clone(&host)));
         let working = worker.map(|one| Working::start(one, host.realm.clone(), key.to_string()));
@@ -202,9 +203,10 @@ impl Node {
         if let Some(observing) = &mut running.observing {
             observing.shutdown().await;
         }
-        self.host.features.stop().await?;
+        let stopped = self.host.features.all.stop().await;
         data_dir::remove(&data_dir::address(&self.dir))?;
         self.host.realm.shutdown().await?;
+        stopped?;
         served.map_err(|error| Error::internal(format!("server of {}: {error}", self.address)))
     }
 }
@@ -213,7 +215,7 @@ impl Drop for Node {
     /// What was not shut down stops serving at least; the log has all that was acknowledged.
     fn drop(&mut self) {
         self.host.stopping.cancel();
-        self.host.features.abandon();
+        self.host.features.all.abandon();
     }
 }
 

@@ -24,6 +24,7 @@ pub mod tokens {
 /// Outputs of `doctor.check` and `node.accept_clock`.
 pub mod doctor {
     pub use crate::doctor::{Checked, ClockAccepted, Diagnosis, Finding};
+    pub use althing_context::{TaskError, TaskStatus};
 }
 
 /// The output of `backup.status`.

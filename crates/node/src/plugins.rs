@@ -3,11 +3,13 @@
 use crate::config::Settings;
 use crate::data_dir;
 use crate::names;
+use althing_context::{Feature, Features};
 use althing_drivers::{Drivers, Options};
-use althing_operations::task::spawn;
+use althing_operations::{Operation, task::spawn};
 use althing_protocol::{Result, SecretKey};
 use althing_readings::{Measurement, Recorder};
-use althing_realm::Realm;
+use althing_realm::{Realm, blocking};
+use futures::future::BoxFuture;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,17 +18,56 @@ use tokio::sync::mpsc;
 /// Cycles that wait for the recorder. It keeps what the realm does not take, so it is hardly ever late.
 const CYCLES_MAX: usize = 64;
 
-/// Starts the plugins in the data directory `dir`, unless the machine has no board. Its readings are
-/// signed with `secret`.
-///
-/// # Errors
-/// When the folder for compiled plugins cannot be used, or the realm has stopped.
-pub(crate) async fn start(
+/// The plugins as a feature. A machine without a board has only their operations.
+pub(crate) struct Plugins(Option<Arc<Drivers>>);
+
+impl Plugins {
+    /// Starts the plugins in the data directory `dir`. Their readings are signed with `secret`.
+    ///
+    /// # Errors
+    /// When the folder for compiled plugins cannot be used, or the realm has stopped.
+    pub(crate) async fn add(
+        features: &mut Features,
+        dir: &Path,
+        settings: &Settings,
+        realm: &Arc<Realm>,
+        secret: &SecretKey,
+    ) -> Result<Option<Arc<Drivers>>> {
+        let drivers = start(dir, settings, realm, secret.clone()).await?;
+        Ok(features.add(|_| Arc::new(Self(drivers))).0.clone())
+    }
+}
+
+impl Feature for Plugins {
+    fn name(&self) -> &'static str {
+        "plugins"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        althing_drivers::operations(self.0.as_ref())
+    }
+
+    /// Waits until the plugins have saved their state.
+    fn stop(&self) -> BoxFuture<'_, Result<()>> {
+        let drivers = self.0.clone();
+        Box::pin(blocking(move || {
+            drivers.inspect(|drivers| drivers.stop());
+            Ok(())
+        }))
+    }
+}
+
+async fn start(
     dir: &Path,
     settings: &Settings,
     realm: &Arc<Realm>,
     secret: SecretKey,
 ) -> Result<Option<Arc<Drivers>>> {
+    if realm.observes() {
+        return Ok(None);
+    }
+    // A client that asks now finds this node among the members as it is.
+    realm.announced().await;
     let Some((board, simulated)) = settings.board.open()? else { return Ok(None) };
     let node = names::for_readings(realm, &secret.public(), &settings.node.labels).await?;
     let options = Options {

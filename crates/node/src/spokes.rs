@@ -2,9 +2,9 @@
 
 use crate::config::Settings;
 use crate::names;
+use althing_context::NodeContext;
 use althing_drivers::{self as drivers, Drivers};
-use althing_protocol::{Result, SecretKey};
-use althing_realm::Realm;
+use althing_protocol::Result;
 use althing_spokes::{Command, Obey, Options, Spokes};
 use std::path::Path;
 use std::sync::Arc;
@@ -14,17 +14,16 @@ use std::sync::Arc;
 /// # Errors
 /// `invalid` when `[cluster]` does not hold together.
 pub(crate) fn start(
+    node: NodeContext,
     dir: &Path,
     settings: &Settings,
-    realm: &Arc<Realm>,
-    secret: SecretKey,
     drivers: Option<&Arc<Drivers>>,
 ) -> Result<Arc<Spokes>> {
     let obey = drivers.map(Arc::clone).map(|drivers| -> Obey {
         Arc::new(move |command: &Command| drivers.obey(&for_board(command)))
     });
     let (role, name) = (settings.cluster.role(dir)?, names::wish(&settings.node.labels));
-    Ok(Spokes::start(realm, Options { role, name, secret, obey }))
+    Ok(Spokes::new(node, Options { role, name, obey }))
 }
 
 fn for_board(command: &Command) -> drivers::Command {

@@ -25,6 +25,7 @@ pub mod session;
 pub mod sys;
 pub mod task;
 pub mod text;
+pub mod uptime;
 
 pub use context::{Authority, Caller, Context, Freshness, Need};
 pub use descriptor::{Descriptor, Descriptors, GrantNeeded, OperationKind};

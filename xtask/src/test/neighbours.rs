@@ -26,7 +26,7 @@ pub(super) fn provide_broker() -> Result<()> {
 /// `cargo xtask test-assistant`. The installation takes too long for each run of `test`.
 pub(crate) fn home_assistant() -> Result<()> {
     provide_broker()?;
-    let tests = root().join("crates/features/neighbours/tests/home_assistant");
+    let tests = root().join("crates/features/mqtt/tests/home_assistant");
     lint(&tests)?;
     let mut unittest = Command::new(install()?);
     unittest.args(["-B", "-m", "unittest"]).env("ALTHING_BINARY", debug_althing()?);

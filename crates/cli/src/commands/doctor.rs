@@ -8,7 +8,7 @@ use crate::{
 };
 use althing_node::{
     Overrides,
-    outputs::doctor::{Checked, ClockAccepted, Diagnosis, Finding},
+    outputs::doctor::{Checked, ClockAccepted, Diagnosis, Finding, TaskError, TaskStatus},
 };
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
@@ -16,7 +16,7 @@ use std::{
     fs,
     os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
-    time::Duration,
+    time::{Duration, UNIX_EPOCH},
 };
 
 const CHECK: &str = "query:doctor.check.v1";
@@ -117,6 +117,7 @@ fn unanswered(error: Error) -> Result<Diagnosis> {
         is_running: false,
         checks: vec![Checked { check: check.clone(), seen: "No check has run.".into() }],
         findings: vec![Finding { check, id, finding, remedy, command: None }],
+        tasks: Vec::new(),
     })
 }
 
@@ -151,9 +152,17 @@ fn accept_disk(context: &Context) -> Outcome {
     })
 }
 
-/// A line for each check, then a paragraph for each finding.
+fn task_line(TaskStatus { feature, name, state, last_error, .. }: &TaskStatus) -> String {
+    let error = last_error.as_ref().map(|TaskError { kind, message, time_us }| {
+        let time = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(*time_us));
+        format!("; last error at {time}: {}", message.as_ref().unwrap_or(kind))
+    });
+    format!("  {feature:16}  {name:28}  {state}{}", error.unwrap_or_default())
+}
+
+/// A line for each check and each task, then a paragraph for each finding.
 fn shown(diagnosis: &Diagnosis) -> String {
-    let Diagnosis { checks, findings, .. } = diagnosis;
+    let Diagnosis { checks, findings, tasks, .. } = diagnosis;
     let width = checks.iter().map(|checked| checked.check.len()).max().unwrap_or(0);
     let line = |Checked { check, seen }: &Checked| {
         let own = findings.iter().filter(|it| it.check == *check);
@@ -164,6 +173,10 @@ fn shown(diagnosis: &Diagnosis) -> String {
         }
     };
     let mut lines = Vec::from_iter(checks.iter().map(line));
+    if !tasks.is_empty() {
+        lines.extend([String::new(), "Background tasks".to_owned()]);
+        lines.extend(tasks.iter().map(task_line));
+    }
     for Finding { id, finding, remedy, command, .. } in findings {
         lines.extend([String::new(), format!("{id}: {finding}"), format!("  Remedy: {remedy}")]);
         lines.extend(command.iter().map(|command| format!("  Try: {command}")));

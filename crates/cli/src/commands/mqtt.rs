@@ -7,7 +7,7 @@ use crate::{
     output::{fields, table, time},
     values::{self, Source},
 };
-use althing_neighbours::mqtt::{CERTIFICATES_BYTES_MAX, Input, NODE, State, Status};
+use althing_mqtt::{CERTIFICATES_BYTES_MAX, Input, NODE, State, Status};
 use althing_node::outputs::house::House;
 use althing_protocol::Result;
 use serde_json::json;

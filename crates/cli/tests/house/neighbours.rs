@@ -1,4 +1,4 @@
-//! `althing credentials` and `althing mqtt`. The tests with a broker are in `crates/features/neighbours`.
+//! `althing credentials` and `althing mqtt`. The tests with a broker are in `crates/features/mqtt`.
 
 use crate::common::{User, until};
 use std::{fs, net::TcpListener};

@@ -27,9 +27,10 @@ pub use operations::{Classified, Embedded, Embedding, Providers};
 pub use prompts::PromptProvider;
 pub use settings::Settings;
 
-use althing_neighbours::Site;
+use althing_capsules::Capsules;
 use althing_ocr::{Ocr, Program, Runner};
 use althing_operations::{Operation, task::spawn};
+use althing_outbound::Outbound;
 use althing_protocol::{Error, Result};
 use althing_vdfs::Tree;
 use embeddings::Embeddings;
@@ -39,7 +40,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// The AI of one node. It has no task of its own, and starts a worker at the first call.
 pub struct Ai {
-    site: Arc<Site>,
+    capsules: Arc<Capsules>,
     tree: Arc<Tree>,
     ocr: Arc<Ocr>,
     embeddings: Arc<Embeddings>,
@@ -51,19 +52,24 @@ impl Ai {
     ///
     /// # Errors
     /// The errors of [`Settings::check`].
-    pub fn start(site: &Arc<Site>, tree: &Arc<Tree>, settings: &Settings) -> Result<Arc<Self>> {
+    pub fn start(
+        capsules: &Arc<Capsules>,
+        outbound: &Arc<Outbound>,
+        tree: &Arc<Tree>,
+        settings: &Settings,
+    ) -> Result<Arc<Self>> {
         let runner = Arc::new(Runner {
-            capsules: Arc::clone(&site.capsules),
+            capsules: Arc::clone(capsules),
             runs_models: settings.run_models,
             program: Program::at(&settings.program),
             idle: Duration::from_secs(settings.idle_seconds.into()),
         });
         Ok(Arc::new(Self {
-            site: Arc::clone(site),
+            capsules: Arc::clone(capsules),
             tree: Arc::clone(tree),
             ocr: Ocr::start(&runner),
             embeddings: Embeddings::start(&runner),
-            prompts: Prompts::start(site, settings.to_endpoint()?),
+            prompts: Prompts::start(capsules.realm(), outbound, settings.to_endpoint()?),
         }))
     }
 }

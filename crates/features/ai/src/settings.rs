@@ -1,7 +1,7 @@
 //! The section `[ai]` of a node's configuration.
 
 use crate::prompts::Endpoint;
-use althing_neighbours::http;
+use althing_outbound::http;
 use althing_protocol::{Error, Result};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -20,6 +20,7 @@ pub mod api;
 #[allow(unreachable_pub, dead_code, reason = "the guest exports and uses all of it")]
 mod data;
 mod evaluator;
+mod house;
 mod input;
 mod needs;
 mod operations;
@@ -33,70 +34,48 @@ mod words;
 
 pub use access::{grants, missing_grants};
 pub use actors::INSTALL;
-pub use needs::{NeedReport, NeedSource, ReportedNeed};
-pub use operations::operations;
-pub use receivers::Receivers;
 pub use shown::{
     AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmState, AlarmTrial,
     DeliveryShown, DeliveryState, Hindrance,
 };
 
 use actors::Actors;
-use althing_operations::task::spawn;
-use althing_protocol::{Result, SecretKey};
-use althing_realm::{Freshness, Realm};
-use futures::{FutureExt as _, future::join};
-use parking_lot::Mutex;
+use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode, Urgency};
+use althing_mqtt::Mqtt;
+use althing_operations::Operation;
+use althing_outbound::Outbound;
+use althing_protocol::Result;
+use althing_realm::Freshness;
+use futures::future::BoxFuture;
+use receivers::{Receivers, WebhooksAndBroker};
 use std::sync::{Arc, OnceLock, Weak};
-use tokio::task::JoinHandle;
-use tokio_util::sync::CancellationToken;
 
 /// The alarms of a realm, on one node. The node watches them while it leads.
 pub struct Alarms {
+    node: NodeContext,
     actors: Actors,
     needs: needs::store::Store,
-    source: OnceLock<Weak<dyn NeedSource>>,
+    running_node: OnceLock<Weak<dyn RunningNode>>,
     receivers: Arc<dyn Receivers>,
     /// Setting and removing take several entries each, so this node does one at a time.
     changing: tokio::sync::Mutex<()>,
-    stopping: CancellationToken,
-    watch: Mutex<Option<JoinHandle<()>>>,
 }
 
 impl Alarms {
-    /// From now on, watches the alarms whenever this node leads. `secret` is the node's key.
-    pub fn start(realm: Arc<Realm>, secret: SecretKey, receivers: Arc<dyn Receivers>) -> Arc<Self> {
-        let alarms = Arc::new(Self {
-            needs: needs::store::Store::new(Arc::clone(&realm), secret.clone()),
-            source: OnceLock::new(),
-            actors: Actors::new(realm, secret),
+    /// Starts nothing yet.
+    pub fn new(node: NodeContext, outbound: &Arc<Outbound>, mqtt: &Arc<Mqtt>) -> Arc<Self> {
+        Self::sending_to(node, Arc::new(WebhooksAndBroker(Arc::clone(outbound), Arc::clone(mqtt))))
+    }
+
+    fn sending_to(node: NodeContext, receivers: Arc<dyn Receivers>) -> Arc<Self> {
+        Arc::new(Self {
+            needs: needs::store::Store::new(Arc::clone(&node.realm), node.key.clone()),
+            actors: Actors::new(Arc::clone(&node.realm), node.key.clone()),
+            node,
+            running_node: OnceLock::new(),
             receivers,
             changing: tokio::sync::Mutex::default(),
-            stopping: CancellationToken::new(),
-            watch: Mutex::default(),
-        });
-        let both = join(watch::run(Arc::clone(&alarms)), needs::watch::run(Arc::clone(&alarms)));
-        let watch = spawn(both.map(drop));
-        *alarms.watch.lock() = Some(watch);
-        alarms
-    }
-
-    /// From now on, tells the leader the needs of `source`. The reference is weak, because the source lists the alarms.
-    pub fn report_needs(self: &Arc<Self>, source: Weak<dyn NeedSource>) {
-        self.source.get_or_init(|| source);
-        self.actors.realm.offer_service(needs::watch::TOPIC, Arc::<Self>::downgrade(self));
-    }
-
-    /// Stops at once. The future ends when no task holds the realm any more.
-    pub fn stop(&self) -> impl Future<Output = ()> + use<> {
-        self.stopping.cancel();
-        let watch = self.watch.lock().take();
-        async move {
-            if let Some(watch) = watch {
-                // A panic was logged when it happened.
-                let _ = watch.await;
-            }
-        }
+        })
     }
 
     /// All alarms, whoever asks.
@@ -109,5 +88,34 @@ impl Alarms {
         list.alarms.extend(self.needs.all(read).await?.values().map(|record| record.shown()));
         list.alarms.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(list)
+    }
+}
+
+impl Feature for Alarms {
+    fn name(&self) -> &'static str {
+        "alarms"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        operations::operations(&self)
+    }
+
+    fn start(self: Arc<Self>, node: Weak<dyn RunningNode>) {
+        self.running_node.get_or_init(|| node);
+        self.node.realm.offer_service(needs::watch::TOPIC, Arc::<Self>::downgrade(&self));
+        self.node.spawn("watching the series", watch::run(Arc::clone(&self)));
+        self.node.spawn("watching the needs", needs::watch::run(Arc::clone(&self)));
+    }
+
+    fn need_kinds(&self) -> NeedKinds {
+        NeedKinds { ids: &["alarm*"], urgency: Urgency::Requested, are_found_late: false }
+    }
+
+    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
+        Box::pin(async move {
+            let mut list = self.list(Freshness::Local).await?;
+            house::hide_private(&mut list, &self.node.realm)?;
+            Ok(Needs { present: house::needs(&list, now_us), pending: Vec::new() })
+        })
     }
 }

@@ -37,7 +37,7 @@ pub struct NameInput {
 }
 
 /// Everything that can be done with alarms.
-pub fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
+pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
     let managing = || GrantNeeded::new(SYS, MANAGE).at("name");
     let manage = |name: &str| Ok(Need::new(SYS, MANAGE).at(check_name(name)?));
     let freezer = json!({"name": "freezer"});

@@ -1,15 +1,17 @@
 //! The ways out of the realm. The actor knows a receiver as `mqtt` or `webhook:NAME`.
 
-use althing_neighbours::Neighbours;
+use althing_mqtt::Mqtt;
+use althing_outbound::Outbound;
 use althing_protocol::Result;
 use futures::future::BoxFuture;
 use serde_json::Value;
+use std::sync::Arc;
 
 pub(crate) const MQTT: &str = "mqtt";
 const WEBHOOK: &str = "webhook:";
 
 /// Webhooks and the broker. Each call ends within a bounded time.
-pub trait Receivers: Send + Sync {
+pub(crate) trait Receivers: Send + Sync {
     /// Fails, and names the remedy, if the realm has no webhook of this name.
     fn check_webhook<'a>(&'a self, credential: &'a str) -> BoxFuture<'a, Result<()>>;
     /// Fails, and names the remedy, if the realm has no broker.
@@ -25,13 +27,16 @@ pub trait Receivers: Send + Sync {
     fn publish<'a>(&'a self, topic: &'a str, body: &'a Value) -> BoxFuture<'a, Result<()>>;
 }
 
-impl Receivers for Neighbours {
+/// The receivers of a real node.
+pub(crate) struct WebhooksAndBroker(pub(crate) Arc<Outbound>, pub(crate) Arc<Mqtt>);
+
+impl Receivers for WebhooksAndBroker {
     fn check_webhook<'a>(&'a self, credential: &'a str) -> BoxFuture<'a, Result<()>> {
-        Box::pin(Neighbours::check_webhook(self, credential))
+        Box::pin(self.0.check_webhook(credential))
     }
 
     fn check_broker(&self) -> BoxFuture<'_, Result<()>> {
-        Box::pin(Neighbours::check_broker(self))
+        Box::pin(self.1.check_broker())
     }
 
     fn post<'a>(
@@ -40,11 +45,11 @@ impl Receivers for Neighbours {
         id: &'a str,
         body: &'a Value,
     ) -> BoxFuture<'a, Result<()>> {
-        Box::pin(Neighbours::post(self, credential, id, body))
+        Box::pin(self.0.post(credential, id, body))
     }
 
     fn publish<'a>(&'a self, topic: &'a str, body: &'a Value) -> BoxFuture<'a, Result<()>> {
-        Box::pin(Neighbours::publish(self, topic, body))
+        Box::pin(self.1.publish(topic, body))
     }
 }
 

@@ -6,12 +6,13 @@ use crate::actors::Roster;
 use crate::data::{Delivery, Fate, Firing, Message, Notice, Rule, State};
 use crate::evaluator::REASON_CHARS_MAX;
 use crate::{receivers, words};
-use althing_operations::{task::spawn, text::on_one_line};
+use althing_operations::text::on_one_line;
 use althing_protocol::{Kind, Result};
 use althing_realm::Freshness;
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
-use tokio::{task::JoinHandle, time::sleep};
+use tokio::time::sleep;
+use tokio_util::task::AbortOnDropHandle;
 
 /// The pause after the first failure. It doubles with each further one.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -28,9 +29,9 @@ pub(crate) enum Outbox {
     Key,
 }
 
-/// The tasks, by alarm and receiver.
+/// The tasks, by alarm and receiver. They end with this value.
 #[derive(Default)]
-pub(crate) struct NoticeSenders(BTreeMap<(String, String), JoinHandle<()>>);
+pub(crate) struct NoticeSenders(BTreeMap<(String, String), AbortOnDropHandle<()>>);
 
 impl NoticeSenders {
     /// Starts a sender for each receiver that is owed a notice and has no sender.
@@ -49,20 +50,16 @@ impl NoticeSenders {
         self.0.retain(|_, sender| !sender.is_finished());
         let sender =
             NoticeSender { alarms: Arc::clone(alarms), name: name.into(), to: to.into(), outbox };
-        let task = spawn(async move {
+        let task = alarms.node.tracker().spawn(async move {
             if let Err(error) = sender.run().await {
                 tracing::debug!(%error, "a notice of an alarm waits for the realm");
             }
         });
-        self.0.insert(key, task);
+        self.0.insert(key, AbortOnDropHandle::new(task));
     }
 
-    pub(crate) async fn dismiss(&mut self) {
-        self.0.values().for_each(JoinHandle::abort);
-        while let Some((_, sender)) = self.0.pop_first() {
-            // It was cancelled, or had ended.
-            let _ = sender.await;
-        }
+    pub(crate) fn dismiss(&mut self) {
+        self.0.clear();
     }
 }
 

@@ -19,26 +19,18 @@ const CONFIRM: Duration = Duration::from_secs(5);
 const OVERDUE_MS: u64 = 30_000;
 
 pub(crate) async fn run(alarms: Arc<Alarms>) {
-    let mut senders = NoticeSenders::default();
-    let watch = async {
-        let mut watch_state = WatchState::new();
+    let watch = || async {
+        let (mut watch_state, mut senders) = (WatchState::new(), NoticeSenders::default());
         loop {
-            let looked = match alarms.actors.realm.leads() {
-                true => watch_state.look(&alarms, &mut senders).await,
-                false => {
-                    senders.dismiss().await;
-                    Err(Error::unavailable("node: does not lead"))
-                }
-            };
             // A realm that takes no writes takes no readings either. Their silence says nothing.
-            if looked.is_err() {
+            if let Err(error) = watch_state.look(&alarms, &mut senders).await {
+                althing_context::note_error(&error);
                 watch_state = WatchState::new();
             }
             sleep(LOOK).await;
         }
     };
-    alarms.stopping.run_until_cancelled(watch).await;
-    senders.dismiss().await;
+    alarms.node.while_leader(watch).await;
 }
 
 /// The memory of one unbroken time of watching.
@@ -59,7 +51,7 @@ impl WatchState {
         let roster = actors.roster(Freshness::Local).await?;
         self.evaluators.retain(|name, _| roster.state(name).is_some_and(|state| !state.removed));
         if roster.alarms.is_empty() || actors.hindrance(&roster).is_some() {
-            senders.dismiss().await;
+            senders.dismiss();
             return Ok(());
         }
         senders.dispatch(alarms, &roster);

@@ -1,7 +1,7 @@
 //! Calls a webhook after each good backup. A service outside misses the call when the whole house is dead.
 
 use crate::archive::Backup;
-use althing_neighbours::Neighbours;
+use althing_outbound::Outbound;
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::{sync::Arc, time::Duration};
@@ -10,7 +10,7 @@ use std::{sync::Arc, time::Duration};
 const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
 
 pub(crate) struct Heartbeat {
-    pub(crate) neighbours: Arc<Neighbours>,
+    pub(crate) outbound: Arc<Outbound>,
     /// The name of the credential; empty for no heartbeat.
     pub(crate) webhook: String,
 }
@@ -23,7 +23,7 @@ impl Heartbeat {
         }
         let body = json!({ "backup": backup.id, "time_us": backup.header.time_us });
         let mut pauses = PAUSES.into_iter();
-        while let Err(error) = self.neighbours.post(&self.webhook, &backup.id, &body).await {
+        while let Err(error) = self.outbound.post(&self.webhook, &backup.id, &body).await {
             let Some(pause) = pauses.next().filter(|_| error.kind == Kind::Unavailable) else {
                 let message = format!(
                     "the backup is good, but backup.heartbeat has failed: {}",

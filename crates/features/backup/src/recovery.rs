@@ -3,8 +3,8 @@
 //! A grant of `sys/recovery` marks the key. No such method exists, so the grant allows nothing. A grant makes
 //! a good mark: only a key that may grant can set it, a genesis can hold it, and every released node takes it.
 
+use althing_capsules::Capsules;
 use althing_capsules::path::RESERVED;
-use althing_neighbours::Site;
 use althing_protocol::{PublicKey, Result, SYS, v1};
 use althing_realm::{Freshness, GrantTable, Realm, View};
 use parking_lot::Mutex;
@@ -26,13 +26,16 @@ pub fn of(realm: &Realm, view: &View) -> Result<Option<PublicKey>> {
 pub(crate) struct Cache(Mutex<Option<(Arc<GrantTable>, Option<PublicKey>)>>);
 
 impl Cache {
-    pub(crate) async fn get(&self, site: &Site) -> Result<Option<PublicKey>> {
+    pub(crate) async fn get(
+        &self,
+        capsules: &std::sync::Arc<Capsules>,
+    ) -> Result<Option<PublicKey>> {
         // The table comes before the view, so the key is never older than its table.
-        let ((table, _), known) = (site.realm.grants()?, self.0.lock().clone());
+        let ((table, _), known) = (capsules.realm().grants()?, self.0.lock().clone());
         if let Some((_, key)) = known.filter(|(then, _)| Arc::ptr_eq(then, &table)) {
             return Ok(key);
         }
-        let key = site.capsules.look(Freshness::Local, |it, view| of(it.realm(), view)).await?;
+        let key = capsules.look(Freshness::Local, |it, view| of(it.realm(), view)).await?;
         *self.0.lock() = Some((table, key));
         Ok(key)
     }

@@ -1,6 +1,7 @@
 //! The handle of the extensions on one node.
 
 use crate::{
+    needs, operations,
     peer_service::{TOPIC, Trials},
     placement::PlacementFacts,
     queue::Queues,
@@ -8,45 +9,29 @@ use crate::{
     supervisor,
 };
 use althing_capsules::Capsules;
-use althing_neighbours::Site;
-use althing_operations::{Context, Registry};
+use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode, Urgency};
+use althing_operations::Operation;
 use althing_plugins::Engine;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, Realm, View};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
-use serde_json::Value;
 use std::{
     collections::HashMap,
     path::PathBuf,
     sync::{Arc, OnceLock, Weak},
 };
 use tokio::sync::{OnceCell, Semaphore, watch};
-use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 /// Components that are read and compiled at once.
 const COMPILING_MAX: usize = 2;
 
-/// The node, as extensions reach it.
-pub trait Node: Send + Sync {
-    /// All its operations.
-    fn registry(&self) -> &Registry;
-
-    /// Admits, counts and runs an operation, exactly as for a client of HTTP.
-    fn call(
-        self: Arc<Self>,
-        context: Context,
-        operation: String,
-        input: Value,
-    ) -> BoxFuture<'static, Result<Value>>;
-}
-
 /// The extensions of a realm, on one node. The node runs those whose placement names it.
 pub struct Extensions {
-    pub(crate) site: Arc<Site>,
+    pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
     /// Weak, because the node holds the extensions.
-    node: OnceLock<Weak<dyn Node>>,
+    running_node: OnceLock<Weak<dyn RunningNode>>,
     pub(crate) cache_dir: PathBuf,
     pub(crate) engine: OnceCell<Arc<Engine>>,
     pub(crate) compiling: Arc<Semaphore>,
@@ -56,17 +41,15 @@ pub struct Extensions {
     pub(crate) trials: Trials,
     /// Ends the pause of each failing extension.
     pub(crate) mended: watch::Sender<()>,
-    pub(crate) tasks: TaskTracker,
-    pub(crate) stopping: CancellationToken,
 }
 
 impl Extensions {
     /// `cache_dir` is for compiled components. It is made with the first extension.
-    pub fn new(site: &Arc<Site>, cache_dir: PathBuf) -> Arc<Self> {
+    pub fn new(node: NodeContext, capsules: &Arc<Capsules>, cache_dir: PathBuf) -> Arc<Self> {
         Arc::new(Self {
-            site: Arc::clone(site),
-            capsules: Arc::clone(&site.capsules),
-            node: OnceLock::new(),
+            node,
+            capsules: Arc::clone(capsules),
+            running_node: OnceLock::new(),
             cache_dir,
             engine: OnceCell::new(),
             compiling: Arc::new(Semaphore::new(COMPILING_MAX)),
@@ -75,25 +58,7 @@ impl Extensions {
             queues: Queues::default(),
             trials: Trials::default(),
             mended: watch::Sender::default(),
-            tasks: TaskTracker::new(),
-            stopping: CancellationToken::new(),
         })
-    }
-
-    /// From now on, runs the extensions that are placed on `node`.
-    pub fn start(self: &Arc<Self>, node: Weak<dyn Node>) {
-        self.node.get_or_init(|| node);
-        self.realm().offer_service(TOPIC, Arc::<Self>::downgrade(self));
-        if !self.realm().observes() {
-            self.tasks.spawn(supervisor::run(Arc::clone(self)));
-        }
-    }
-
-    /// Tells all instances to end. The future waits for their `cleanup`. An event under way comes again later.
-    pub fn stop(&self) -> impl Future<Output = ()> {
-        self.stopping.cancel();
-        self.tasks.close();
-        self.tasks.wait()
     }
 
     pub(crate) fn realm(&self) -> &Arc<Realm> {
@@ -111,8 +76,38 @@ impl Extensions {
         Box::pin(async move { capsules.look(read, move |it, view| find(it, view, &name)).await })
     }
 
-    pub(crate) fn node(&self) -> Result<Arc<dyn Node>> {
-        let node = self.node.get().and_then(Weak::upgrade);
+    pub(crate) fn running_node(&self) -> Result<Arc<dyn RunningNode>> {
+        let node = self.running_node.get().and_then(Weak::upgrade);
         node.ok_or_else(|| Error::unavailable("node: starts or stops; try again"))
+    }
+}
+
+impl Feature for Extensions {
+    fn name(&self) -> &'static str {
+        "extensions"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        operations::operations(&self)
+    }
+
+    /// A stop waits for the `cleanup` of each instance. An event under way comes again later.
+    fn start(self: Arc<Self>, node: Weak<dyn RunningNode>) {
+        self.running_node.get_or_init(|| node);
+        self.realm().offer_service(TOPIC, Arc::<Self>::downgrade(&self));
+        if !self.realm().observes() {
+            self.node.spawn_graceful("following the log", supervisor::run(Arc::clone(&self)));
+        }
+    }
+
+    fn need_kinds(&self) -> NeedKinds {
+        NeedKinds { ids: &["extension-*"], urgency: Urgency::Data, are_found_late: true }
+    }
+
+    fn needs(&self, _: u64) -> BoxFuture<'_, Result<Needs>> {
+        Box::pin(async {
+            let all = self.list(Freshness::Local, None).await?;
+            Ok(Needs { present: all.iter().filter_map(needs::need).collect(), pending: Vec::new() })
+        })
     }
 }

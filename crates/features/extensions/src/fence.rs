@@ -3,7 +3,7 @@
 //! The lists name the things that are allowed. So a method that is added to `sys` later stays closed.
 
 use althing_capsules::path::{RESERVED, SCRATCH};
-use althing_neighbours::http::place;
+use althing_outbound::http::place;
 use althing_protocol::{ACTOR, Error, Need, Result, SYS, capsules, decode, is_prefix, jobs, v1};
 use v1::op::Op;
 

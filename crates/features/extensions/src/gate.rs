@@ -87,7 +87,7 @@ impl Gate {
             written: Arc::default(),
             runtime: Handle::current(),
             ended,
-            _tracked: extensions.tasks.token(),
+            _tracked: extensions.node.tracker().token(),
         }
     }
 
@@ -165,7 +165,7 @@ impl Gate {
             read: Freshness::AtLeast(self.written.load(Ordering::Relaxed)),
             authority: acting,
         };
-        self.wait(self.extensions.node()?.call(context, operation, input), yields)
+        self.wait(self.extensions.running_node()?.call(context, operation, input), yields)
     }
 
     /// After a rotation, the role tells that the grants have moved to another key.
@@ -195,7 +195,9 @@ impl Gate {
     ) -> Result<T> {
         let work = async {
             match yields {
-                true => AbortOnDropHandle::new(self.extensions.tasks.spawn(work)).await.ok(),
+                true => {
+                    AbortOnDropHandle::new(self.extensions.node.tracker().spawn(work)).await.ok()
+                }
                 false => Some(work.await),
             }
         };

@@ -7,12 +7,15 @@ use crate::{
     runner::Runner,
     shared_state::SharedState,
 };
-use althing_neighbours::lease::{Lease, missing_grant};
+use althing_context::lease::{Lease, LeaseTerms, missing_grant};
 use althing_plugins::Level;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Kind, Result};
 use althing_realm::Freshness;
 use futures::FutureExt;
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, Weak},
+    time::Duration,
+};
 use tokio::{select, time::sleep};
 
 /// If the node of a single instance dies, another node waits at most this long.
@@ -39,6 +42,9 @@ pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedSta
         };
         if let Err(error) = served {
             tracing::debug!(extension = instance_loop.shared_state.name, %error, "an extension does not run here");
+            if error.kind != Kind::Conflict {
+                althing_context::note_error(&error);
+            }
             ended.run_until_cancelled(sleep(PAUSE)).await;
         }
     }
@@ -70,31 +76,24 @@ impl InstanceLoop {
 
     /// The instance has ended before the lease does.
     async fn serve_alone(&self) -> Result<()> {
-        let (site, name) = (&self.extensions.site, lease_name(&self.shared_state.name));
-        if let Some(command) = missing_grant(site, &name) {
+        let (node, name) = (&self.extensions.node, lease_name(&self.shared_state.name));
+        if let Some(command) = missing_grant(node, &name) {
             return Err(Error::denied(command));
         }
-        let take =
-            Lease::take(site, &name, "the single instance of an extension", LEASE_TTL).boxed();
+        let terms =
+            LeaseTerms { name, note: "the single instance of an extension", ttl: LEASE_TTL };
+        let take = node.take_lease(&terms).boxed();
         let Some(taken) = self.shared_state.ended.run_until_cancelled(take).await else {
             return Ok(());
         };
-        let lease = Arc::new(taken?);
+        let lease = taken?;
         *self.shared_state.lease.lock() = Arc::downgrade(&lease);
-        let served = select! {
-            // A node that wakes from a long sleep must see its deadline first.
-            biased;
-            lost = lease.keep().boxed() => {
-                self.shared_state.note(Level::Warn, &format!("the instance was ended: {}", lost.message));
-                return Err(lost);
-            }
-            served = self.serve(Duty::Single, Some(Arc::clone(&lease))) => served,
-        };
-        *self.shared_state.lease.lock() = std::sync::Weak::new();
-        if let Some(lease) = Arc::into_inner(lease) {
-            lease.release().boxed().await;
-        }
-        served
+        let serve = self.serve(Duty::Single, Some(Arc::clone(&lease)));
+        let serve = serve.inspect(|_| *self.shared_state.lease.lock() = Weak::new());
+        lease.hold(serve).await.inspect_err(|lost| {
+            self.shared_state
+                .note(Level::Warn, &format!("the instance was ended: {}", lost.message));
+        })?
     }
 
     async fn serve(&self, duty: Duty, lease: Option<Arc<Lease>>) -> Result<()> {

@@ -5,7 +5,7 @@ use crate::{
     placement::{Duty, lease_name, suits},
     record::{Progress, Record},
 };
-use althing_neighbours::{Site, lease};
+use althing_context::{NodeContext, lease};
 use althing_protocol::{Result, v1};
 use althing_realm::View;
 use schemars::JsonSchema;
@@ -36,7 +36,7 @@ pub(crate) struct Instances {
 impl Instances {
     /// Blocks.
     pub(crate) fn of(
-        site: &Site,
+        node: &NodeContext,
         view: &View,
         members: &[v1::Member],
         record: &Record,
@@ -49,7 +49,7 @@ impl Instances {
         let instances =
             Vec::from_iter(words.map(|(member, word)| InstanceShown::of(record, member, word)));
         let trouble = instances.iter().find_map(|instance| instance.trouble.clone());
-        let trouble = trouble.or_else(|| obstacle(site, manifest, &suitable));
+        let trouble = trouble.or_else(|| obstacle(node, manifest, &suitable));
         let (state, trouble) = match trouble {
             _ if record.is_disabled => (State::Disabled, None),
             Some(_) => (State::Failing, trouble),
@@ -83,13 +83,13 @@ fn words(
 }
 
 /// The reason why no member can start the extension.
-fn obstacle(site: &Site, manifest: &Manifest, suitable: &[&v1::Member]) -> Option<String> {
+fn obstacle(node: &NodeContext, manifest: &Manifest, suitable: &[&v1::Member]) -> Option<String> {
     if suitable.is_empty() {
         return Some("placement: no member has its labels; add them to node.labels in the configuration of a member".into());
     }
-    let asks = manifest.single && !site.realm.observes();
+    let asks = manifest.single && !node.realm.observes();
     let command =
-        asks.then(|| lease::missing_grant(site, &lease_name(&manifest.name))).flatten()?;
+        asks.then(|| lease::missing_grant(node, &lease_name(&manifest.name))).flatten()?;
     Some(format!("a single instance needs a lease, and the nodes may hold none; run: {command}"))
 }
 

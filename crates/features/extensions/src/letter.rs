@@ -2,7 +2,7 @@
 
 use crate::{Manifest, topic};
 use althing_capsules::{Capsules, path::MODELS};
-use althing_neighbours::events::{self, Announcement};
+use althing_outbound::events::{self, Announcement};
 use althing_protocol::{Need, PublicKey, Result, SYS, decode, is_prefix, v1};
 use althing_realm::{ChangedKey, LogEntry, View};
 use schemars::JsonSchema;

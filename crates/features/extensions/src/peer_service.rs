@@ -166,7 +166,7 @@ impl Extensions {
         })?;
         let (this, run, (waits, taken)) = (Arc::clone(self), record.run, oneshot::channel());
         self.trials.0.lock().insert(run, (instance, waits));
-        self.tasks.spawn(async move {
+        self.node.tracker().spawn(async move {
             shared_state.ended.run_until_cancelled(timeout(RECORD_WAIT, taken)).await;
             if let Some(unused) = this.trials.take(run) {
                 unused.clean_up(&shared_state).await;

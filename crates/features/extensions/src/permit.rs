@@ -11,8 +11,8 @@ use crate::{
     topic,
 };
 use althing_capsules::path::{self, SCRATCH};
-use althing_neighbours::http::place;
 use althing_operations::{Descriptor, GrantNeeded, Registry, text::steers};
+use althing_outbound::http::place;
 use althing_protocol::{
     ACTOR, Error, Need, ProgramId, Result, SYS, is_prefix, jobs, limits::METHOD_BYTES_MAX, v1,
 };

@@ -12,7 +12,7 @@ use crate::{
     shared_state::SharedState,
 };
 use althing_capsules::Change;
-use althing_neighbours::lease::Lease;
+use althing_context::lease::Lease;
 use althing_plugins::Level;
 use althing_protocol::{Backoff, Error, Result, v1};
 use althing_realm::now_us;

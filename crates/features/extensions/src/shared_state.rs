@@ -6,7 +6,7 @@ use crate::{
     queue::{Listening, Queue},
     record::Record,
 };
-use althing_neighbours::lease::Lease;
+use althing_context::lease::Lease;
 use althing_plugins::{Level, Lines};
 use parking_lot::Mutex;
 use std::sync::{Arc, Weak};

@@ -7,7 +7,8 @@ use crate::{
     record::{Record, Version},
     signer::{Grants, Signer, grants_of},
 };
-use althing_neighbours::Site;
+use althing_capsules::Capsules;
+use althing_context::NodeContext;
 use althing_protocol::{Result, v1};
 use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
@@ -123,14 +124,14 @@ impl Extensions {
     /// # Errors
     /// `not-found` for `name`; the reason why this node lacks the realm keys.
     pub async fn list(&self, read: Freshness, name: Option<String>) -> Result<Vec<Extension>> {
-        let site = std::sync::Arc::clone(&self.site);
-        let all = self.capsules.look(read, move |_, view| {
+        let node = self.node.clone();
+        let all = self.capsules.look(read, move |capsules, view| {
             let names = name.map_or_else(|| Record::names(view), |name| Ok(vec![name]))?;
             if names.is_empty() {
                 return Ok(Vec::new());
             }
-            let (grants, members) = (site.realm.grant_list(view)?, site.realm.members()?);
-            let shown = |name| Extension::of(&site, view, &grants, &members, name);
+            let (grants, members) = (node.realm.grant_list(view)?, node.realm.members()?);
+            let shown = |name| Extension::of(&node, capsules, view, &grants, &members, name);
             names.into_iter().map(shown).collect()
         });
         all.await
@@ -144,15 +145,16 @@ impl Extensions {
 
 impl Extension {
     fn of(
-        site: &Site,
+        node: &NodeContext,
+        capsules: &Capsules,
         view: &View,
         grants: &Grants,
         members: &[v1::Member],
         name: String,
     ) -> Result<Self> {
         let record = Record::require(view, &name)?;
-        let signer = Signer::of(&site.capsules, view, &name)?;
-        let Instances { state, trouble, instances } = Instances::of(site, view, members, &record)?;
+        let signer = Signer::of(capsules, view, &name)?;
+        let Instances { state, trouble, instances } = Instances::of(node, view, members, &record)?;
         let key = signer.key().public();
         let shown = |version| VersionShown::of(version, &signer);
         let granted = |grant| Granted { words: words([&grant]).concat(), grant };

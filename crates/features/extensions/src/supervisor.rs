@@ -37,7 +37,7 @@ struct Supervisor {
 }
 
 pub(crate) async fn run(extensions: Arc<Extensions>) {
-    let stopping = extensions.stopping.clone();
+    let stopping = extensions.node.stopping().clone();
     let mut supervisor =
         Supervisor { extensions, position: 0, grants: Arc::default(), labelled: None, woken: 0 };
     // A read is not cancelled, because its thread would hold the realm past the stop.
@@ -47,6 +47,7 @@ pub(crate) async fn run(extensions: Arc<Extensions>) {
             Ok(false) => drop(stopping.run_until_cancelled(supervisor.wait()).await),
             Err(error) => {
                 tracing::debug!(%error, "the extensions wait for the log");
+                althing_context::note_error(&error);
                 stopping.run_until_cancelled(sleep(LOOK)).await;
             }
         }
@@ -171,9 +172,10 @@ impl Extensions {
             (Some(record), Some(shared_state)) => shared_state.tell(record),
             (Some(record), None) => {
                 let shared_state =
-                    SharedState::new(name.to_owned(), record, self.stopping.child_token());
+                    SharedState::new(name.to_owned(), record, self.node.stopping().child_token());
                 shared_states.insert(name.to_owned(), Arc::clone(&shared_state));
-                self.tasks.spawn(instance_loop::run(Arc::clone(self), shared_state));
+                let task = instance_loop::run(Arc::clone(self), shared_state);
+                self.node.spawn_graceful(format!("running {name}"), task);
             }
         }
         Ok(())

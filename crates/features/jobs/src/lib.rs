@@ -18,7 +18,6 @@ mod polls;
 mod settings;
 mod signer;
 mod task;
-pub mod uptime;
 mod worker;
 mod worker_loop;
 mod workspace;

@@ -8,9 +8,8 @@ use crate::{
     attempt::{Attempt, Report},
     polls::{self, Running},
     signer::{Signer, Verdict},
-    uptime,
 };
-use althing_operations::{jobs::Polled, task::spawn};
+use althing_operations::{jobs::Polled, task::spawn, uptime};
 use althing_protocol::{Error, Kind, Result, jobs, limits, v1};
 use futures::future::OptionFuture;
 use prost::Message as _;

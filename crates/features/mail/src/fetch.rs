@@ -1,12 +1,12 @@
 //! One connection to a mailbox, and the passes over its folders.
 
+use crate::Mail;
 use crate::{
     imap::{self, DOWNLOAD_BYTES_MAX, Download, LISTED_MAX, Listed, MESSAGE_BYTES_MAX, Session},
     source::Source,
     status::Fault,
     writer::{BATCH_MESSAGES_MAX, Batch, Cursor, MessageWriter},
 };
-use althing_neighbours::Site;
 use althing_operations::Context;
 use althing_protocol::Result;
 use schemars::JsonSchema;
@@ -39,15 +39,15 @@ pub(crate) struct Fetcher<'a> {
 impl<'a> Fetcher<'a> {
     /// Connects and logs in. The caller of `context` writes the capsules.
     pub(crate) async fn open(
-        site: &Arc<Site>,
+        mail: &Arc<Mail>,
         context: &Context,
         account: &str,
         source: &'a Source,
         checked: Option<&[SocketAddr]>,
     ) -> Result<Self, Fault> {
-        let session = imap::open(site, source, checked).await?;
+        let session = imap::open(&mail.outbound, source, checked).await?;
         let writer =
-            MessageWriter::open(&site.capsules, context, account, source, &session.user).await?;
+            MessageWriter::open(&mail.capsules, context, account, source, &session.user).await?;
         Ok(Self { source, session, writer })
     }
 

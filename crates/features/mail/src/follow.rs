@@ -7,16 +7,17 @@ use crate::{
     source::{ACCOUNTS, Followed, lease_name},
     status::{self, Fault, Report},
 };
-use althing_neighbours::{Site, credentials, lease::Lease};
+use althing_context::lease::{Lease, LeaseTerms};
 use althing_operations::{Authority, Caller, Context};
+use althing_outbound::credentials;
 use althing_protocol::{Backoff, Need, Result, v1};
 use althing_realm::{Freshness, View, kv};
-use futures::{FutureExt, future::BoxFuture};
+use futures::future::BoxFuture;
 use std::{collections::BTreeMap, convert::Infallible, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// Between two looks at the accounts, and at a lease that another node has.
+/// Between two looks at the accounts.
 const LOOK: Duration = Duration::from_millis(500);
 /// The pause after a failure doubles, from the first of these times to the second.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
@@ -37,30 +38,26 @@ struct Order {
 
 /// Keeps one task for each account.
 pub(crate) async fn run(mail: Arc<Mail>) {
-    let mut applied = mail.site.realm.applied();
+    let mut applied = mail.node.realm.applied();
     let mut running: BTreeMap<String, (Order, DropGuard)> = BTreeMap::new();
-    let watch = async {
-        loop {
-            applied.mark_unchanged();
-            if let Ok(orders) =
-                mail.site.capsules.look(Freshness::Local, |_, view| orders(view)).await
-            {
-                running.retain(|_, (order, _)| orders.contains(order));
-                for order in orders {
-                    running.entry(order.name.clone()).or_insert_with(|| {
-                        let ending = mail.stopping.child_token();
-                        mail.tasks.spawn(follow(Arc::clone(&mail), order.clone(), ending.clone()));
-                        (order, ending.drop_guard())
-                    });
-                }
-            }
-            sleep(LOOK).await;
-            if applied.changed().await.is_err() {
-                return;
+    loop {
+        applied.mark_unchanged();
+        if let Ok(orders) = mail.capsules.look(Freshness::Local, |_, view| orders(view)).await {
+            running.retain(|_, (order, _)| orders.contains(order));
+            for order in orders {
+                running.entry(order.name.clone()).or_insert_with(|| {
+                    let ending = mail.node.stopping().child_token();
+                    let task = follow(Arc::clone(&mail), order.clone(), ending.clone());
+                    mail.node.spawn_graceful(format!("following {}", order.name), task);
+                    (order, ending.drop_guard())
+                });
             }
         }
-    };
-    mail.stopping.run_until_cancelled(watch).await;
+        sleep(LOOK).await;
+        if applied.changed().await.is_err() {
+            return;
+        }
+    }
 }
 
 /// Leaves out an account with damaged settings, which `status` shows. Blocks.
@@ -76,63 +73,46 @@ fn orders(view: &View) -> Result<Vec<Order>> {
 }
 
 async fn follow(mail: Arc<Mail>, order: Order, ending: CancellationToken) {
-    while let Some((lease, _turn)) = ending.run_until_cancelled(wait_for_lease(&mail, &order)).await
-    {
-        tokio::select! {
-            // A node that wakes from a long sleep must see its deadline before it says a word.
-            biased;
-            error = lease.keep() => {
-                tracing::warn!(%error, "this node leaves the mail account {}", order.name);
-                continue;
-            }
-            () = ending.cancelled() => {}
-            never = hold(&mail.site, &order, lease.fence).boxed() => match never {},
-        }
-        lease.release().await;
-    }
+    let (mail, order) = (&mail, &order);
+    let work = |lease: Arc<Lease>, turn: Turn| async move {
+        let _turn = turn;
+        match hold(mail, order, lease.fence).await {}
+    };
+    mail.node.while_leased(&ending, || terms(mail, order), work).await;
 }
 
-/// Writes only if the lease is free. `status` tells people why no node gets the lease.
-async fn wait_for_lease(mail: &Arc<Mail>, order: &Order) -> (Lease, Turn) {
-    let (site, ttl) = (&mail.site, Duration::from_secs(order.followed.lease_s.into()));
-    let take = || async {
-        let turn = mail.turn(&order.name)?;
-        status::check_realm(site, &site.realm.view(Freshness::Local).await?, &order.name).await?;
-        let name = lease_name(&order.name);
-        let lease = Lease::take(site, &name, "follows the mail account", ttl);
-        lease.await.map(|lease| (lease, turn))
-    };
-    loop {
-        match take().await {
-            Ok(taken) => return taken,
-            Err(_) => sleep(LOOK).await,
-        }
-    }
+/// `status` tells people why no node gets the lease.
+async fn terms(mail: &Arc<Mail>, order: &Order) -> Result<Option<(LeaseTerms, Turn)>> {
+    let turn = mail.turn(&order.name)?;
+    status::check_realm(mail, &mail.node.realm.view(Freshness::Local).await?, &order.name).await?;
+    let (name, ttl) = (lease_name(&order.name), Duration::from_secs(order.followed.lease_s.into()));
+    Ok(Some((LeaseTerms { name, note: "follows the mail account", ttl }, turn)))
 }
 
 /// Keeps a connection to the server.
-async fn hold(site: &Arc<Site>, order: &Order, fence: u64) -> Infallible {
+async fn hold(mail: &Arc<Mail>, order: &Order, fence: u64) -> Infallible {
     let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
     loop {
         let begun = Instant::now();
-        let Err(fault) = talk(site, order, fence).await;
+        let Err(fault) = talk(mail, order, fence).await;
+        althing_context::note_error(&fault.error);
         let pause = backoff.pause_after(begun.elapsed());
-        let is_told = tell(site, order, fence, |account| account.failing(&fault)).await.is_ok();
+        let is_told = tell(mail, order, fence, |account| account.failing(&fault)).await.is_ok();
         sleep(if fault.needs_login && is_told { LOGIN_PAUSE } else { pause }).await;
     }
 }
 
-async fn talk(site: &Arc<Site>, order: &Order, fence: u64) -> Result<Infallible, Fault> {
+async fn talk(mail: &Arc<Mail>, order: &Order, fence: u64) -> Result<Infallible, Fault> {
     let Followed { source, poll_s, .. } = &order.followed;
-    let caller = Caller { key: site.node.public(), name: "node".into() };
-    let authority = Arc::new(AsNode(Arc::clone(site)));
+    let caller = Caller { key: mail.node.key.public(), name: "node".into() };
+    let authority = Arc::new(AsNode(Arc::clone(mail)));
     let context = Context { caller, read: Freshness::Linearizable, authority };
     source.allow_nodes(&context).await?;
-    let mut fetcher = Fetcher::open(site, &context, &order.name, source, None).await?;
+    let mut fetcher = Fetcher::open(mail, &context, &order.name, source, None).await?;
     loop {
         let more = fetcher.pass(PASS_MESSAGES_MAX).await?.more;
         let is_pushed = fetcher.session.can_idle;
-        tell(site, order, fence, |it| Account { state: State::Connected, is_pushed, ..it }).await?;
+        tell(mail, order, fence, |it| Account { state: State::Connected, is_pushed, ..it }).await?;
         if !more {
             fetcher.wait(Duration::from_secs((*poll_s).into())).await?;
         }
@@ -140,21 +120,21 @@ async fn talk(site: &Arc<Site>, order: &Order, fence: u64) -> Result<Infallible,
 }
 
 async fn tell(
-    site: &Site,
+    mail: &Mail,
     order: &Order,
     fence: u64,
     news: impl FnOnce(Account) -> Account,
 ) -> Result<()> {
     let account = news(Account::of(&order.name, &order.followed.source));
-    Report { fence, revision: order.revision, account }.write(site).await
+    Report { fence, revision: order.revision, account }.write(mail).await
 }
 
 /// No caller is there when mail comes, so the node's own key writes it, within the grants of `role:node`.
-struct AsNode(Arc<Site>);
+struct AsNode(Arc<Mail>);
 
 impl Authority for AsNode {
     fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
-        self.0.realm.allow(&caller.key, need)
+        self.0.node.realm.allow(&caller.key, need)
     }
 
     fn submit<'a>(
@@ -162,6 +142,6 @@ impl Authority for AsNode {
         _: &'a Caller,
         instructions: Vec<v1::Instruction>,
     ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
-        Box::pin(self.0.realm.submit_as(&self.0.node, instructions))
+        Box::pin(self.0.node.realm.submit_as(&self.0.node.key, instructions))
     }
 }

@@ -1,18 +1,24 @@
 //! The handle of mail on one node.
 
-use crate::{AccountList, follow, status};
-use althing_neighbours::Site;
+use crate::{AccountList, follow, needs, operations, status};
+use althing_capsules::Capsules;
+use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode};
+use althing_operations::Operation;
+use althing_outbound::Outbound;
 use althing_protocol::{Error, Result};
 use althing_realm::Freshness;
-use parking_lot::{Mutex, MutexGuard};
-use std::{collections::BTreeSet, sync::Arc};
-use tokio_util::{sync::CancellationToken, task::TaskTracker};
+use futures::future::BoxFuture;
+use parking_lot::Mutex;
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, Weak},
+};
 
 /// Follows the realm's mail accounts, and runs single fetches. No method checks a grant.
 pub struct Mail {
-    pub(crate) site: Arc<Site>,
-    pub(crate) tasks: TaskTracker,
-    pub(crate) stopping: CancellationToken,
+    pub(crate) node: NodeContext,
+    pub(crate) capsules: Arc<Capsules>,
+    pub(crate) outbound: Arc<Outbound>,
     /// The accounts at which this node works. A lease keeps only the other nodes out.
     busy: Mutex<BTreeSet<String>>,
 }
@@ -24,25 +30,10 @@ pub(crate) struct Turn {
 }
 
 impl Mail {
-    /// A member competes for the lease on each connected account.
-    pub fn start(site: &Arc<Site>) -> Arc<Self> {
-        let mail = Arc::new(Self {
-            site: Arc::clone(site),
-            tasks: TaskTracker::new(),
-            stopping: CancellationToken::new(),
-            busy: Mutex::default(),
-        });
-        if !site.realm.observes() {
-            mail.tasks.spawn(follow::run(Arc::clone(&mail)));
-        }
-        mail.tasks.close();
-        mail
-    }
-
-    /// Tells the work to end, at once. The future waits until the node has given up its leases.
-    pub fn stop(&self) -> impl Future<Output = ()> {
-        self.stopping.cancel();
-        self.tasks.wait()
+    /// After its start, each member competes for the lease on each connected account.
+    pub fn new(node: NodeContext, capsules: &Arc<Capsules>, outbound: &Arc<Outbound>) -> Arc<Self> {
+        let (capsules, outbound) = (Arc::clone(capsules), Arc::clone(outbound));
+        Arc::new(Self { node, capsules, outbound, busy: Mutex::default() })
     }
 
     /// The accounts and their states, whichever nodes follow them.
@@ -50,24 +41,44 @@ impl Mail {
     /// # Errors
     /// `unavailable` when the state cannot be as fresh as `read`.
     pub async fn accounts(&self, read: Freshness) -> Result<AccountList> {
-        status::read(&self.site, read).await
+        status::read(self, read).await
     }
 
     pub(crate) fn turn(self: &Arc<Self>, name: &str) -> Result<Turn> {
-        match self.busy().insert(name.to_owned()) {
+        match self.busy.lock().insert(name.to_owned()) {
             true => Ok(Turn { mail: Arc::clone(self), name: name.to_owned() }),
             false => Err(occupied(name)),
         }
     }
+}
 
-    fn busy(&self) -> MutexGuard<'_, BTreeSet<String>> {
-        self.busy.lock()
+impl Feature for Mail {
+    fn name(&self) -> &'static str {
+        "mail accounts"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        operations::operations(&self)
+    }
+
+    fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
+        if !self.node.realm.observes() {
+            self.node.spawn("watching the accounts", follow::run(Arc::clone(&self)));
+        }
+    }
+
+    fn need_kinds(&self) -> NeedKinds {
+        NeedKinds { ids: &["mail-*"], are_found_late: true, ..NeedKinds::default() }
+    }
+
+    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
+        Box::pin(async move { Ok(needs::all(&self.accounts(Freshness::Local).await?, now_us)) })
     }
 }
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        self.mail.busy().remove(&self.name);
+        self.mail.busy.lock().remove(&self.name);
     }
 }
 

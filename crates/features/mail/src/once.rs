@@ -8,13 +8,12 @@ use crate::{
     status::{self, Fault, Report},
 };
 use althing_capsules::write_need;
-use althing_neighbours::{
-    Site,
+use althing_context::lease::LeaseTerms;
+use althing_operations::Context;
+use althing_outbound::{
     credentials::{self, Receiver},
     http::Guard,
-    lease::Lease,
 };
-use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, blocking};
 use futures::FutureExt;
@@ -38,27 +37,25 @@ pub(crate) struct Once {
 impl Once {
     /// The caller has the grant for the account.
     pub(crate) async fn run(self, mail: Arc<Mail>, context: Context) -> Result<Fetched> {
-        let checked = self.allow(&mail.site, &context).await?;
+        let checked = self.allow(&mail, &context).await?;
         // A task, because the lease must be released also if the client hangs up.
-        let task = mail.tasks.clone().spawn(async move {
-            let (site, name) = (&mail.site, &self.account);
+        let task = mail.node.tracker().clone().spawn(async move {
+            let name = &self.account;
             let _turn = mail.turn(name)?;
-            let lease = Lease::take(site, &lease_name(name), "fetches mail", LEASE).await;
-            let lease = lease.map_err(|e| if e.kind == Kind::Conflict { occupied(name) } else { e })?;
-            let fetched = tokio::select! {
-                biased;
-                error = lease.keep() => Err(Error::unavailable(error.message)),
-                () = mail.stopping.cancelled() => Err(Error::unavailable("node: stops; fetch again later")),
-                fetched = self.report(site, &context, checked.as_deref()).boxed() => fetched,
-            };
-            lease.release().await;
-            fetched
+            let terms = LeaseTerms { name: lease_name(name), note: "fetches mail", ttl: LEASE };
+            let lease = mail.node.take_lease(&terms).await;
+            let lease =
+                lease.map_err(|e| if e.kind == Kind::Conflict { occupied(name) } else { e })?;
+            let fetch = self.report(&mail, &context, checked.as_deref()).boxed();
+            let held = lease.hold(mail.node.stopping().run_until_cancelled(fetch)).await;
+            let fetched = held.map_err(|lost| Error::unavailable(lost.message))?;
+            fetched.unwrap_or_else(|| Err(Error::unavailable("node: stops; fetch again later")))
         });
         task.await.map_err(|error| Error::internal(format!("fetching mail: {error}")))?
     }
 
     /// Checks everything that needs no connection. If an extension chose the server, gives its checked addresses.
-    async fn allow(&self, site: &Site, context: &Context) -> Result<Option<Vec<SocketAddr>>> {
+    async fn allow(&self, mail: &Mail, context: &Context) -> Result<Option<Vec<SocketAddr>>> {
         let Self { account, source, .. } = self;
         let is_own = credentials::is_own(&source.credential);
         context.allow(&credentials::use_need(&source.credential)?).await?;
@@ -67,11 +64,11 @@ impl Once {
         if source.ca.is_some() && !is_own {
             context.allow(&write_need(&credentials::key(&source.credential)?, false)).await?;
         }
-        if site.realm.observes() {
+        if mail.node.realm.observes() {
             return Err(Error::conflict("node: only observes, and fetches no mail; ask a member"));
         }
-        let (view, name) = (site.realm.view(Freshness::Linearizable).await?, account.clone());
-        status::check_realm(site, &view, account).await?;
+        let (view, name) = (mail.node.realm.view(Freshness::Linearizable).await?, account.clone());
+        status::check_realm(mail, &view, account).await?;
         let is_followed = blocking(move || {
             status::check_room(&view, &name)?;
             Ok(source::revision(&view, &name)? > 0)
@@ -82,7 +79,7 @@ impl Once {
             )));
         }
         // A look-up carries the name out of the machine, so the credential must name the host first.
-        credentials::check_receiver(site, &source.credential, &source.address).await?;
+        credentials::check_receiver(&mail.outbound, &source.credential, &source.address).await?;
         let Receiver { host, port, .. } = source.server()?;
         match is_own {
             true => {
@@ -95,11 +92,11 @@ impl Once {
     /// Fetches, and tells the realm how it went.
     async fn report(
         &self,
-        site: &Arc<Site>,
+        mail: &Arc<Mail>,
         context: &Context,
         checked: Option<&[SocketAddr]>,
     ) -> Result<Fetched> {
-        let fetched = timeout(FETCH_TIME_MAX + self.wait, self.fetch(site, context, checked)).await;
+        let fetched = timeout(FETCH_TIME_MAX + self.wait, self.fetch(mail, context, checked)).await;
         let fetched = fetched.unwrap_or_else(|_| {
             let seconds = FETCH_TIME_MAX.as_secs();
             Err(Error::unavailable(format!(
@@ -113,7 +110,7 @@ impl Once {
             Err(fault) => account.failing(fault),
         };
         // The caller must learn of the stored messages in any case.
-        if let Err(error) = (Report { fence: 0, revision: 0, account }).write(site).await {
+        if let Err(error) = (Report { fence: 0, revision: 0, account }).write(mail).await {
             tracing::warn!(%error, "the state of the mail account {} is not written", self.account);
         }
         fetched.map_err(|Fault { error, .. }| {
@@ -123,12 +120,12 @@ impl Once {
 
     async fn fetch(
         &self,
-        site: &Arc<Site>,
+        mail: &Arc<Mail>,
         context: &Context,
         checked: Option<&[SocketAddr]>,
     ) -> Result<Fetched, Fault> {
         let mut fetcher =
-            Fetcher::open(site, context, &self.account, &self.source, checked).await?;
+            Fetcher::open(mail, context, &self.account, &self.source, checked).await?;
         let (mut fetched, until) = (fetcher.pass(self.limit).await?, Instant::now() + self.wait);
         while fetched.stored.is_empty() && !fetched.more && Instant::now() < until {
             fetcher.wait((until - Instant::now()).min(WAITING_POLL)).await?;

@@ -8,11 +8,11 @@ use crate::{
     status::{self, REPORTS},
 };
 use althing_capsules::{Change, Concluded, write_need};
-use althing_neighbours::{
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
+use althing_outbound::{
     credentials,
     stored::{delete_need, encode},
 };
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
@@ -29,7 +29,7 @@ const POLL_S: u32 = 60;
 const LEASE_S: u32 = 300;
 
 /// All operations on mail.
-pub fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
+pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
     let example = json!({"account": "home", "source": {"address": "imaps://127.0.0.1", "credential": "home"}});
     let mut all = vec![
         Operation::local_action(
@@ -67,7 +67,7 @@ pub fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
             with(mail, accounts),
         ),
     ];
-    all.extend(parse::operations(&mail.site.capsules));
+    all.extend(parse::operations(&mail.capsules));
     all
 }
 
@@ -127,11 +127,11 @@ async fn connect(mail: Arc<Mail>, context: Context, input: ConnectInput) -> Resu
     let ConnectInput { account, source, poll_s, lease_s, sign } = input;
     let (poll_s, lease_s) = (poll_s.unwrap_or(POLL_S), lease_s.unwrap_or(LEASE_S));
     let followed = Followed { source, poll_s, lease_s }.checked(&account)?;
-    let (site, Source { credential, address, .. }) = (&mail.site, &followed.source);
-    credentials::check_receiver(site, credential, address).await?;
+    let Source { credential, address, .. } = &followed.source;
+    credentials::check_receiver(&mail.outbound, credential, address).await?;
     let change = Change::default().put(&source::key(&account)?, encode(&followed)?);
-    site.capsules.look(context.read, move |_, view| status::check_room(view, &account)).await?;
-    site.capsules.conclude(&context, change, sign).await
+    mail.capsules.look(context.read, move |_, view| status::check_room(view, &account)).await?;
+    mail.capsules.conclude(&context, change, sign).await
 }
 
 async fn disconnect(
@@ -139,7 +139,7 @@ async fn disconnect(
     context: Context,
     input: DisconnectInput,
 ) -> Result<Concluded> {
-    let (DisconnectInput { account, sign }, capsules) = (input, &mail.site.capsules);
+    let (DisconnectInput { account, sign }, capsules) = (input, &mail.capsules);
     if !capsules
         .look(Freshness::Linearizable, |_, view| status::names(view))
         .await?

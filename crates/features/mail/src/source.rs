@@ -2,11 +2,11 @@
 
 use crate::imap;
 use althing_capsules::path;
-use althing_neighbours::{
+use althing_operations::{Context, text::shell_word};
+use althing_outbound::{
     credentials::{self, Receiver},
     stored::check_name,
 };
-use althing_operations::{Context, text::shell_word};
 use althing_protocol::{Error, Kind, NODE_ROLE, Need, Result, SYS};
 use althing_realm::{View, kv};
 use schemars::JsonSchema;

@@ -1,11 +1,13 @@
 //! The state of each account. The fetching node writes a report into the realm, so all nodes say the same.
 
+use crate::Mail;
 use crate::{
     source::{self, ACCOUNTS, ACCOUNTS_MAX, Followed, Source},
     writer::{self, Progress},
 };
 use althing_capsules::Change;
-use althing_neighbours::{Site, lease, stored};
+use althing_context::lease;
+use althing_outbound::stored;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking, kv, now_us};
 use schemars::JsonSchema;
@@ -120,11 +122,11 @@ impl Account {
 
 impl Report {
     /// Writes the report, unless the realm has the same news. A failure keeps its beginning if its reason changes.
-    pub(crate) async fn write(mut self, site: &Site) -> Result<()> {
-        (self.account.member, self.account.since_us) = (Some(site.realm.me()), Some(now_us()));
+    pub(crate) async fn write(mut self, mail: &Mail) -> Result<()> {
+        (self.account.member, self.account.since_us) = (Some(mail.node.realm.me()), Some(now_us()));
         let name = self.account.name.clone();
         let key = format!("{REPORTS}{name}");
-        let read = site.capsules.look(Freshness::Local, move |_, view| {
+        let read = mail.capsules.look(Freshness::Local, move |_, view| {
             Ok((report(view, &name)?, source::revision(view, &name)?))
         });
         let (last, revision) = read.await?;
@@ -143,7 +145,7 @@ impl Report {
         if let Some(trouble) = &self.account.trouble {
             tracing::warn!("mail account {}: {trouble}", self.account.name);
         }
-        site.capsules.commit_as_node(Change::default().put(&key, stored::encode(&self)?)).await
+        mail.capsules.commit_as_node(Change::default().put(&key, stored::encode(&self)?)).await
     }
 }
 
@@ -175,10 +177,10 @@ pub(crate) fn check_room(view: &View, name: &str) -> Result<()> {
 }
 
 /// Fails if the realm lets no node take the lease on the account, or report on it.
-pub(crate) async fn check_realm(site: &Site, view: &View, name: &str) -> Result<()> {
-    site.realm.check_switched("leases", view).await?;
-    let mut commands = althing_capsules::missing_grants(&site.realm, &site.node.public());
-    commands.extend(lease::missing_grant(site, &source::lease_name(name)));
+pub(crate) async fn check_realm(mail: &Mail, view: &View, name: &str) -> Result<()> {
+    mail.node.realm.check_switched("leases", view).await?;
+    let mut commands = althing_capsules::missing_grants(&mail.node.realm, &mail.node.key.public());
+    commands.extend(lease::missing_grant(&mail.node, &source::lease_name(name)));
     if commands.is_empty() {
         return Ok(());
     }
@@ -211,15 +213,15 @@ fn account(view: &View, name: &str) -> Result<Option<Account>> {
     Ok(Some(account))
 }
 
-pub(crate) async fn read(site: &Site, read: Freshness) -> Result<AccountList> {
-    let view = site.realm.view(read).await?;
+pub(crate) async fn read(mail: &Mail, read: Freshness) -> Result<AccountList> {
+    let view = mail.node.realm.view(read).await?;
     let at = view.clone();
     let all =
         move || names(&at)?.iter().filter_map(|name| account(&at, name).transpose()).collect();
     let mut accounts: Vec<Account> = blocking(all).await?;
     // An observer has no grants of its own, so it cannot tell which grants the members lack.
-    for account in accounts.iter_mut().filter(|it| it.is_followed && !site.realm.observes()) {
-        if let Err(error) = check_realm(site, &view, &account.name).await {
+    for account in accounts.iter_mut().filter(|it| it.is_followed && !mail.node.realm.observes()) {
+        if let Err(error) = check_realm(mail, &view, &account.name).await {
             *account = Account { may_pass: false, ..account.clone().failing(&error.into()) };
         }
     }

@@ -6,8 +6,8 @@
 
 use crate::{identity::Identity, source::Source};
 use althing_capsules::{Announced, Attributes, Capsules, Change, attached, body_of};
-use althing_neighbours::stored::encode;
 use althing_operations::Context;
+use althing_outbound::stored::encode;
 use althing_protocol::{Result, limits::TXN_OPS_MAX};
 use althing_realm::{Freshness, View, blocking, kv, now_us};
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};

@@ -261,6 +261,7 @@ impl Hub {
             };
             if let Err(error) = tidied.await {
                 tracing::warn!(%error, "the history of spokes stays as it is for a minute");
+                althing_context::note_error(&error);
             }
             tokio::time::sleep(TIDY_EVERY).await;
         }

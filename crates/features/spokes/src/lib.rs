@@ -16,6 +16,7 @@ mod commands;
 mod hub;
 mod letter;
 mod list;
+mod needs;
 mod spoke;
 
 pub use commands::{
@@ -24,16 +25,18 @@ pub use commands::{
 pub use hub::Hub;
 pub use letter::{Greeting, PUSH};
 pub use list::{Link, LinkState, Refused, SpokeList, SpokeShown, grant_command};
+pub use needs::away;
 pub use spoke::{HubAddress, HubOptions};
 
+use althing_context::{Feature, NeedKinds, Needs, NodeContext, Urgency};
 use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation};
-use althing_protocol::{PublicKey, Result, SYS, SecretKey};
+use althing_protocol::{Result, SYS};
 use althing_readings::transfer;
 use althing_realm::{Realm, blocking};
 use commands::CommandStore;
+use futures::future::{BoxFuture, ok};
 use parking_lot::{Mutex, MutexGuard};
 use std::sync::Arc;
-use tokio::task::JoinSet;
 
 /// The part that a node has.
 #[derive(Clone, Debug)]
@@ -52,53 +55,42 @@ pub struct Options {
     pub role: Role,
     /// The name of its machine. Its series begin with a name like this one.
     pub name: String,
-    /// Its key.
-    pub secret: SecretKey,
     /// Its board, if it has one.
     pub obey: Option<Obey>,
 }
 
 /// The hub, the spoke and the commands of one node.
 pub struct Spokes {
-    realm: Arc<Realm>,
-    key: PublicKey,
+    node: NodeContext,
     hub: Option<Arc<Hub>>,
     link: Option<Arc<Mutex<Link>>>,
-    tasks: Mutex<JoinSet<()>>,
 }
 
 impl Spokes {
-    /// Starts the tasks that the role and the board need. They run until [`stop`](Self::stop).
-    pub fn start(realm: &Arc<Realm>, options: Options) -> Arc<Self> {
-        let Options { role, name, secret, obey } = options;
-        let store = CommandStore { realm: Arc::clone(realm), secret: secret.clone() };
-        let (mut tasks, mut hub, mut link) = (JoinSet::new(), None, None);
+    /// Starts the tasks that the role and the board need.
+    pub fn new(node: NodeContext, options: Options) -> Arc<Self> {
+        let Options { role, name, obey } = options;
+        let store = CommandStore { realm: Arc::clone(&node.realm), secret: node.key.clone() };
+        let (mut hub, mut link) = (None, None);
         match role {
             Role::Voter => {}
             Role::Hub => hub = Some(Arc::new(Hub::new(store.clone()))),
             Role::Spoke(options) => {
                 let spoke = spoke::Spoke::new(store.clone(), options, &name, obey.clone());
                 link = Some(spoke.link());
-                tasks.spawn(spoke.run());
+                node.spawn("pushing to the hub", spoke.run());
             }
         }
-        if !realm.observes() {
+        if !node.realm.observes() {
             if let Some(hub) = &hub {
-                tasks.spawn(Arc::clone(hub).keep_histories());
+                node.spawn("keeping the histories", Arc::clone(hub).keep_histories());
             }
             if let Some(obey) = obey {
-                tasks.spawn(commands::serve(store.clone(), name, obey));
+                node.spawn("obeying commands", commands::serve(store.clone(), name, obey));
             }
-            tasks.spawn(commands::sweep(store));
+            node.spawn("deleting old commands", commands::sweep(store));
         }
-        let (realm, key, tasks) = (Arc::clone(realm), secret.public(), Mutex::new(tasks));
-        Arc::new(Self { realm, key, hub, link, tasks })
-    }
-
-    /// Ends the tasks. The future is ready once no task holds the realm; the tasks also end without it.
-    pub fn stop(&self) -> impl Future<Output = ()> + use<> {
-        let mut tasks = std::mem::take(&mut *locked(&self.tasks));
-        async move { tasks.shutdown().await }
+        Arc::new(Self { node, hub, link })
     }
 
     /// The hub, if this node is one.
@@ -121,7 +113,7 @@ impl Spokes {
     /// # Errors
     /// `unavailable` when the realm has stopped.
     pub async fn standing(&self, read: Freshness) -> Result<SpokeList> {
-        let (realm, view) = (Arc::clone(&self.realm), self.realm.view(read).await?);
+        let (realm, view) = (Arc::clone(&self.node.realm), self.node.realm.view(read).await?);
         let holders = blocking(move || transfer::holders(&realm, &view)).await?;
         let shown = |holder: transfer::Holder| {
             let noted_us = hub::Note::read(&holder.note?).heard_us;
@@ -130,7 +122,7 @@ impl Spokes {
             Some(SpokeShown { name: holder.name, key, heard_us })
         };
         Ok(SpokeList {
-            key: self.key.to_string(),
+            key: self.node.key.public().to_string(),
             is_hub: self.hub.is_some(),
             hub: self.link(),
             spokes: holders.into_iter().filter_map(shown).collect(),
@@ -139,22 +131,35 @@ impl Spokes {
     }
 }
 
-/// Everything that can be done with spokes and commands.
-pub fn operations(spokes: &Arc<Spokes>) -> Vec<Operation> {
-    let mut all = commands::operations(&spokes.realm, spokes.key);
-    all.push(
-        Operation::query(
-            api::SPOKE_LIST,
-            "Lists the spokes of this realm, and tells how this node reaches its own hub.",
-            GrantNeeded::new(SYS, "status"),
-            |_: &Nothing| Ok(Need::new(SYS, "status")),
-            althing_operations::with(spokes, |spokes, context, _: Nothing| async move {
-                spokes.standing(context.read).await
-            }),
-        )
-        .example(serde_json::json!({})),
-    );
-    all
+impl Feature for Spokes {
+    fn name(&self) -> &'static str {
+        "spokes"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        let mut all = commands::operations(&self.node.realm, self.node.key.public());
+        all.push(
+            Operation::query(
+                api::SPOKE_LIST,
+                "Lists the spokes of this realm, and tells how this node reaches its own hub.",
+                GrantNeeded::new(SYS, "status"),
+                |_: &Nothing| Ok(Need::new(SYS, "status")),
+                althing_operations::with(&self, |spokes, context, _: Nothing| async move {
+                    spokes.standing(context.read).await
+                }),
+            )
+            .example(serde_json::json!({})),
+        );
+        all
+    }
+
+    fn need_kinds(&self) -> NeedKinds {
+        NeedKinds { ids: &["hub@*", "spoke-*"], urgency: Urgency::Data, are_found_late: true }
+    }
+
+    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
+        Box::pin(ok(needs::all(self.link().as_ref(), &self.refused(), now_us)))
+    }
 }
 
 /// A value is whole at all times, so a panic elsewhere leaves nothing half done.

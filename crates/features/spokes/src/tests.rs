@@ -8,35 +8,23 @@ mod pushes;
 
 use super::*;
 use crate::letter::{Mark, Push};
-use althing_operations::{Authority, Caller, Context, Registry};
-use althing_protocol::{Error, sys, v1};
+use althing_context::Features;
+use althing_operations::Registry;
+use althing_protocol::{Error, SecretKey, sys, v1};
 use althing_readings::{Measurement, Quality};
-use althing_realm::{Founding, now_us};
+use althing_realm::now_us;
+use althing_test_host::{OWNER as FOUNDER, TestHost, TestNode, context, key, until};
 use axum::{Json, Router, body::Bytes, extract::State, http::StatusCode, routing::get};
-use futures::{future::BoxFuture, stream};
+use futures::stream;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
-use tempfile::TempDir;
 
 const PATIENCE: Duration = Duration::from_secs(120);
-const FOUNDER: u8 = 1;
 const HUB: u8 = 2;
 const SPOKE: u8 = 3;
 
-fn key(n: u8) -> SecretKey {
-    SecretKey::from_seed(&[n; 32])
-}
-
-async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let begun = Instant::now();
-    while !holds().await {
-        assert!(begun.elapsed() < PATIENCE, "{what}: did not come to pass");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-}
-
 struct Machine {
-    dir: TempDir,
+    node: TestNode,
     realm: Arc<Realm>,
     secret: SecretKey,
     /// The commands that its board has got.
@@ -49,18 +37,9 @@ impl Machine {
     }
 
     async fn with_grants(n: u8, grants: Vec<v1::Grant>) -> Self {
-        let dir = tempfile::tempdir().unwrap();
-        let options = althing_realm::Options::new(dir.path().join("realm"));
-        let options =
-            althing_realm::Options { disk_low_water_bytes: 0, log_bytes_keep: 12 << 20, ..options };
-        let (founder, node) = (key(FOUNDER).public(), key(n).public());
-        Realm::create(&options, Founding { name: "test".into(), founder, node, grants }).unwrap();
-        Self {
-            dir,
-            realm: Realm::open(options).await.unwrap(),
-            secret: key(n),
-            obeyed: Arc::default(),
-        }
+        let adjust = |options: &mut althing_realm::Options| options.log_bytes_keep = 12 << 20;
+        let node = TestHost { node_key: n, adjust, ..TestHost::new(grants) }.node().await;
+        Self { realm: Arc::clone(&node.realm), secret: key(n), node, obeyed: Arc::default() }
     }
 
     /// Its board has LEDs up to 7.
@@ -73,12 +52,12 @@ impl Machine {
             locked(&obeyed).push(command.clone());
             Ok(())
         });
-        let (name, secret) = (name.into(), self.secret.clone());
-        Spokes::start(&self.realm, Options { role, name, secret, obey: Some(obey) })
+        let options = Options { role, name: name.into(), obey: Some(obey) };
+        Features::new(&self.realm, self.secret.clone()).add(|node| Spokes::new(node, options))
     }
 
     fn start_spoke(&self, line: &Line) -> Arc<Spokes> {
-        let (address, pin_file) = (line.address.clone(), self.dir.path().join("hub.pin"));
+        let (address, pin_file) = (line.address.clone(), self.node.dir.path().join("hub.pin"));
         self.start(Role::Spoke(HubOptions { address, key: None, pin_file }), "shed")
     }
 
@@ -109,22 +88,6 @@ impl Machine {
     }
 }
 
-struct Grants(Arc<Realm>, SecretKey);
-
-impl Authority for Grants {
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
-        self.0.allow(&caller.key, need)
-    }
-
-    fn submit<'a>(
-        &'a self,
-        _: &'a Caller,
-        instructions: Vec<v1::Instruction>,
-    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
-        Box::pin(self.0.submit_as(&self.1, instructions))
-    }
-}
-
 async fn dispatch(
     n: u8,
     realm: &Arc<Realm>,
@@ -133,14 +96,11 @@ async fn dispatch(
     input: Value,
 ) -> Result<Value> {
     all.extend(althing_readings::operations(realm));
-    let caller = Caller { key: key(n).public(), name: "test".into() };
-    let authority = Arc::new(Grants(Arc::clone(realm), key(n)));
-    let context = Context { caller, read: Freshness::default(), authority };
-    Registry::new(all).unwrap().dispatch(context, operation, input).await
+    Registry::new(all).unwrap().dispatch(context(realm, n), operation, input).await
 }
 
 async fn call_as(n: u8, node: &Arc<Spokes>, operation: &str, input: Value) -> Result<Value> {
-    dispatch(n, &node.realm, operations(node), operation, input).await
+    dispatch(n, &node.node.realm, Arc::clone(node).operations(), operation, input).await
 }
 
 async fn call(node: &Arc<Spokes>, operation: &str, input: Value) -> Value {

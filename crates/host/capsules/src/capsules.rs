@@ -12,6 +12,7 @@ use crate::{
     trash::Trash,
     uploads::Uploads,
 };
+use althing_context::NodeContext;
 use althing_protocol::{Result, SecretKey};
 use althing_realm::{Freshness, Realm, View};
 use std::{path::PathBuf, sync::Arc, time::Duration};
@@ -66,12 +67,13 @@ althing_realm::prove_send_sync! { Capsules {
 } }
 
 impl Capsules {
-    /// Serves the other nodes, and starts the work in the background. `node` is this node's own key.
+    /// Serves the other nodes, and starts the work in the background.
     ///
     /// # Errors
     /// When the folder or the settings of the bucket cannot be used.
-    pub fn start(realm: &Arc<Realm>, node: SecretKey, options: Options) -> Result<Arc<Self>> {
-        let tasks = Tasks::default();
+    pub fn start(context: NodeContext, options: Options) -> Result<Arc<Self>> {
+        let (realm, node) = (&Arc::clone(&context.realm), context.key.clone());
+        let tasks = Tasks(context);
         let store = Arc::new(Store::open(Arc::clone(realm), tasks.clone(), &options)?);
         let spare = store.local_chunks.disk.spare_keys();
         let keyring = Arc::new(Keyring::new(Arc::clone(realm), node.clone(), spare));
@@ -114,11 +116,6 @@ impl Capsules {
             care::start(&capsules);
         }
         Ok(capsules)
-    }
-
-    /// Tells all work to end, at once. The future waits until it has. Acknowledged capsules are on disk already.
-    pub fn stop(&self) -> impl Future<Output = ()> {
-        self.tasks.stop()
     }
 
     /// The realm that has the records.

@@ -34,6 +34,7 @@ mod copy;
 mod counters;
 mod decide;
 mod derive;
+mod feature;
 mod get;
 mod json;
 mod kept;

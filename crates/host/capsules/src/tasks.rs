@@ -1,6 +1,7 @@
 //! Tasks that end with the node, and turns for bounded work.
 
 use crate::{Body, limits::STALL_MAX};
+use althing_context::NodeContext;
 use althing_protocol::{Error, Result};
 use futures::{FutureExt, StreamExt, TryStreamExt, future::BoxFuture, stream};
 use std::sync::Arc;
@@ -8,25 +9,23 @@ use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
     time::timeout,
 };
-use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 /// The result of a task. The task goes on if nobody waits for the result.
 pub(crate) type Task<T> = BoxFuture<'static, Result<T>>;
 
 /// Each task holds the realm, whose files stay open until the last task has ended.
-#[derive(Clone, Default)]
-pub(crate) struct Tasks {
-    tracker: TaskTracker,
-    stopping: CancellationToken,
-}
+#[derive(Clone)]
+pub(crate) struct Tasks(pub(crate) NodeContext);
 
 impl Tasks {
     pub(crate) fn spawn<T: Send + 'static>(
         &self,
         work: impl Future<Output = Result<T>> + Send + 'static,
     ) -> Task<T> {
-        let task =
-            self.tracker.spawn(self.stopping.clone().run_until_cancelled_owned(work.boxed()));
+        let task = self
+            .0
+            .tracker()
+            .spawn(self.0.stopping().clone().run_until_cancelled_owned(work.boxed()));
         async move {
             let stopping = || Error::unavailable("node: is stopping; try again once it is back");
             let ended = task.await.map_err(|error| Error::internal(format!("capsules: {error}")));
@@ -38,12 +37,6 @@ impl Tasks {
     /// Starts work that reports by other means than its result.
     pub(crate) fn detach(&self, work: impl Future<Output = ()> + Send + 'static) {
         drop(self.spawn(work.map(Ok)));
-    }
-
-    pub(crate) fn stop(&self) -> impl Future<Output = ()> {
-        self.stopping.cancel();
-        self.tracker.close();
-        self.tracker.wait()
     }
 }
 

@@ -1,10 +1,9 @@
 //! The last good backup.
 
 use super::{date, diagnosis::Notes, span, told};
-use crate::house;
 use althing_backup::{
     archive::{Archive, Place},
-    schedule::{LastBackup, Status},
+    schedule::{LastBackup, Status, needs},
 };
 use althing_protocol::Result;
 use std::path::Path;
@@ -59,7 +58,7 @@ pub(super) fn check(status: Result<Status>, to: &str, is_running: bool, now_us: 
     }
     // The house of a running node has these needs, and knows faults that the state lacks.
     if !is_running {
-        house::backup::needs(&status, now_us).for_each(|need| notes.need(&need));
+        needs(&status, now_us).present.iter().for_each(|need| notes.need(need));
     }
     notes
 }

@@ -1,6 +1,6 @@
 //! The output of `query:doctor.check.v1` and of `althing doctor`.
 
-use crate::house::Need;
+use althing_context::{Need, TaskStatus};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +13,9 @@ pub struct Diagnosis {
     pub checks: Vec<Checked>,
     /// The problems, in the order of the checks. Empty for a healthy node.
     pub findings: Vec<Finding>,
+    /// The background tasks of a running node.
+    #[serde(default)]
+    pub tasks: Vec<TaskStatus>,
 }
 
 /// One check.
@@ -96,7 +99,7 @@ impl Notes {
 
 impl Diagnosis {
     pub(super) fn new(is_running: bool) -> Self {
-        Self { is_running, checks: Vec::new(), findings: Vec::new() }
+        Self { is_running, checks: Vec::new(), findings: Vec::new(), tasks: Vec::new() }
     }
 
     pub(super) fn add(&mut self, check: &str, notes: Notes) {

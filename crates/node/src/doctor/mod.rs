@@ -25,7 +25,7 @@ pub use running::ClockAccepted;
 pub(crate) use running::operations;
 pub use stopped::{accept_clock, accept_disk, diagnose};
 
-use crate::house::words;
+use althing_context::words;
 
 const SECOND_US: u64 = 1_000_000;
 const DAY_US: u64 = 86_400 * SECOND_US;

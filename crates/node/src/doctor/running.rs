@@ -12,6 +12,7 @@ use super::{
 use crate::{
     api,
     config::Settings,
+    features::NodeFeatures,
     house::{self, House, Reader},
     names,
     reach::{Reach, Tls},
@@ -19,7 +20,8 @@ use crate::{
 };
 use althing_backup::schedule::Status;
 use althing_capsules::Capsules;
-use althing_operations::{GrantNeeded, Need, Nothing, Operation};
+use althing_context::Features;
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{PublicKey, Result, SYS};
 use althing_realm::{Examined, Freshness, Realm, blocking, now_us};
 use schemars::JsonSchema;
@@ -44,6 +46,7 @@ pub struct ClockAccepted {
 struct Doctor {
     realm: Arc<Realm>,
     capsules: Arc<Capsules>,
+    features: Features,
     house: Arc<Reader>,
     settings: Settings,
     node: PublicKey,
@@ -55,14 +58,15 @@ struct Doctor {
 
 pub(crate) fn operations(
     realm: &Arc<Realm>,
-    capsules: &Arc<Capsules>,
+    features: &NodeFeatures,
     house: &Arc<Reader>,
     settings: &Settings,
     (node, reach): (PublicKey, &Reach),
 ) -> Vec<Operation> {
     let doctor = Arc::new(Doctor {
         realm: Arc::clone(realm),
-        capsules: Arc::clone(capsules),
+        capsules: Arc::clone(&features.capsules),
+        features: features.all.clone(),
         house: Arc::clone(house),
         settings: settings.clone(),
         node,
@@ -77,7 +81,7 @@ pub(crate) fn operations(
             "Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup.",
             GrantNeeded::new(SYS, names::METHOD),
             |_: &Nothing| Ok(house::need()),
-            move |_, _: Nothing| Arc::clone(&doctor).diagnose(),
+            move |context, _: Nothing| Arc::clone(&doctor).diagnose(context),
         ),
         Operation::local_action(
             api::NODE_ACCEPT_CLOCK,
@@ -93,16 +97,27 @@ pub(crate) fn operations(
 }
 
 impl Doctor {
-    async fn diagnose(self: Arc<Self>) -> Result<Diagnosis> {
+    async fn diagnose(self: Arc<Self>, context: Context) -> Result<Diagnosis> {
         let house = self.house.now().await?;
         let mut node = Notes::default();
         node.see("The node runs.");
+        let mut tasks = self.features.tasks();
+        for task in tasks.iter().filter(|task| task.has_crashed) {
+            let finding =
+                format!("The task \"{}\" of the {} has crashed.", task.name, task.feature);
+            let remedy = "Start the node again. Its diagnostics have the cause; please report it.";
+            node.find("task-crashed", finding, remedy, None);
+        }
+        if context.allow(&Need::new(SYS, "log_read")).await.is_err() {
+            let errors = tasks.iter_mut().filter_map(|task| task.last_error.as_mut());
+            errors.for_each(|error| error.message = None);
+        }
         let mut checks = vec![("node", node)];
         // All else that a stopped realm could say is a consequence, or old.
         if self.realm.stopped().is_none() {
             checks.extend(self.checks(&house).await?);
         }
-        Ok(with_needs(checks, &house))
+        Ok(Diagnosis { tasks, ..with_needs(checks, &house) })
     }
 
     async fn checks(&self, house: &House) -> Result<Vec<(&'static str, Notes)>> {

@@ -3,30 +3,25 @@
 //! `House::of` makes the words of facts, and knows nothing else. So the page, `althing status` and
 //! every other client say the same. [`read`] collects the facts.
 
-mod alarms;
 mod along;
-pub(crate) mod backup;
 pub(crate) mod capsules;
-mod credentials;
-mod extensions;
 mod jobs;
 mod machines;
-mod mail;
-mod mqtt;
 mod needs;
 mod private;
 mod read;
 mod recover;
 mod report;
-mod spokes;
+mod summary;
 #[cfg(test)]
 mod tests;
 mod unknown;
-pub(crate) mod words;
 
 pub(crate) use along::ReadAlong;
+pub use althing_context::Need;
 pub(crate) use read::{Reader, need, operations};
 
+use althing_context::{Needs, Urgency, words};
 use althing_readings::Silence;
 use althing_realm::MemberShown;
 use schemars::JsonSchema;
@@ -76,25 +71,6 @@ pub struct Reads {
     pub vouched_to: u64,
 }
 
-/// Something that a person has to do.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct Need {
-    /// Stays the same for as long as the same thing is needed.
-    pub id: String,
-    /// The fault, in a few words.
-    pub title: String,
-    /// The beginning of the fault, and its consequence.
-    pub reason: String,
-    /// Since when, in microseconds since the Unix epoch, where that is known.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub since_us: Option<u64>,
-    /// The remedy.
-    pub remedy: String,
-    /// The command that does it or shows more, where there is one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub command: Option<String>,
-}
-
 /// A machine of the realm.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Machine {
@@ -141,7 +117,7 @@ pub enum State {
 }
 
 /// The facts that become the words.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Facts {
     pub(crate) name: String,
     pub(crate) realm: String,
@@ -164,14 +140,11 @@ pub(crate) struct Facts {
     /// The beginnings of the same for private plugins.
     pub(crate) private_silences: Vec<u64>,
     pub(crate) capsules: althing_capsules::Report,
-    pub(crate) extensions: Vec<althing_extensions::Extension>,
     pub(crate) jobs: althing_realm::JobTroubles,
-    pub(crate) spokes: spokes::Facts,
-    pub(crate) credentials: althing_neighbours::credentials::CredentialList,
-    pub(crate) mail: althing_mail::AccountList,
-    pub(crate) backups: althing_backup::schedule::Status,
-    pub(crate) mqtt: althing_neighbours::mqtt::Status,
-    pub(crate) alarms: althing_alarms::AlarmList,
+    /// The spokes of this realm, if a sensor is silent.
+    pub(crate) spokes: Vec<althing_spokes::SpokeShown>,
+    pub(crate) last_backup: Option<althing_backup::schedule::LastBackup>,
+    pub(crate) of_features: Vec<(Urgency, Needs)>,
     pub(crate) histories: Vec<althing_realm::OtherHistory>,
     pub(crate) unknown: unknown::Unknown,
     pub(crate) leader: Option<u64>,
@@ -235,15 +208,15 @@ impl House {
             realm: facts.realm.clone(),
             member: facts.me,
             index: facts.index,
-            sentence: words::sentence(needs.len()),
-            rest: words::rest(quorum, facts),
+            sentence: summary::sentence(needs.len()),
+            rest: summary::rest(quorum, facts),
             needs,
             voters: quorum.voters,
             answering: quorum.answering,
             spare: quorum.spare(),
             machines: facts.members.iter().map(|member| Machine::of(facts, member)).collect(),
             reads: None,
-            last_backup: facts.backups.last.clone(),
+            last_backup: facts.last_backup.clone(),
         }
     }
 

@@ -1,9 +1,7 @@
 //! Things that need a person. A fault that ends by itself is not on this list.
 
-use super::{
-    Facts, MemberFacts, Need, Quorum, alarms, capsules, credentials, extensions, jobs, mail, mqtt,
-    spokes, words,
-};
+use super::{Facts, MemberFacts, Need, Quorum, capsules, jobs, words};
+use althing_context::Urgency;
 use althing_readings::Silence;
 
 /// An election takes a second or two, and nobody has to do anything about it.
@@ -21,21 +19,21 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
         // All else that this node could say is a consequence, or old.
         return vec![stopped(facts, reason)];
     }
+    let of_features = |wanted| {
+        let features = facts.of_features.iter().filter(move |(urgency, _)| *urgency == wanted);
+        features.flat_map(|(_, needs)| needs.present.iter().cloned())
+    };
     let mut needs = Vec::new();
     needs.extend(facts.histories.iter().map(super::recover::need));
     needs.extend(no_leader(facts, quorum));
-    needs.extend(alarms::needs(&facts.alarms, facts.now_us));
+    needs.extend(of_features(Urgency::Requested));
     needs.extend(facts.members.iter().filter_map(|member| away(facts, quorum, member)));
     needs.extend(facts.members.iter().filter_map(|member| unfit(facts, member)));
-    needs.extend(spokes::needs(&facts.spokes, facts.now_us));
     needs.extend(capsules::needs(&facts.capsules));
-    needs.extend(facts.extensions.iter().filter_map(extensions::need));
-    needs.extend(super::backup::needs(&facts.backups, facts.now_us));
+    needs.extend(of_features(Urgency::Data));
     needs.extend(letters(facts));
     needs.extend(jobs::needs(facts.jobs, facts.now_us));
-    needs.extend(mqtt::need(&facts.mqtt, facts.now_us));
-    needs.extend(credentials::needs(&facts.credentials, facts.now_us));
-    needs.extend(facts.mail.accounts.iter().filter_map(|one| mail::need(one, facts.now_us)));
+    needs.extend(of_features(Urgency::Connection));
     let by_node = facts.silences.chunk_by(|a, b| a.node == b.node);
     needs.extend(by_node.filter_map(|silences| silent(facts, silences)));
     needs.extend(facts.silences.iter().filter_map(|silence| failing(facts, silence)));
@@ -211,7 +209,8 @@ fn silent(facts: &Facts, silences: &[Silence]) -> Option<Need> {
     let silences = silences.iter().filter(is_silent).filter(lasts);
     let silences: Vec<_> = silences.filter(|silence| !is_away(silence)).collect();
     let first = silences.first()?;
-    if let Some(need) = spokes::away(&facts.spokes, &first.node, facts.now_us) {
+    let spoke = facts.spokes.iter().find(|spoke| spoke.name == first.node);
+    if let Some(need) = spoke.and_then(|spoke| althing_spokes::away(spoke, facts.now_us)) {
         return Some(need);
     }
     let (node, since_us) = (&first.node, silences.iter().map(|silence| silence.since_us).max()?);
@@ -246,7 +245,7 @@ fn failing(facts: &Facts, silence: &Silence) -> Option<Need> {
         return None;
     }
     let since = words::time(*since_us, facts.now_us);
-    let (remedy, command) = match node == althing_neighbours::mqtt::NODE {
+    let (remedy, command) = match node == althing_mqtt::NODE {
         true => ("Compare the device's messages with the input.", "althing mqtt".into()),
         false => (
             "Look at the sensor and its wires. The log of the plugin may say more.",

@@ -11,10 +11,6 @@ pub(super) fn hide(facts: &mut Facts, realm: &Realm) -> Result<()> {
     let hidden =
         facts.silences.extract_if(.., |it| is_private(&format!("{}/{}/", it.node, it.plugin)));
     facts.private_silences = hidden.map(|silence| silence.since_us).collect();
-    for alarm in facts.alarms.alarms.iter_mut().filter(|alarm| is_private(&alarm.series)) {
-        alarm.series = "A private series".into();
-        alarm.trouble = alarm.trouble.take().map(|_| "in trouble".into());
-    }
     Ok(())
 }
 

@@ -2,15 +2,14 @@
 
 use super::{Facts, House, MemberFacts, private, report, unknown::Unknown};
 use crate::api;
-use crate::features::Features;
+use crate::features::NodeFeatures;
 use crate::names;
 use crate::observer::Observer;
-use althing_alarms::{NeedReport, NeedSource};
+use althing_context::NeedReport;
 use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation, task::spawn_blocking};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::{Silence, Silences};
 use althing_realm::{MemberList, Realm, Status, now_us};
-use futures::future::BoxFuture;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -47,7 +46,7 @@ pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
 /// Reads the house.
 pub(crate) struct Reader {
     realm: Arc<Realm>,
-    features: Features,
+    features: NodeFeatures,
     /// If this node only reads along, it knows the machines by the word of others.
     observer: Option<Arc<Observer>>,
     last: Mutex<Last>,
@@ -77,13 +76,11 @@ pub(crate) struct Seen {
 impl Reader {
     pub(crate) fn new(
         realm: Arc<Realm>,
-        features: Features,
+        features: NodeFeatures,
         observer: Option<Arc<Observer>>,
     ) -> Arc<Self> {
         let (last, started) = (Mutex::default(), Instant::now());
-        let reader = Arc::new(Self { realm, features, observer, last, started });
-        reader.features.alarms.report_needs(Arc::<Self>::downgrade(&reader));
-        reader
+        Arc::new(Self { realm, features, observer, last, started })
     }
 
     /// The house as it is.
@@ -135,63 +132,54 @@ impl Reader {
             unknown.unless("sensors", silences, &["silent-*", "failing-*", "spoke-away-*"]);
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
-        let Features { capsules, extensions, spokes, neighbours, alarms, .. } = &self.features;
-        let credentials = althing_neighbours::credentials::list(neighbours.site(), local).await;
+        let NodeFeatures { all, capsules, spokes, schedule, .. } = &self.features;
+        let capsules = unknown.unless(
+            "capsules",
+            capsules.report().await,
+            &["capsules-*", "keys-*", "trash-*"],
+        );
+        let jobs = unknown.unless("jobs", self.realm.job_troubles().await, &["jobs-*"]);
+        let spokes = match silences.is_empty() {
+            true => Ok(Vec::new()),
+            false => spokes.standing(local).await.map(|list| list.spokes),
+        };
+        let spokes = unknown.unless("spokes", spokes, &["spoke-away-*"]);
+        let mut of_features = Vec::new();
+        for feature in all.iter() {
+            let (kinds, needs) = (feature.need_kinds(), feature.needs(now_us()).await);
+            of_features.push((kinds.urgency, unknown.unless(feature.name(), needs, kinds.ids)));
+        }
         let mut facts = Facts {
             newest_letter_us,
             silences,
-            capsules: unknown.unless(
-                "capsules",
-                capsules.report().await,
-                &["capsules-*", "keys-*", "trash-*"],
-            ),
-            extensions: unknown.unless(
-                "extensions",
-                extensions.list(local, None).await,
-                &["extension-*"],
-            ),
-            jobs: unknown.unless("jobs", self.realm.job_troubles().await, &["jobs-*"]),
+            capsules,
+            jobs,
             histories: self.realm.other_histories(),
-            spokes: unknown.unless(
-                "spokes",
-                super::spokes::Facts::of(spokes).await,
-                &["hub@*", "spoke-*"],
-            ),
-            credentials: unknown.unless("credentials", credentials, &["credential-*"]),
-            mail: unknown.unless(
-                "mail accounts",
-                self.features.mail.accounts(local).await,
-                &["mail-*"],
-            ),
-            backups: unknown.unless(
-                "backups",
-                self.features.schedule.status(local).await,
-                &["backup-*"],
-            ),
-            mqtt: unknown.unless("MQTT connections", neighbours.mqtt(local).await, &["mqtt"]),
-            alarms: unknown.unless("alarms", alarms.list(local).await, &["alarm*"]),
+            spokes,
+            // If the status cannot be read, the needs of the backups are unknown too, and say so.
+            last_backup: schedule.status(local).await.ok().and_then(|status| status.last),
+            of_features,
             unknown,
             ..last.facts(status, members, has_diverged)
         };
         private::hide(&mut facts, &self.realm)?;
         Ok(facts)
     }
-}
 
-impl NeedSource for Reader {
-    fn report(&self) -> BoxFuture<'_, Result<NeedReport>> {
-        Box::pin(async {
-            let members = self.realm.members_now().await?;
-            // Only the leader hears all members.
-            if members.leader.is_none() || members.seen_by != members.leader {
-                return Err(Error::unavailable("leader: does not answer; try again"));
-            }
-            let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
-            if self.started.elapsed() < START {
-                facts.unknown.needs.extend(report::FOUND_AFTER_START);
-            }
-            Ok(report::of(&facts))
-        })
+    /// The needs that this node sees. Fails if this node cannot judge the house now.
+    pub(crate) async fn report(&self) -> Result<NeedReport> {
+        let members = self.realm.members_now().await?;
+        // Only the leader hears all members.
+        if members.leader.is_none() || members.seen_by != members.leader {
+            return Err(Error::unavailable("leader: does not answer; try again"));
+        }
+        let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
+        if self.started.elapsed() < START {
+            let kinds = self.features.all.iter().map(|feature| feature.need_kinds());
+            let late = kinds.filter(|kinds| kinds.are_found_late).flat_map(|kinds| kinds.ids);
+            facts.unknown.needs.extend(late.chain(&report::FOUND_AFTER_START));
+        }
+        Ok(report::of(&facts))
     }
 }
 
@@ -241,20 +229,7 @@ impl Last {
             disk_free_bytes: status.disk_free_bytes,
             is_disk_low: status.is_disk_low,
             letters: status.actors.map_or(0, |actors| actors.letters),
-            newest_letter_us: None,
-            silences: Vec::new(),
-            capsules: Default::default(),
-            extensions: Vec::new(),
-            jobs: Default::default(),
-            histories: Vec::new(),
-            spokes: Default::default(),
-            credentials: Default::default(),
-            mail: Default::default(),
-            backups: Default::default(),
-            mqtt: Default::default(),
-            alarms: Default::default(),
-            unknown: Unknown::default(),
-            private_silences: Vec::new(),
+            ..Facts::default()
         }
     }
 }

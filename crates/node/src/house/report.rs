@@ -1,14 +1,12 @@
-//! This node's needs for alarms. An alarm must tell a need that has ended from one that this node cannot see now.
+//! This node's needs for the leader, which sends them to people. It must tell a need that has ended from one that this node cannot see now.
 
 use super::{Facts, Need, Quorum, needs};
-use althing_alarms::{NeedReport, ReportedNeed};
-use althing_neighbours::credentials::CredentialState;
+use althing_context::{NeedReport, ReportedNeed};
 
 /// Each machine may have these needs for itself, and their words name no machine.
 const OF_ONE_MACHINE: [&str; 3] = ["capsules-disk", "capsules-full", "hub"];
 /// A node keeps these needs in its memory, and finds them again a while after its start.
-pub(super) const FOUND_AFTER_START: [&str; 7] =
-    ["capsules-*", "extension-*", "history-*", "hub@*", "spoke-*", "mqtt", "mail-*"];
+pub(super) const FOUND_AFTER_START: [&str; 2] = ["capsules-*", "history-*"];
 
 pub(super) fn of(facts: &Facts) -> NeedReport {
     let needs = needs::all(facts, Quorum::of(facts));
@@ -49,17 +47,7 @@ fn unknown(facts: &Facts) -> Vec<String> {
         ids.push(format!("failing-{}/{}", silence.node, silence.plugin));
         ids.extend(silence.reason.is_none().then(|| format!("silent-{}", silence.node)));
     }
-    let accounts = facts.mail.accounts.iter().filter(|account| account.trouble.is_some());
-    ids.extend(accounts.map(|account| format!("mail-{}", account.name)));
-    let credentials = facts.credentials.credentials.iter();
-    let failing = credentials.filter(|it| matches!(it.state, Some(CredentialState::Failing)));
-    ids.extend(failing.map(|credential| format!("credential-{}", credential.name)));
-    let faults = [
-        ("mqtt", facts.mqtt.trouble.is_some()),
-        ("hub@*", facts.spokes.link.as_ref().is_some_and(|link| link.reason.is_some())),
-        ("backup-schedule", facts.backups.schedule.as_ref().is_some_and(|it| it.trouble.is_some())),
-        ("capsules-damaged", facts.capsules.to_fill > 0),
-    ];
-    ids.extend(faults.into_iter().filter(|(_, lasts)| *lasts).map(|(id, _)| id.into()));
+    ids.extend(facts.of_features.iter().flat_map(|(_, needs)| needs.pending.iter().cloned()));
+    ids.extend((facts.capsules.to_fill > 0).then(|| "capsules-damaged".into()));
     ids
 }

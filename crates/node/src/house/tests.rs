@@ -32,29 +32,10 @@ fn well(voters: u64) -> Facts {
         me: 1,
         index: 1_234,
         now_us: NOW_US,
-        stopped: None,
-        has_diverged: false,
-        waits_for: None,
         disk_free_bytes: Some(120 << 20),
-        is_disk_low: false,
-        letters: 0,
-        newest_letter_us: None,
-        silences: Vec::new(),
-        capsules: Default::default(),
-        extensions: Vec::new(),
-        spokes: Default::default(),
-        jobs: Default::default(),
-        credentials: Default::default(),
-        mail: Default::default(),
-        backups: Default::default(),
-        histories: Vec::new(),
-        mqtt: Default::default(),
-        alarms: Default::default(),
-        unknown: Default::default(),
-        private_silences: Vec::new(),
         leader: Some(1),
-        leaderless_since_us: None,
         members: shown.into_iter().map(facts).collect(),
+        ..Facts::default()
     }
 }
 
@@ -310,8 +291,7 @@ fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
             key: String::new(),
             heard_us: NOW_US - unheard_us,
         };
-        let needs =
-            told(|facts| (facts.silences, facts.spokes.spokes) = (two.clone(), vec![spoke]), 3);
+        let needs = told(|facts| (facts.silences, facts.spokes) = (two.clone(), vec![spoke]), 3);
         assert!(needs.len() == 3 && needs[2].contains(words), "{needs:?}");
     }
     let away = told(

@@ -5,7 +5,7 @@ use althing_protocol::Result;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unknown {
-    /// The needs that depend on these facts, as in [`althing_alarms::NeedReport::unknown`].
+    /// The needs that depend on these facts, as in [`althing_context::NeedReport::unknown`].
     pub(super) needs: Vec<&'static str>,
     /// The parts of the house, each with its error.
     parts: Vec<(&'static str, String)>,

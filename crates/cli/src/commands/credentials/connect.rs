@@ -6,7 +6,7 @@ use crate::{
     exit::Outcome,
     values::duration,
 };
-use althing_neighbours::credentials::{
+use althing_outbound::credentials::{
     Credential, CredentialKind, OauthClient, check_receivers, key,
 };
 use althing_protocol::{Error, Kind, Result};

@@ -2,8 +2,8 @@
 //!
 //! Any page and any local program can reach the port. Only a request that repeats the secret `state` ends the wait.
 
-use althing_neighbours::http::Url;
 use althing_operations::text::on_one_line;
+use althing_outbound::http::Url;
 use althing_protocol::{Error, Result};
 use futures::{StreamExt as _, stream};
 use std::{collections::HashMap, future::ready, net::Ipv4Addr, pin::pin, time::Duration};

@@ -10,7 +10,7 @@ use crate::{
     exit::Outcome,
     output::{printable, table},
 };
-use althing_neighbours::credentials::{
+use althing_outbound::credentials::{
     Credential, CredentialKind, CredentialList, CredentialSecret, CredentialState,
 };
 use althing_protocol::{Error, Result};

@@ -1,7 +1,7 @@
 //! Reads a secret from a prompt, from stdin or from a file.
 
 use crate::values::{Source, file_error};
-use althing_neighbours::credentials::SECRET_BYTES_MAX;
+use althing_outbound::credentials::SECRET_BYTES_MAX;
 use althing_protocol::Result;
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use std::io::{self, IsTerminal as _, Write as _, stderr, stdin};

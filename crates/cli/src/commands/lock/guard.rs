@@ -1,7 +1,8 @@
 //! The process between `althing lock` and its command. It ends the command at a deadline.
 
 use super::signals;
-use althing_jobs::{descendants, uptime};
+use althing_jobs::descendants;
+use althing_operations::uptime;
 use rustix::process::{Pid, Signal, kill_process, setpgid};
 use serde::{Deserialize, Serialize};
 use std::{

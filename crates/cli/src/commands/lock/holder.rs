@@ -7,8 +7,8 @@ use crate::{
     output::printable,
 };
 use althing_client::{Client, Options};
-use althing_jobs::uptime;
 use althing_node::outputs::leases::Found;
+use althing_operations::uptime;
 use althing_operations::{Freshness, sys::ShownLease};
 use althing_protocol::{Error, Kind, Result, leases};
 use serde::de::DeserializeOwned;

@@ -133,5 +133,5 @@ pub struct Providers {
 }
 
 async fn providers(ai: Arc<Ai>, _: Context, _: Nothing) -> Result<Providers> {
-    Ok(Providers { member: ai.site.realm.me(), prompts: ai.prompts.provider().await? })
+    Ok(Providers { member: ai.capsules.realm().me(), prompts: ai.prompts.provider().await? })
 }

@@ -1,8 +1,8 @@
 //! One request to a server that speaks the chat completions of OpenAI.
 
 use crate::limits::{ANSWER_TOKENS_MAX, RESPONSE_BYTES_MAX};
-use althing_neighbours::{
-    Site,
+use althing_outbound::{
+    Outbound,
     credentials::{Secret, secret_for},
     http::{
         self, Bounds, Method, Request, Response, Url,
@@ -25,7 +25,7 @@ pub(crate) struct Endpoint {
 
 /// The requests for one text.
 pub(super) struct Chat<'a> {
-    site: &'a Arc<Site>,
+    outbound: &'a Arc<Outbound>,
     endpoint: &'a Endpoint,
     /// The wish for JSON. None once the server has refused a request with wishes.
     format: Option<Value>,
@@ -37,12 +37,16 @@ impl Endpoint {
         self.url.origin().ascii_serialization()
     }
 
-    pub(super) fn chat<'a>(&'a self, site: &'a Arc<Site>, schema: Option<&Value>) -> Chat<'a> {
+    pub(super) fn chat<'a>(
+        &'a self,
+        outbound: &'a Arc<Outbound>,
+        schema: Option<&Value>,
+    ) -> Chat<'a> {
         // llama.cpp passes over the format `json_object`, so an answer without a schema gets the widest one.
         let schema = schema.cloned().unwrap_or_else(|| json!({"type": "object"}));
         let format =
             json!({"type": "json_schema", "json_schema": {"name": "answer", "schema": schema}});
-        Chat { site, endpoint: self, format: Some(format) }
+        Chat { outbound, endpoint: self, format: Some(format) }
     }
 }
 
@@ -76,7 +80,7 @@ impl Chat<'_> {
         request.body = body.to_string().into_bytes();
         request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         if let Some(name) = credential {
-            let secret = secret_for(self.site, name, &self.endpoint.origin()).await;
+            let secret = secret_for(self.outbound, name, &self.endpoint.origin()).await;
             let (name, value) = header(&secret.map_err(blame_setup)?)?;
             request.headers.insert(name, value);
         }

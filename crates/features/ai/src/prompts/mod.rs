@@ -11,12 +11,13 @@ use crate::{
     limits::{ANSWER_BYTES_MAX, CACHE_BYTES_MAX, PROMPT_BYTES_MAX, REQUESTS_MAX},
     outliving,
 };
-use althing_neighbours::Site;
 use althing_ocr::{
     Cache,
     elsewhere::{Others, decode, encode},
 };
+use althing_outbound::Outbound;
 use althing_protocol::{Error, Hash, Result};
+use althing_realm::Realm;
 use althing_realm::{PeerService, blocking};
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -61,7 +62,8 @@ pub(crate) struct Question {
 }
 
 pub(crate) struct Prompts {
-    site: Arc<Site>,
+    realm: Arc<Realm>,
+    outbound: Arc<Outbound>,
     endpoint: Option<Endpoint>,
     queue: Queue,
     /// The endpoint is fixed while the node runs, so the question alone names an answer.
@@ -71,18 +73,23 @@ pub(crate) struct Prompts {
 }
 
 impl Prompts {
-    pub(crate) fn start(site: &Arc<Site>, endpoint: Option<Endpoint>) -> Arc<Self> {
+    pub(crate) fn start(
+        realm: &Arc<Realm>,
+        outbound: &Arc<Outbound>,
+        endpoint: Option<Endpoint>,
+    ) -> Arc<Self> {
         if let Some(endpoint) = endpoint.as_ref().filter(|endpoint| endpoint.leaves) {
             tracing::warn!("texts with prompts leave this machine for {}", endpoint.origin());
         }
         let this = Arc::new(Self {
-            site: Arc::clone(site),
+            realm: Arc::clone(realm),
+            outbound: Arc::clone(outbound),
             endpoint,
             queue: Queue::new(),
             cache: Mutex::new(Cache::new(CACHE_BYTES_MAX)),
             lanes: Default::default(),
         });
-        site.realm.offer_service(PROVIDERS.topic, Arc::<Self>::downgrade(&this));
+        realm.offer_service(PROVIDERS.topic, Arc::<Self>::downgrade(&this));
         this
     }
 
@@ -92,14 +99,14 @@ impl Prompts {
             return Ok(own);
         }
         let stays = |offer: &PromptProvider| !offer.leaves;
-        Ok(PROVIDERS.find(&self.site.realm, stays).await?.1)
+        Ok(PROVIDERS.find(&self.realm, stays).await?.1)
     }
 
     fn offer(&self) -> Option<PromptProvider> {
         self.endpoint.as_ref().map(|endpoint| PromptProvider {
             provider: endpoint.origin(),
             model: endpoint.model.clone(),
-            member: self.site.realm.me(),
+            member: self.realm.me(),
             leaves: endpoint.leaves,
         })
     }
@@ -116,7 +123,7 @@ impl Prompts {
         }
         let _place = self.queue.enter("of another member")?;
         let member = self.provider().await?.member;
-        PROVIDERS.ask(&self.site.realm, member, encode(&question)?, ANSWER_WAIT).await
+        PROVIDERS.ask(&self.realm, member, encode(&question)?, ANSWER_WAIT).await
     }
 
     async fn here(self: &Arc<Self>, question: Question) -> Result<Classified> {
@@ -162,7 +169,7 @@ impl Prompts {
             message("system", &format!("{prompt}\n\n{RULES} {shape}")),
             message("user", &text),
         ];
-        let mut chat = endpoint.chat(&self.site, schema.as_ref());
+        let mut chat = endpoint.chat(&self.outbound, schema.as_ref());
         let first = chat.reply(&messages).await?;
         let fault = match judge(&first, &schema).await? {
             Ok(answer) => return Ok(answer),

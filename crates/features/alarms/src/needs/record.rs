@@ -1,8 +1,8 @@
 //! The stored state of an alarm on needs, and the changes that reports make to it. Knows no realm.
 
-use super::{NeedReport, ReportedNeed};
 use crate::data::{Delivery, Fate, Notice, Rule};
 use crate::evaluator::{Now, doubled_calm_ms};
+use althing_context::{NeedReport, ReportedNeed};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

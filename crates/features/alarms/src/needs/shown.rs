@@ -1,9 +1,9 @@
 //! An alarm on needs as people and receivers see it.
 
-use super::ReportedNeed;
 use super::record::{End, Event, Record};
 use crate::shown::{AlarmDetails, AlarmNotice, AlarmShown, AlarmState};
 use crate::words;
+use althing_context::ReportedNeed;
 use serde_json::{Value, json};
 
 impl Record {

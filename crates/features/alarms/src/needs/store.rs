@@ -1,7 +1,7 @@
 //! Keeps the record of each alarm on needs in a key, which the node writes.
 
 use super::record::Record;
-use althing_neighbours::stored;
+use althing_outbound::stored;
 use althing_protocol::{Error, Kind, Result, SecretKey, sys, v1};
 use althing_realm::{Freshness, Realm, blocking, kv};
 use parking_lot::Mutex;

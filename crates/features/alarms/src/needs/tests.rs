@@ -2,8 +2,8 @@
 #![allow(clippy::unwrap_used)]
 
 use super::record::{Absences, EVENTS_MAX, NEEDS_MAX, Record};
-use super::{NeedReport, ReportedNeed};
 use crate::{data::Rule, evaluator::Now, tests::rule};
+use althing_context::{NeedReport, ReportedNeed};
 
 /// Looks once a minute, which is the calm.
 struct Leader {

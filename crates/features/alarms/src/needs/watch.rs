@@ -6,7 +6,7 @@ use crate::{
     evaluator::Now,
     sender::{NoticeSenders, Outbox},
 };
-use althing_neighbours::stored;
+use althing_outbound::stored;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, PeerService};
 use futures::future::{BoxFuture, join_all};
@@ -23,24 +23,18 @@ const SETTLE: Duration = Duration::from_secs(4);
 const ANSWER_WAIT: Duration = Duration::from_secs(5);
 
 pub(crate) async fn run(alarms: Arc<Alarms>) {
-    let mut senders = NoticeSenders::default();
-    let watch = async {
-        let (mut began, mut absences) = (None, BTreeMap::new());
+    let watch = || async {
+        let (began, mut absences) = (Instant::now(), BTreeMap::new());
+        let mut senders = NoticeSenders::default();
         loop {
-            if alarms.actors.realm.leads() {
-                let led = began.get_or_insert_with(Instant::now).elapsed();
-                if let Err(error) = look(&alarms, &mut senders, &mut absences, led).await {
-                    tracing::warn!(%error, "the leader cannot note the needs for an alarm, and tries again");
-                }
-            } else {
-                (began, absences) = (None, BTreeMap::new());
-                senders.dismiss().await;
+            if let Err(error) = look(&alarms, &mut senders, &mut absences, began.elapsed()).await {
+                tracing::warn!(%error, "the leader cannot note the needs for an alarm, and tries again");
+                althing_context::note_error(&error);
             }
             sleep(LOOK).await;
         }
     };
-    alarms.stopping.run_until_cancelled(watch).await;
-    senders.dismiss().await;
+    alarms.node.while_leader(watch).await;
 }
 
 async fn look(
@@ -104,9 +98,9 @@ impl PeerService for Alarms {
             })?;
             // A member that was away would report needs that have ended since.
             self.actors.realm.view(Freshness::AtLeast(index)).await?;
-            let source = self.source.get().and_then(std::sync::Weak::upgrade);
-            let source = source.ok_or_else(|| Error::unavailable("node: stops; ask another"))?;
-            Ok(stored::encode(&source.report().await?)?.into())
+            let node = self.running_node.get().and_then(std::sync::Weak::upgrade);
+            let node = node.ok_or_else(|| Error::unavailable("node: stops; ask another"))?;
+            Ok(stored::encode(&node.need_report().await?)?.into())
         })
     }
 }

@@ -110,7 +110,7 @@ async fn a_series_that_stops_is_silent_and_comes_back_with_any_number() {
 #[tokio::test]
 async fn the_largest_state_fits_the_limits_of_the_manifest() {
     let world = World::new().await;
-    world.alarms.stop().await;
+    world.node.stop(&world.alarms).await;
     let long = |n: usize| n.to_string().repeat(64);
     let (name, reason) = (long(9), Some("€".repeat(REASON_CHARS_MAX)));
     let fields =

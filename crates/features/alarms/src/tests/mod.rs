@@ -6,10 +6,11 @@ mod refusals;
 
 use crate::actors::{self, DESCRIPTION};
 use crate::data::{Condition, Rule};
-use crate::{Alarms, Receivers, operations};
-use althing_operations::{Authority, Caller, Context, Need, Registry, text::encode_base64};
-use althing_protocol::{Error, Hash, Result, SecretKey, sys, v1};
-use althing_realm::{Founding, Freshness, Options, Realm, now_us};
+use crate::{Alarms, Receivers};
+use althing_operations::text::encode_base64;
+use althing_protocol::{Error, Hash, Result, sys, v1};
+use althing_realm::{Freshness, Options, Realm, now_us};
+use althing_test_host::{OWNER as FOUNDER, TestHost, TestNode, key, until};
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use std::{
@@ -17,10 +18,8 @@ use std::{
     sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
-use tempfile::TempDir;
 
 const SERIES: &str = "kitchen/dht22/temperature";
-const FOUNDER: u8 = 1;
 const NODE: u8 = 200;
 
 /// Above -15, below -30, or silent.
@@ -30,18 +29,6 @@ pub(crate) fn rule(for_ms: u64) -> Rule {
         Condition { series, unit, above: Some(-15.0), below: Some(-30.0), silent: true };
     let (name, by) = ("freezer".into(), "me".into());
     Rule { name, condition, for_ms, calm_ms: 60_000, receivers: vec!["mqtt".into()], by }
-}
-
-fn key(n: u8) -> SecretKey {
-    SecretKey::from_seed(&[n; 32])
-}
-
-async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let begun = Instant::now();
-    while !holds().await {
-        assert!(begun.elapsed() < Duration::from_secs(90), "{what}: did not come to pass");
-        tokio::time::sleep(Duration::from_millis(25)).await;
-    }
 }
 
 /// Each webhook exists, but `nowhere`.
@@ -97,28 +84,11 @@ impl Inbox {
     }
 }
 
-struct Grants(Arc<Realm>);
-
-impl Authority for Grants {
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
-        self.0.allow(&caller.key, need)
-    }
-
-    fn submit<'a>(
-        &'a self,
-        _: &'a Caller,
-        all: Vec<v1::Instruction>,
-    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
-        Box::pin(async { self.0.submit_as(&key(FOUNDER), all).await })
-    }
-}
-
 struct World {
+    node: TestNode,
     realm: Arc<Realm>,
     alarms: Arc<Alarms>,
-    registry: Registry,
     inbox: Arc<Inbox>,
-    _dir: TempDir,
 }
 
 impl World {
@@ -130,35 +100,29 @@ impl World {
     }
 
     async fn bare(grants: Vec<v1::Grant>) -> Self {
-        let dir = tempfile::tempdir().unwrap();
         // Compiling the actor takes seconds, so all tests share the result.
-        let compiled = althing_testing::built("guests/alarm").with_file_name("compiled");
-        std::fs::create_dir_all(&compiled).unwrap();
-        std::os::unix::fs::symlink(compiled, dir.path().join("cache")).unwrap();
-        let options = Options {
-            disk_low_water_bytes: 0,
-            guest_instances_max: 16,
-            ..Options::new(dir.path())
+        let adjust = |options: &mut Options| {
+            let compiled = althing_testing::built("guests/alarm").with_file_name("compiled");
+            std::fs::create_dir_all(&compiled).unwrap();
+            if options.dir.exists() {
+                std::os::unix::fs::symlink(compiled, options.dir.join("cache")).unwrap();
+            }
         };
-        let (founder, node) = (key(FOUNDER).public(), key(NODE).public());
-        Realm::create(&options, Founding { name: "test".into(), founder, node, grants }).unwrap();
-        let (realm, inbox) = (Realm::open(options).await.unwrap(), Arc::<Inbox>::default());
-        let (alarms, registry) = Self::start(&realm, &inbox);
-        let world = Self { realm, alarms, registry, inbox, _dir: dir };
+        let node = TestHost { node_key: NODE, adjust, ..TestHost::new(grants) }.node().await;
+        let (realm, inbox) = (Arc::clone(&node.realm), Arc::<Inbox>::default());
+        let world = Self { alarms: Self::start(&node, &inbox), node, realm, inbox };
         world.measure(-18.0).await;
         world
     }
 
-    fn start(realm: &Arc<Realm>, inbox: &Arc<Inbox>) -> (Arc<Alarms>, Registry) {
-        let alarms = Alarms::start(Arc::clone(realm), key(NODE), Arc::<Inbox>::clone(inbox));
-        let all = operations(&alarms).into_iter().chain(realm.operations());
-        (alarms, Registry::new(all.collect()).unwrap())
+    fn start(node: &TestNode, inbox: &Arc<Inbox>) -> Arc<Alarms> {
+        node.add(|context| Alarms::sending_to(context, Arc::<Inbox>::clone(inbox)))
     }
 
     /// As a new leader: it knows only the state.
     async fn restart(&mut self) {
-        self.alarms.stop().await;
-        (self.alarms, self.registry) = Self::start(&self.realm, &self.inbox);
+        self.node.stop(&self.alarms).await;
+        self.alarms = Self::start(&self.node, &self.inbox);
     }
 
     async fn deploy(&self, description: &str) {
@@ -181,15 +145,11 @@ impl World {
     }
 
     async fn call_as(&self, n: u8, operation: &str, input: Value) -> Result<Value> {
-        let caller = Caller { key: key(n).public(), name: "ada".into() };
-        let authority = Arc::new(Grants(Arc::clone(&self.realm)));
-        let context = Context { caller, read: Freshness::Linearizable, authority };
-        self.registry.dispatch(context, operation, input).await
+        self.node.call_as(n, operation, input).await
     }
 
     async fn run(&self, instruction: v1::Instruction) {
-        let outcomes = self.realm.submit_as(&key(FOUNDER), vec![instruction]).await.unwrap();
-        assert!(matches!(outcomes[0].result, Some(v1::outcome::Result::Output(_))), "{outcomes:?}");
+        self.node.submit(instruction).await;
     }
 
     async fn measure(&self, value: f64) {

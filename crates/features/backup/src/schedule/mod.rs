@@ -1,10 +1,13 @@
 //! Backups on a schedule. Each member with a schedule competes for one lease when a backup is due.
 
+mod needs;
 mod run;
 mod status;
 mod time_of_day;
 
-pub use status::{FLAW, Flaw, LastBackup, SCHEDULE, Scheduled, Status, record};
+pub use needs::needs;
+pub(crate) use status::record;
+pub use status::{FLAW, Flaw, LastBackup, SCHEDULE, Scheduled, Status};
 pub use time_of_day::TimeOfDay;
 
 use crate::{
@@ -12,13 +15,16 @@ use crate::{
     archive::{Place, Retention},
     recovery,
 };
-use althing_neighbours::Site;
+use althing_context::{Feature, NeedKinds, Needs, RunningNode, Urgency};
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Result, SYS};
 use althing_realm::Freshness;
+use futures::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
-use std::{sync::Arc, time::Duration};
-use tokio_util::{sync::CancellationToken, task::TaskTracker};
+use std::{
+    sync::{Arc, Weak},
+    time::Duration,
+};
 
 /// The schedule of one node.
 #[derive(Clone, Debug)]
@@ -37,37 +43,19 @@ pub struct Options {
 
 /// Runs the schedule of this node, and tells the status of the realm's backups.
 pub struct Schedule {
-    site: Arc<Site>,
-    backups: Arc<Backups>,
+    /// Takes the backups, also those that a person asks for.
+    pub backups: Arc<Backups>,
+    options: Option<Options>,
     /// The state that the realm has not taken. Without it, the node would take one backup after the other.
     unwritten: Mutex<Option<Scheduled>>,
     recovery_key: recovery::Cache,
-    task: TaskTracker,
-    stopping: CancellationToken,
 }
 
 impl Schedule {
     /// Without `options`, the node only ends the schedule that it had before.
-    pub fn start(site: &Arc<Site>, backups: &Arc<Backups>, options: Option<Options>) -> Arc<Self> {
-        let schedule = Arc::new(Self {
-            site: Arc::clone(site),
-            backups: Arc::clone(backups),
-            unwritten: Mutex::default(),
-            recovery_key: recovery::Cache::default(),
-            task: TaskTracker::new(),
-            stopping: CancellationToken::new(),
-        });
-        if !site.realm.observes() {
-            schedule.task.spawn(run::run(Arc::clone(&schedule), options));
-        }
-        schedule.task.close();
-        schedule
-    }
-
-    /// Tells the work to end, at once. The future waits until the node has given up the lease.
-    pub fn stop(&self) -> impl Future<Output = ()> {
-        self.stopping.cancel();
-        self.task.wait()
+    pub fn new(backups: Arc<Backups>, options: Option<Options>) -> Arc<Self> {
+        let (unwritten, recovery_key) = (Mutex::default(), recovery::Cache::default());
+        Arc::new(Self { backups, options, unwritten, recovery_key })
     }
 
     /// The last good backup and the state of the schedule, whichever node runs it.
@@ -75,11 +63,12 @@ impl Schedule {
     /// # Errors
     /// `unavailable` when the state cannot be as fresh as `read`.
     pub async fn status(&self, read: Freshness) -> Result<Status> {
-        let mut status = self.site.capsules.look(read, |_, view| Status::noted(view)).await?;
-        status.recovery_key = self.recovery_key.get(&self.site).await?.map(|key| key.to_string());
+        let mut status = self.backups.capsules.look(read, |_, view| Status::noted(view)).await?;
+        status.recovery_key =
+            self.recovery_key.get(&self.backups.capsules).await?.map(|key| key.to_string());
         let last_us = status.schedule.as_ref().and_then(|written| written.last_us);
         if let Some(mut own) = self.unwritten().clone().filter(|own| own.last_us >= last_us) {
-            if let (None, Err(error)) = (&own.trouble, status::check_grants(&self.site)) {
+            if let (None, Err(error)) = (&own.trouble, status::check_grants(&self.backups)) {
                 (own.trouble, own.may_pass) = (Some(error.message), false);
             }
             status.schedule = Some(own);
@@ -87,19 +76,43 @@ impl Schedule {
         Ok(status)
     }
 
-    /// The query of the status.
-    pub fn operation(self: &Arc<Self>) -> Operation {
-        Operation::query(
+    fn unwritten(&self) -> MutexGuard<'_, Option<Scheduled>> {
+        self.unwritten.lock()
+    }
+}
+
+impl Feature for Schedule {
+    fn name(&self) -> &'static str {
+        "backups"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        vec![Operation::query(
             api::BACKUP_STATUS,
             "Shows the last good backup of the realm, and the state of the schedule.",
             GrantNeeded::new(SYS, "status"),
             |_: &Nothing| Ok(Need::new(SYS, "status")),
-            with(self, show),
-        )
+            with(&self, show),
+        )]
     }
 
-    fn unwritten(&self) -> MutexGuard<'_, Option<Scheduled>> {
-        self.unwritten.lock()
+    fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
+        let node = &self.backups.node;
+        match self.options.clone() {
+            _ if node.realm.observes() => {}
+            Some(options) => {
+                node.spawn_graceful("the schedule", run::run(Arc::clone(&self), options))
+            }
+            None => node.spawn("ending an earlier schedule", run::withdraw(Arc::clone(&self))),
+        }
+    }
+
+    fn need_kinds(&self) -> NeedKinds {
+        NeedKinds { ids: &["backup-*"], urgency: Urgency::Data, are_found_late: false }
+    }
+
+    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
+        Box::pin(async move { Ok(needs(&self.status(Freshness::Local).await?, now_us)) })
     }
 }
 

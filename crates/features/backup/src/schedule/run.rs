@@ -6,10 +6,8 @@ use crate::{
     archive::{Archive, RETRY_TIME},
 };
 use althing_capsules::Change;
-use althing_neighbours::{
-    lease::{self, Lease},
-    stored,
-};
+use althing_context::lease::{self, Lease, LeaseTerms};
+use althing_outbound::stored;
 use althing_protocol::{Backoff, Error, Kind, Result};
 use althing_realm::{Freshness, blocking, now_us};
 use futures::FutureExt;
@@ -28,46 +26,34 @@ const WAIT_MAX: Duration = Duration::from_secs(60);
 const PAUSE_MIN: Duration = Duration::from_secs(30);
 const PAUSE_MAX: Duration = Duration::from_hours(1);
 
-pub(super) async fn run(schedule: Arc<Schedule>, options: Option<Options>) {
-    let stopping = &schedule.stopping;
-    let Some(options) = options else {
-        stopping.run_until_cancelled(withdraw(&schedule)).await;
-        return;
-    };
+pub(super) async fn run(schedule: Arc<Schedule>, options: Options) {
+    let stopping = schedule.backups.node.stopping();
     let member = Member { schedule: &schedule, options };
     let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
     while let Some(lease) = stopping.run_until_cancelled(member.wait_for_turn()).await {
-        let lost = async {
-            match &lease {
-                Some(lease) => lease.keep().await,
-                None => std::future::pending().await,
-            }
+        let turn = stopping.run_until_cancelled(member.take_turn().boxed());
+        let turn = turn.map(|done| done.unwrap_or(Ok(())));
+        let done = match lease {
+            Some(lease) => lease.hold(turn).await.flatten(),
+            None => turn.await,
         };
-        let done = tokio::select! {
-            biased;
-            () = stopping.cancelled() => Ok(()),
-            error = lost => Err(error),
-            done = member.take_turn().boxed() => done,
-        };
-        if let Some(lease) = lease {
-            lease.release().await;
-        }
         let Err(error) = done else {
             backoff.reset();
             continue;
         };
         tracing::warn!(%error, "the scheduled backup has failed");
+        althing_context::note_error(&error);
         stopping.run_until_cancelled(sleep(backoff.pause().min(member.options.interval))).await;
     }
 }
 
 /// If this node ran the schedule last and has none now, the schedule has ended. Another member may begin it again.
-async fn withdraw(schedule: &Schedule) {
-    let site = &schedule.site;
+pub(super) async fn withdraw(schedule: Arc<Schedule>) {
+    let backups = &schedule.backups;
     let delete = || async {
         let status = schedule.status(Freshness::Linearizable).await?;
-        match status.schedule.is_some_and(|state| state.member == site.realm.me()) {
-            true => commit(site, Change::default().delete(SCHEDULE)).await,
+        match status.schedule.is_some_and(|state| state.member == backups.node.realm.me()) {
+            true => commit(backups, Change::default().delete(SCHEDULE)).await,
             false => Ok(()),
         }
     };
@@ -83,18 +69,19 @@ struct Member<'a> {
 
 impl Member<'_> {
     /// Returns when a backup is due and this node may take it. In a realm without leases, only the leader may.
-    async fn wait_for_turn(&self) -> Option<Lease> {
-        let (site, interval) = (&self.schedule.site, self.options.interval);
+    async fn wait_for_turn(&self) -> Option<Arc<Lease>> {
+        let (backups, interval) = (&self.schedule.backups, self.options.interval);
         loop {
             let wait = match self.time_left(Freshness::Local).await {
                 Ok(Duration::ZERO) if self.has_leases().await => {
                     let ttl = interval.clamp(LEASE_TIME_MIN, LEASE_TIME_MAX);
-                    match Lease::take(site, LEASE, "takes a backup", ttl).await {
+                    let terms = LeaseTerms { name: LEASE.into(), note: "takes a backup", ttl };
+                    match backups.node.take_lease(&terms).await {
                         Ok(lease) => return Some(lease),
                         Err(_) => LOOK,
                     }
                 }
-                Ok(Duration::ZERO) if site.realm.leads() => return None,
+                Ok(Duration::ZERO) if backups.node.realm.leads() => return None,
                 Ok(Duration::ZERO) | Err(_) => LOOK,
                 Ok(left) => left.min(WAIT_MAX),
             };
@@ -103,18 +90,19 @@ impl Member<'_> {
     }
 
     async fn has_leases(&self) -> bool {
-        let site = &self.schedule.site;
-        let is_switched = site.capsules.look(Freshness::Local, |_, view| {
+        let backups = &self.schedule.backups;
+        let is_switched = backups.capsules.look(Freshness::Local, |_, view| {
             Ok(view.semantics().is_ok_and(|number| number > althing_protocol::SEMANTICS_FIRST))
         });
-        is_switched.await == Ok(true) && lease::missing_grant(site, LEASE).is_none()
+        is_switched.await == Ok(true) && lease::missing_grant(&backups.node, LEASE).is_none()
     }
 
     /// The state of the schedule. If the realm has none, or this node's settings have changed, the state is that
     /// of a new schedule, and the realm is told so.
     async fn state(&self, read: Freshness) -> Result<Scheduled> {
         let is_valid = |state: &Scheduled| {
-            state.member != self.schedule.site.realm.me() || *state == self.as_own(state.clone())
+            state.member != self.schedule.backups.node.realm.me()
+                || *state == self.as_own(state.clone())
         };
         if let Some(state) = self.schedule.status(read).await?.schedule.filter(is_valid) {
             return Ok(state);
@@ -134,7 +122,7 @@ impl Member<'_> {
         Scheduled {
             to: self.options.place.to_string(),
             interval_seconds: self.options.interval.as_secs(),
-            member: self.schedule.site.realm.me(),
+            member: self.schedule.backups.node.realm.me(),
             ..state
         }
     }
@@ -169,7 +157,8 @@ impl Member<'_> {
         let Options { place, capsules, retention, interval, .. } = self.options.clone();
         // The need of an overdue backup should name the fault, so a try ends before that.
         let retry_time = RETRY_TIME.min(interval);
-        let archive = Archive::open(&place)?.retrying(retry_time, &self.schedule.stopping);
+        let archive =
+            Archive::open(&place)?.retrying(retry_time, self.schedule.backups.node.stopping());
         let request = Request { place, capsules, secrets: false, scheduled: true, retry_time };
         // First, so that this backup stores damaged data again. The backup itself reports a place that fails.
         let checked = archive.clone();
@@ -196,9 +185,10 @@ impl Member<'_> {
     }
 
     async fn tell(&self, state: Scheduled) {
-        let site = &self.schedule.site;
-        let write =
-            async { commit(site, Change::default().put(SCHEDULE, stored::encode(&state)?)).await };
+        let backups = &self.schedule.backups;
+        let write = async {
+            commit(backups, Change::default().put(SCHEDULE, stored::encode(&state)?)).await
+        };
         let written = write.await;
         if let Err(error) = &written {
             tracing::warn!(%error, "only this node knows the state of the backup schedule");

@@ -1,11 +1,12 @@
 //! The last good backup, a flaw, and the state of the schedule. They are keys of `sys`, so all nodes say the same.
 
+use crate::Backups;
 use crate::{
     archive::{Backup, Place},
     recovery,
 };
 use althing_capsules::Change;
-use althing_neighbours::{Site, stored};
+use althing_outbound::stored;
 use althing_protocol::{Error, Result, v1};
 use althing_realm::{Freshness, View, kv};
 use schemars::JsonSchema;
@@ -143,20 +144,26 @@ impl Scheduled {
 ///
 /// # Errors
 /// `denied`, with the command, if the realm lacks the nodes' grant.
-pub async fn record(site: &Site, place: &Place, backup: &Backup, gaps: &[String]) -> Result<()> {
+pub(crate) async fn record(
+    backups: &Backups,
+    place: &Place,
+    backup: &Backup,
+    gaps: &[String],
+) -> Result<()> {
     let capsules = backup.header.capsules;
-    let before = site.capsules.look(Freshness::Local, |_, view| read::<Flaw>(view, FLAW)).await?;
+    let before =
+        backups.capsules.look(Freshness::Local, |_, view| read::<Flaw>(view, FLAW)).await?;
     // A backup without capsules says nothing about them.
     let replaces = capsules || before.is_none_or(|flaw| !flaw.capsules);
     if let Some(reason) = gaps.last().cloned() {
         let flaw = Flaw { id: backup.id.clone(), to: place.to_string(), capsules, reason };
         let change = Change::default().put(FLAW, stored::encode(&flaw)?);
-        return if replaces { commit(site, change).await } else { Ok(()) };
+        return if replaces { commit(backups, change).await } else { Ok(()) };
     }
     let last = LastBackup {
         id: backup.id.clone(),
         to: place.to_string(),
-        member: site.realm.me(),
+        member: backups.node.realm.me(),
         time_us: backup.header.time_us,
         index: backup.header.index,
         bytes: backup.bytes,
@@ -166,16 +173,17 @@ pub async fn record(site: &Site, place: &Place, backup: &Backup, gaps: &[String]
         recipient: backup.recipient.clone(),
     };
     let change = Change::default().put(LAST, stored::encode(&last)?);
-    commit(site, if replaces { change.delete(FLAW) } else { change }).await
+    commit(backups, if replaces { change.delete(FLAW) } else { change }).await
 }
 
-pub(super) async fn commit(site: &Site, change: Change) -> Result<()> {
-    check_grants(site)?;
-    site.capsules.commit_as_node(change).await
+pub(super) async fn commit(backups: &Backups, change: Change) -> Result<()> {
+    check_grants(backups)?;
+    backups.capsules.commit_as_node(change).await
 }
 
-pub(super) fn check_grants(site: &Site) -> Result<()> {
-    let commands = althing_capsules::missing_grants(&site.realm, &site.node.public());
+pub(super) fn check_grants(backups: &Backups) -> Result<()> {
+    let commands =
+        althing_capsules::missing_grants(&backups.node.realm, &backups.node.key.public());
     if commands.is_empty() {
         return Ok(());
     }

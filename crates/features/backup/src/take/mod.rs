@@ -9,7 +9,9 @@ use crate::{
     recovery, schedule,
     streams::Stream,
 };
-use althing_neighbours::{Neighbours, Site};
+use althing_capsules::Capsules;
+use althing_context::NodeContext;
+use althing_outbound::Outbound;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, Moment, View, blocking, now_us};
 use schemars::JsonSchema;
@@ -29,7 +31,8 @@ const PIPE_BYTES: usize = 64 << 10;
 
 /// Takes the backups of one node.
 pub struct Backups {
-    pub(crate) site: Arc<Site>,
+    pub(crate) node: NodeContext,
+    pub(crate) capsules: Arc<Capsules>,
     pub(crate) heartbeat: Heartbeat,
     /// The data directory.
     dir: PathBuf,
@@ -68,14 +71,16 @@ impl Backups {
     /// `dir` is the node's data directory. A backup on the same disk leaves `reserve_bytes` free.
     /// `webhook` names the credential for the heartbeat, or is empty.
     pub fn new(
-        neighbours: &Arc<Neighbours>,
+        node: NodeContext,
+        capsules: &Arc<Capsules>,
+        outbound: &Arc<Outbound>,
         dir: PathBuf,
         reserve_bytes: u64,
         webhook: &str,
     ) -> Arc<Self> {
-        let heartbeat = Heartbeat { neighbours: Arc::clone(neighbours), webhook: webhook.into() };
+        let heartbeat = Heartbeat { outbound: Arc::clone(outbound), webhook: webhook.into() };
         let turn = Arc::new(Semaphore::new(1));
-        Arc::new(Self { site: Arc::clone(neighbours.site()), heartbeat, dir, reserve_bytes, turn })
+        Arc::new(Self { node, capsules: Arc::clone(capsules), heartbeat, dir, reserve_bytes, turn })
     }
 
     /// Takes a backup, and tells the realm of it. If the future is dropped, the work ends and leaves no backup.
@@ -83,7 +88,7 @@ impl Backups {
     /// # Errors
     /// When the place refuses the backup, or a silent member has a part of the realm.
     pub async fn take(self: &Arc<Self>, request: Request) -> Result<Taken> {
-        let realm = &self.site.realm;
+        let realm = &self.node.realm;
         if realm.observes() {
             return Err(Error::conflict(
                 "backup: an observer takes none; ask a member of the realm",
@@ -96,7 +101,7 @@ impl Backups {
             fresh => fresh.map(|_| true)?,
         };
         // Recent deletions are in no state before this step. A realm that takes no writes needs its backup all the more.
-        if is_fresh && let Err(error) = self.site.capsules.fill_trash(Freshness::Local).await {
+        if is_fresh && let Err(error) = self.capsules.fill_trash(Freshness::Local).await {
             tracing::warn!(%error, "the backup lacks the newest files of the trash");
         }
         let (this, place, stop) =
@@ -116,7 +121,7 @@ impl Backups {
                     .into(),
             );
         }
-        if is_fresh && let Err(error) = schedule::record(&self.site, &place, &backup, &gaps).await {
+        if is_fresh && let Err(error) = schedule::record(self, &place, &backup, &gaps).await {
             warnings.push(format!("the realm has not noted the backup: {}", error.message));
         }
         Ok(Taken { place: place.to_string(), backup, warnings })
@@ -124,7 +129,7 @@ impl Backups {
 
     /// Gives the backup and its gaps. Blocks.
     fn write(&self, work: &Work, is_fresh: bool) -> Result<(Backup, Vec<String>)> {
-        let Site { realm, capsules, .. } = &*self.site;
+        let (realm, capsules) = (&self.node.realm, &self.capsules);
         let archive =
             Archive::open(&work.request.place)?.retrying(work.request.retry_time, &work.stop);
         let moment = realm.moment(work.runtime.clone());
@@ -159,7 +164,7 @@ impl Backups {
 
     fn plan(&self, view: &View, request: &Request) -> Result<Plan> {
         let header = Header {
-            realm: self.site.realm.id().to_string(),
+            realm: self.node.realm.id().to_string(),
             time_us: now_us(),
             index: view.applied().index,
             capsules: request.capsules,
@@ -167,7 +172,7 @@ impl Backups {
         };
         Ok(Plan {
             header,
-            recipient: recovery::of(&self.site.realm, view)?,
+            recipient: recovery::of(&self.node.realm, view)?,
             // The genesis has a random nonce, all members have it, and the realm's id does not give it away.
             secret: blake3::derive_key("althing backup catalog v1", view.genesis()),
             scratch: self.dir.clone(),
@@ -191,7 +196,7 @@ impl Backups {
         for image in here.union(&needed.clone()) {
             let (name, version) = (Stream::Image(*image).to_string(), &image.0[..]);
             if !writer.reuse(&name, version)? {
-                let Ok(Some(bytes)) = self.site.realm.blobs().get(image) else { continue };
+                let Ok(Some(bytes)) = self.node.realm.blobs().get(image) else { continue };
                 writer.add(&name, Some(version), Content::Plain, &bytes[..])?;
             }
             needed.remove(image);

@@ -7,8 +7,8 @@ use crate::{
     record::{decode, encode},
     signer, topic,
 };
-use althing_neighbours::events::{Announcement, KEY};
 use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
+use althing_outbound::events::{Announcement, KEY};
 use althing_protocol::{EXTENSION_ROLE, Error, Result, limits::within, sys};
 use althing_realm::access::{ReadCheck, Visible};
 use schemars::JsonSchema;
@@ -108,8 +108,7 @@ async fn publish(
     let extension = grants.roles(&key).find_map(|role| role.strip_prefix(EXTENSION_ROLE));
     let publisher = extension.map_or_else(|| format!("key:{key}"), signer::writer);
     let put = sys::put(KEY, Announcement { topic, publisher, payload }.encode()?);
-    let outcome =
-        realm.submit_as(&extensions.site.node, vec![put]).await?.pop().unwrap_or_default();
+    let outcome = realm.submit_as(&extensions.node.key, vec![put]).await?.pop().unwrap_or_default();
     let logged = EventLogged { index: outcome.index };
     outcome.into_output().map(|_| logged)
 }

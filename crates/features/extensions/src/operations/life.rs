@@ -6,8 +6,8 @@ use crate::{
     peer_service::Question,
     record::{Progress, Record, Version},
 };
-use althing_neighbours::credentials;
 use althing_operations::{Freshness, Nothing, Operation};
+use althing_outbound::credentials;
 use althing_protocol::{Error, Kind, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -131,7 +131,8 @@ async fn activate(owner: Owner, input: ActivateInput) -> Result<Extension> {
     new.activate(staged);
     new.set(settings)?;
     // A task, because a client that hangs up must not leave the new grants with the old version.
-    let (tasks, stopping) = (edit.extensions.tasks.clone(), edit.extensions.stopping.clone());
+    let (tasks, stopping) =
+        (edit.extensions.node.tracker().clone(), edit.extensions.node.stopping().clone());
     let upgrade = async move { edit.upgrade(new, &grants).await };
     let ended =
         tasks.spawn(stopping.run_until_cancelled_owned(Box::pin(upgrade))).await.ok().flatten();
@@ -204,7 +205,7 @@ async fn remove(owner: Owner, NameInput { name }: NameInput) -> Result<Nothing> 
     // The grants go first, so an instance that is still ending can add no job and no credential.
     edit.retire().await?;
     edit.extensions.cancel_jobs(&edit.context, &name).await?;
-    credentials::remove_of(&edit.extensions.site, &name).await?;
+    credentials::remove_of(&edit.extensions.capsules, &name).await?;
     // The record goes last. If a step fails, the owner can repeat the command.
     edit.write(&Record::default()).await.map(|()| Nothing {})
 }

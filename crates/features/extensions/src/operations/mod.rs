@@ -22,7 +22,7 @@ use serde_json::Value;
 use std::sync::Arc;
 
 /// All operations of this crate.
-pub fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
+pub(crate) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     let lists = [
         look::operations,
         stage::operations,

@@ -80,7 +80,7 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
         let realm = extensions.realm();
         realm.check_switched(family, &realm.view(Freshness::Linearizable).await?).await?;
     }
-    let asked = permit::resolve(&manifest, extensions.node()?.registry())?;
+    let asked = permit::resolve(&manifest, extensions.running_node()?.registry())?;
     let turn = extensions.turn_to_compile().await?;
     let bytes = collect("component", capsules.received_bytes(&received), IMAGE_BYTES_MAX).await?;
     let (image, bytes) = blocking(move || Ok((Hash::of(&bytes), bytes))).await?;

@@ -5,11 +5,11 @@
 use super::{Permit, lacks};
 use crate::{Request, fence::NODE, topic};
 use althing_capsules::path;
-use althing_neighbours::{
+use althing_operations::Descriptor;
+use althing_outbound::{
     credentials,
     http::place::{self, Allowed, PRIVATE},
 };
-use althing_operations::Descriptor;
 use althing_protocol::{Error, Result, SYS};
 use std::{
     collections::{BTreeMap, BTreeSet},

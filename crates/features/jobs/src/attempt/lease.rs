@@ -4,7 +4,7 @@
 //! is later. So the worker gives up first, unless the log's clock jumps ahead.
 
 use super::Attempt;
-use crate::uptime;
+use althing_operations::uptime;
 use althing_protocol::{Error, Kind, Result, jobs, v1};
 use std::time::Duration;
 use tokio::time::sleep;

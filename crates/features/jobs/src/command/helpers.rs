@@ -6,7 +6,8 @@
 //!
 //! The *launcher* takes the limits upon itself and becomes the command. So the limits spare the warden.
 
-use crate::{descendants, uptime};
+use crate::descendants;
+use althing_operations::uptime;
 use rustix::process::{
     Pid, Resource, Rlimit, Signal, WaitOptions, getrlimit, set_parent_process_death_signal,
     setrlimit, setsid, wait,

@@ -9,11 +9,11 @@ use crate::{
     source::{CERTIFICATES_BYTES_MAX, Source, check_text},
     status::Fault,
 };
-use althing_neighbours::{
-    Site,
+use althing_operations::text::{encode_base64, shell_word};
+use althing_outbound::{
+    Outbound,
     credentials::{self, Receiver, Secret},
 };
-use althing_operations::text::{encode_base64, shell_word};
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::blocking;
 use futures::FutureExt;
@@ -37,11 +37,12 @@ struct Offers {
 
 /// If a guard has `checked` addresses, the node connects to these, and does not look the name up again.
 pub(crate) async fn open(
-    site: &Arc<Site>,
+    outbound: &Arc<Outbound>,
     source: &Source,
     checked: Option<&[SocketAddr]>,
 ) -> Result<Session, Fault> {
-    let secret = credentials::secret_for(site, &source.credential, &source.address).boxed().await;
+    let secret =
+        credentials::secret_for(outbound, &source.credential, &source.address).boxed().await;
     let secret =
         secret.map_err(|error| Fault { needs_login: error.kind != Kind::Unavailable, error })?;
     let user =

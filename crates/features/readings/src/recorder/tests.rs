@@ -6,44 +6,32 @@ use crate::measurement::Quality;
 use crate::run::Point;
 use crate::series::DAY_US;
 use crate::{Feed, missing_grants, operations, run};
-use althing_operations::{Authority, Caller, Context, Need, Registry};
 use althing_protocol::{Kind, sys, v1};
-use althing_realm::{Founding, Options};
-use futures::future::BoxFuture;
+use althing_test_host::{OWNER, TestHost, TestNode};
 use serde_json::{Value, json};
-use tempfile::TempDir;
+
+pub(crate) use althing_test_host::key;
 
 const SECOND_US: u64 = 1_000_000;
 
 pub(crate) struct World {
-    dir: TempDir,
+    node: TestNode,
     pub(crate) realm: Arc<Realm>,
-}
-
-pub(crate) fn key(n: u8) -> SecretKey {
-    SecretKey::from_seed(&[n; 32])
-}
-
-fn options(dir: &TempDir) -> Options {
-    Options { disk_low_water_bytes: 0, ..Options::new(dir.path().join("realm")) }
 }
 
 impl World {
     pub(crate) async fn new(grants: Vec<v1::Grant>) -> Self {
-        let dir = tempfile::tempdir().unwrap();
-        let (founder, node) = (key(1).public(), key(200).public());
-        let founding = Founding { name: "test".into(), founder, node, grants };
-        Realm::create(&options(&dir), founding).unwrap();
-        let realm = Realm::open(options(&dir)).await.unwrap();
-        Self { dir, realm }
+        Self::of(TestHost { node_key: 200, ..TestHost::new(grants) }.node().await)
+    }
+
+    fn of(node: TestNode) -> Self {
+        node.offer(&node.realm, operations);
+        Self { realm: Arc::clone(&node.realm), node }
     }
 
     async fn reopen(self) -> Self {
-        self.realm.shutdown().await.unwrap();
-        let Self { dir, realm } = self;
-        drop(realm);
-        let realm = Realm::open(options(&dir)).await.unwrap();
-        Self { dir, realm }
+        drop(self.realm);
+        Self::of(self.node.reopen().await)
     }
 
     pub(crate) fn recorder(&self, name: &str) -> Recorder {
@@ -51,11 +39,7 @@ impl World {
     }
 
     pub(crate) async fn call(&self, operation: &str, input: Value) -> Result<Value> {
-        let registry = Registry::new(operations(&self.realm)).unwrap();
-        let caller = Caller { key: key(1).public(), name: "founder".into() };
-        let authority = Arc::new(Founder(Arc::clone(&self.realm)));
-        let context = Context { caller, read: Freshness::Local, authority };
-        registry.dispatch(context, operation, input).await
+        self.node.call_as(OWNER, operation, input).await
     }
 
     /// The keys below `prefix`.
@@ -68,22 +52,6 @@ impl World {
         })
         .unwrap();
         keys
-    }
-}
-
-struct Founder(Arc<Realm>);
-
-impl Authority for Founder {
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
-        self.0.allow(&caller.key, need)
-    }
-
-    fn submit<'a>(
-        &'a self,
-        _: &'a Caller,
-        instructions: Vec<v1::Instruction>,
-    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
-        Box::pin(async move { self.0.submit_as(&key(1), instructions).await })
     }
 }
 

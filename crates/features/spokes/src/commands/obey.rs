@@ -96,6 +96,7 @@ pub(crate) async fn sweep(store: CommandStore) {
             && let Err(error) = async { store.sweep(store.realm.grants()?.1).await }.await
         {
             tracing::debug!(%error, "old commands stay for now");
+            althing_context::note_error(&error);
         }
     }
 }

@@ -33,7 +33,7 @@ async fn a_member_obeys_once_and_drops_what_is_late() {
     let id = send(&node, "led", json!({"node": "hall", "index": 8})).await;
     assert_eq!(result(&node, "hall", "led/8", id).await["reason"], "the row has\u{fffd}8 LEDs");
 
-    node.stop().await;
+    node.node.stop().await;
     let late = send(&node, "beep", json!({"node": "hall", "within_ms": 1})).await;
     let replaced = send(&node, "fan", json!({"node": "hall", "speed": 1})).await;
     let last = send(&node, "fan", json!({"node": "hall", "within_ms": 600_000})).await;
@@ -128,7 +128,7 @@ async fn a_grant_reaches_one_device_and_bad_input_is_named() {
 async fn commands_that_nobody_fetches_end_and_old_records_are_deleted() {
     let hub = Machine::new(HUB).await;
     let node = hub.start(Role::Hub, "hall");
-    node.stop().await;
+    node.node.stop().await;
     hub.submit(sys::put("/commands/mine/fan", "the owner's own data")).await;
     for index in 0..40 {
         send(&node, "led", json!({"node": "gone", "index": index})).await;

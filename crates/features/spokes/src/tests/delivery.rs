@@ -71,7 +71,7 @@ async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_g
 
     line.plug(None);
     until_state(&at_spoke, LinkState::Away).await;
-    tokio::join!(at_hub.stop(), at_spoke.stop());
+    tokio::join!(at_hub.node.stop(), at_spoke.node.stop());
     fill(&spoke, begun_us, 3, 2).await;
     let recorder = Recorder::open(Arc::clone(&spoke.realm), key(SPOKE), "shed".into());
     let measured = Measurement {
@@ -101,7 +101,7 @@ async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_g
     until_same(&at_hub, &at_spoke).await;
 
     // The hub deletes old history while the spoke is away.
-    at_spoke.stop().await;
+    at_spoke.node.stop().await;
     let raw = async || {
         let view = anew.realm.view(Freshness::Linearizable).await.unwrap();
         let prefix = "/readings-history/shed/p/s0/raw/";
@@ -136,7 +136,7 @@ async fn another_hub_at_the_same_address_gets_nothing() {
     let line = Line::to(&hub.start(Role::Hub, "hall")).await;
     let at_spoke = spoke.start_spoke(&line);
     until_state(&at_spoke, LinkState::Delivered).await;
-    at_spoke.stop().await;
+    at_spoke.node.stop().await;
     let at_other = other.start(Role::Hub, "hall");
     line.plug(Some(&at_other));
     let link = until_state(&spoke.start_spoke(&line), LinkState::Refused).await;

@@ -176,7 +176,7 @@ fn repeat<P: Send + Sync + 'static, F: Future<Output = Result<()>> + Send>(
     round: impl Fn(Arc<P>) -> F + Send + 'static,
 ) {
     let this = Arc::clone(part);
-    tasks.detach(async move {
+    tasks.0.spawn(work, async move {
         let mut backoff = 1;
         loop {
             sleep(pause * backoff).await;
@@ -184,6 +184,7 @@ fn repeat<P: Send + Sync + 'static, F: Future<Output = Result<()>> + Send>(
                 backoff = 1;
                 continue;
             };
+            althing_context::note_error(&error);
             // An election fails a round or two. A fault that lasts is told once.
             if backoff == 8 {
                 let reason = error.message;

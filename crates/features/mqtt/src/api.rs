@@ -1,0 +1,20 @@
+//! The operations on the broker, with their inputs and outputs.
+
+pub use crate::{
+    Status,
+    operations::{AddInput, OffInput, RemoveInput, SetInput},
+};
+pub use althing_capsules::Concluded;
+
+use althing_operations::{Nothing, Op};
+
+/// Shows the broker, the inputs and the connection.
+pub const MQTT_SHOW: Op<Nothing, Status> = Op::new("query:mqtt.show.v1");
+/// Names the broker.
+pub const MQTT_SET: Op<SetInput, Concluded> = Op::new("action:mqtt.set.v1");
+/// Forgets the broker.
+pub const MQTT_OFF: Op<OffInput, Concluded> = Op::new("action:mqtt.off.v1");
+/// Makes a topic a series.
+pub const MQTT_ADD: Op<AddInput, Concluded> = Op::new("action:mqtt.add.v1");
+/// Removes an input.
+pub const MQTT_REMOVE: Op<RemoveInput, Concluded> = Op::new("action:mqtt.remove.v1");

@@ -1,0 +1,243 @@
+//! One connection to the broker, and its failures in words.
+
+use crate::Mqtt;
+use crate::{Address, Broker, Trouble, settings::Settings, topic::check_topic};
+use althing_outbound::credentials;
+use althing_protocol::{Error, Result};
+use althing_realm::blocking;
+use rumqttc::{
+    AsyncClient, ConnectReturnCode, ConnectionError, Event, EventLoop, LastWill, MqttOptions,
+    NetworkOptions, Packet, Publish, PublishOptions, QoS, StateError, SubscribeNoticeError,
+    Transport, mqttbytes,
+};
+use serde_json::Value;
+use std::{io::ErrorKind, time::Duration};
+use tokio::time::timeout;
+
+/// For the connection, and for the acknowledgements of one window.
+const ANSWER_WAIT: Duration = Duration::from_secs(10);
+/// After one and a half times this silence, the broker publishes the last will.
+const KEEP_ALIVE_S: u16 = 20;
+/// Messages that may wait for their acknowledgement.
+const WINDOW_MESSAGES: usize = 32;
+/// A client cannot skip a packet, so a larger packet ends the connection.
+const PACKET_BYTES_MAX: usize = 1 << 20;
+/// Packets that the library reads before it hands out the first.
+const READ_PACKETS_MAX: usize = 8;
+
+pub(crate) struct Message {
+    pub(crate) topic: String,
+    pub(crate) payload: String,
+}
+
+/// The sending half. Nothing moves unless somebody waits for [`Receiver::next`].
+pub(crate) struct Sender(AsyncClient);
+
+/// The receiving half. If it is dropped, the connection ends, and the broker publishes the last will.
+pub(crate) struct Receiver(Box<EventLoop>);
+
+/// Connects and logs in as the client `id`. The broker drops an earlier client with that id.
+pub(crate) async fn open(
+    mqtt: &Mqtt,
+    broker: &Broker,
+    id: &str,
+    will: Option<Message>,
+) -> Result<(Sender, Receiver), Trouble> {
+    let mut options = Box::pin(options(mqtt, broker, id)).await?;
+    if let Some(Message { topic, payload }) = will {
+        options.set_last_will(LastWill::new(topic, payload, QoS::AtLeastOnce, true));
+    }
+    let built = AsyncClient::builder(options).capacity(WINDOW_MESSAGES).try_build();
+    let (client, mut events) = built.map_err(|error| Error::internal(error.to_string()))?;
+    let mut network = NetworkOptions::new();
+    network.set_tcp_nodelay(true);
+    network.set_connection_timeout(ANSWER_WAIT.as_secs());
+    events.set_network_options(network);
+    let mut receiver = Receiver(Box::new(events));
+    // The first event is the broker's answer to the login.
+    in_time(receiver.event()).await?;
+    Ok((Sender(client), receiver))
+}
+
+async fn options(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<MqttOptions> {
+    let address: Address = broker.address.parse()?;
+    let mut options = MqttOptions::new(id, (address.host.clone(), address.port));
+    options.set_keep_alive(KEEP_ALIVE_S).set_read_batch_size(READ_PACKETS_MAX);
+    options.set_max_packet_size(PACKET_BYTES_MAX, PACKET_BYTES_MAX);
+    match (&broker.user, &broker.credential) {
+        (Some(user), Some(name)) => {
+            options.set_credentials(
+                user,
+                credentials::password(&mqtt.capsules, name, &address).await?,
+            );
+        }
+        (Some(user), None) => _ = options.set_username(user),
+        (None, _) => {}
+    }
+    if address.is_secure {
+        let ca = broker.ca.clone();
+        options.set_transport(blocking(move || tls(ca)).await?);
+    }
+    Ok(options)
+}
+
+fn tls(ca: Option<String>) -> Result<Transport> {
+    match ca {
+        Some(pem) => Ok(Transport::tls(pem.into_bytes(), None, None)),
+        None => Transport::try_tls_with_default_config().map_err(|error| {
+            Error::invalid(format!(
+                "certificates of the machine: {error}; name the issuer with --ca"
+            ))
+        }),
+    }
+}
+
+impl Sender {
+    /// Returns when the broker has acknowledged all `messages`.
+    pub(crate) async fn send(&self, messages: &[Message], retain: bool) -> Result<(), Trouble> {
+        let options = PublishOptions::at_least_once().retain(retain);
+        for window in messages.chunks(WINDOW_MESSAGES) {
+            in_time(async {
+                let mut notices = Vec::new();
+                for Message { topic, payload } in window {
+                    let sent = self.0.publish_tracked(topic, payload.as_str(), options).await;
+                    notices.push(sent.map_err(broken)?);
+                }
+                for notice in notices {
+                    notice.wait_completion_async().await.map_err(broken)?;
+                }
+                Ok(())
+            })
+            .await?;
+        }
+        Ok(())
+    }
+
+    /// Gives whether the broker allows the subscription.
+    pub(crate) async fn subscribe(&self, filter: &str) -> Result<bool, Trouble> {
+        in_time(async {
+            let notice = self.0.subscribe_tracked(filter, QoS::AtMostOnce).await.map_err(broken)?;
+            match notice.wait_completion_async().await {
+                Err(SubscribeNoticeError::V4SubAckFailure(_)) => Ok(false),
+                answered => answered.map(|()| true).map_err(broken),
+            }
+        })
+        .await
+    }
+
+    pub(crate) async fn unsubscribe(&self, filter: &str) -> Result<(), Trouble> {
+        in_time(async {
+            let notice = self.0.unsubscribe_tracked(filter).await.map_err(broken)?;
+            notice.wait_completion_async().await.map_err(broken)
+        })
+        .await
+    }
+}
+
+impl Receiver {
+    /// Keeps the connection going until a message comes.
+    pub(crate) async fn next(&mut self) -> Result<Publish, Trouble> {
+        loop {
+            if let Event::Incoming(Packet::Publish(message)) = self.event().await? {
+                return Ok(message);
+            }
+        }
+    }
+
+    async fn event(&mut self) -> Result<Event, Trouble> {
+        // A flood must leave time for the sending half and the lease, which run in the same task.
+        tokio::task::yield_now().await;
+        Box::pin(self.0.poll()).await.map_err(|error| in_words(&error))
+    }
+}
+
+async fn in_time<T>(step: impl Future<Output = Result<T, Trouble>>) -> Result<T, Trouble> {
+    timeout(ANSWER_WAIT, step).await.map_err(|_| silent())?
+}
+
+const LOOK: &str =
+    "Look whether the broker runs, and whether each member reaches it at this address.";
+
+fn silent() -> Trouble {
+    Trouble::passing(
+        format!("The broker has not answered within {} s.", ANSWER_WAIT.as_secs()),
+        LOOK,
+    )
+}
+
+fn closed() -> Trouble {
+    let remedy = "Read the broker's log. If its port wants TLS, write mqtts://.";
+    Trouble::passing("The broker has closed the connection.", remedy)
+}
+
+fn broken(error: impl std::fmt::Display) -> Trouble {
+    Trouble::passing(format!("The connection has failed: {error}."), LOOK)
+}
+
+fn in_words(error: &ConnectionError) -> Trouble {
+    use ConnectReturnCode::{BadUserNamePassword, NotAuthorized};
+    use ConnectionError::{
+        ConnectionRefused, FlushTimeout, Io, MqttState, NetworkTimeout, NotConnAck, Tls,
+    };
+    match error {
+        ConnectionRefused(BadUserNamePassword | NotAuthorized) => Trouble::lasting(
+            "The broker refuses the user or the password.",
+            "Check --user of `althing mqtt set`, and store the right password with `althing credentials store`.",
+        ),
+        ConnectionRefused(code) => Trouble::passing(
+            format!("The broker refuses the connection ({code:?})."),
+            "Read the broker's log.",
+        ),
+        Tls(error) => Trouble::passing(
+            format!("TLS has failed: {error}."),
+            "Check that the port speaks TLS, and that its certificate names this host. If you made the \
+             certificate yourself, name its issuer with --ca.",
+        ),
+        MqttState(StateError::Deserialization(mqttbytes::Error::PayloadSizeLimitExceeded(
+            bytes,
+        ))) => Trouble::lasting(
+            format!(
+                "The broker has sent a message of {bytes} bytes; the limit is {PACKET_BYTES_MAX}."
+            ),
+            "Remove the input with such messages.",
+        ),
+        NetworkTimeout | FlushTimeout | MqttState(StateError::AwaitPingResp) => silent(),
+        Io(error) | MqttState(StateError::Deserialization(mqttbytes::Error::Io(error))) => {
+            if error.kind() == ErrorKind::ConnectionReset { closed() } else { broken(error) }
+        }
+        MqttState(StateError::ConnectionAborted) => closed(),
+        // The library's words would repeat the whole packet.
+        NotConnAck(_) | MqttState(StateError::Deserialization(_)) => Trouble::passing(
+            "The answer is not MQTT.",
+            "Check the port. If it wants TLS, write mqtts://.",
+        ),
+        other => broken(other),
+    }
+}
+
+/// Publishes one message below the base topic, over a connection of its own.
+pub(crate) async fn publish(mqtt: &Mqtt, topic: &str, body: &Value) -> Result<()> {
+    check_topic(topic)?;
+    let Settings { broker, .. } = Settings::now(mqtt).await?;
+    let message =
+        [Message { topic: format!("{}/{topic}", broker.topic), payload: body.to_string() }];
+    let published = async {
+        let id = format!("althing{:016x}", rand::random::<u64>());
+        let (sender, mut receiver) = open(mqtt, &broker, &id, None).await?;
+        let sending = async {
+            sender.send(&message, false).await?;
+            let _ = sender.0.disconnect().await;
+            Ok(())
+        };
+        // The connection ends with the farewell, or with a failure, which also ends `sending`.
+        let ending = async move { timeout(ANSWER_WAIT, receiver.next()).await };
+        match tokio::join!(sending, ending) {
+            (Err(_), Ok(Err(trouble))) => Err(trouble),
+            (Err(_), _) => Err(silent()),
+            (sent, _) => sent,
+        }
+    };
+    published.await.map_err(|Trouble { reason, remedy, .. }| {
+        Error::unavailable(format!("broker {}: {reason} {remedy}", broker.address))
+    })
+}

@@ -1,0 +1,124 @@
+//! The life of a member towards the broker: it waits for the lease, talks, and gives the lease up.
+
+use crate::Mqtt;
+use crate::{
+    Trouble,
+    inbox::Inbox,
+    session,
+    settings::Settings,
+    status::{self, LEASE, REPORT, Report},
+};
+use althing_context::lease::{Lease, LeaseTerms};
+use althing_outbound::stored;
+use althing_protocol::{Backoff, Result};
+use althing_realm::{Freshness, now_us};
+use futures::FutureExt as _;
+use std::{
+    convert::Infallible,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::{sync::watch, time::sleep};
+
+/// Between two looks at the settings, and between two reports.
+const LOOK: Duration = Duration::from_millis(500);
+/// The pause after a failure doubles, from the first of these times to the second.
+const PAUSE_MIN: Duration = Duration::from_millis(500);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+pub(crate) async fn run(mqtt: Arc<Mqtt>) {
+    let mqtt = &mqtt;
+    let work = |lease: Arc<Lease>, settings| async move { hold(mqtt, &lease, settings).await };
+    mqtt.node.while_leased(mqtt.node.stopping(), || terms(mqtt), work).await;
+}
+
+/// None unless a broker is set. `status` tells people why no node gets the lease.
+async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
+    let Some(settings) = read(mqtt).await? else { return Ok(None) };
+    let view = mqtt.node.realm.view(Freshness::Local).await?;
+    if status::obstacle(mqtt, &view).await.is_some() {
+        return Ok(None);
+    }
+    let ttl = Duration::from_secs(settings.broker.lease_s.into());
+    let terms = LeaseTerms { name: LEASE.into(), note: "the connection to the MQTT broker", ttl };
+    Ok(Some((terms, settings)))
+}
+
+async fn read(mqtt: &Mqtt) -> Result<Option<Settings>> {
+    mqtt.capsules.look(Freshness::Local, |_, view| Settings::read(view)).await
+}
+
+/// Returns when the settings ask for another lease, or for none.
+async fn hold(mqtt: &Mqtt, lease: &Lease, first: Settings) {
+    let (changes, settings) = watch::channel(first);
+    let (reports, reported) = watch::channel(None);
+    let inbox = Inbox::default();
+    tokio::select! {
+        () = follow(mqtt, lease, &changes) => {}
+        never = talk(mqtt, &settings, &inbox, &reports).boxed() => match never {},
+        never = inbox.record(mqtt, &settings).boxed() => match never {},
+        never = write_reports(lease, reported) => match never {},
+    }
+}
+
+async fn follow(mqtt: &Mqtt, lease: &Lease, changes: &watch::Sender<Settings>) {
+    let mut applied = mqtt.node.realm.applied();
+    while let Ok(Some(settings)) = read(mqtt).await {
+        if lease.ttl != Duration::from_secs(settings.broker.lease_s.into()) {
+            return;
+        }
+        changes.send_replace(settings);
+        sleep(LOOK).await;
+        let _ = applied.changed().await;
+    }
+}
+
+/// Keeps a connection to the broker that the settings name.
+async fn talk(
+    mqtt: &Mqtt,
+    settings: &watch::Receiver<Settings>,
+    inbox: &Inbox,
+    reports: &watch::Sender<Option<Report>>,
+) -> Infallible {
+    loop {
+        let (mut later, revision) = (settings.clone(), settings.borrow().revision);
+        let tell = |is_connected: bool, trouble: Option<Trouble>| {
+            let report = Report {
+                member: mqtt.node.realm.me(),
+                revision,
+                is_connected,
+                trouble,
+                since_us: now_us(),
+            };
+            reports.send_if_modified(|last| report.replace(last));
+        };
+        let changed = async { drop(later.wait_for(|now| now.revision != revision).await) };
+        let tries = async {
+            let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
+            loop {
+                let begun = Instant::now();
+                let Err(trouble) =
+                    session::run(mqtt, settings, inbox, |rest| tell(true, rest)).await;
+                tell(false, Some(trouble));
+                sleep(backoff.pause_after(begun.elapsed())).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            () = changed => {}
+            () = tries => {}
+        }
+    }
+}
+
+/// Writes each new report into the realm, where all nodes see it.
+async fn write_reports(lease: &Lease, mut reported: watch::Receiver<Option<Report>>) -> Infallible {
+    loop {
+        let _ = reported.changed().await;
+        let value = stored::encode(&*reported.borrow_and_update());
+        if async { lease.put(REPORT, value?).await }.await.is_err() {
+            reported.mark_changed();
+        }
+        sleep(LOOK).await;
+    }
+}

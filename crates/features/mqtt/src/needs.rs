@@ -1,0 +1,48 @@
+//! A connection to the MQTT broker that needs a person.
+
+use crate::{State, Status};
+use althing_context::{Need, Needs};
+
+pub(crate) const ID: &str = "mqtt";
+/// A broker that restarts is back within this time.
+const OUTAGE_US_MAX: u64 = 60_000_000;
+
+pub(crate) fn all(status: &Status, now_us: u64) -> Needs {
+    let pending = Vec::from_iter(status.trouble.as_ref().map(|_| ID.to_owned()));
+    Needs { present: Vec::from_iter(need(status, now_us)), pending }
+}
+
+fn need(status: &Status, now_us: u64) -> Option<Need> {
+    let trouble = status.trouble.clone()?;
+    let lasts = status.since_us.is_some_and(|us| now_us.saturating_sub(us) >= OUTAGE_US_MAX);
+    let title = match status.state {
+        State::Connected => "MQTT works only in part",
+        _ => "The MQTT broker gets no readings",
+    };
+    (lasts || !trouble.may_pass).then(|| Need {
+        id: ID.into(),
+        title: title.into(),
+        reason: trouble.reason,
+        since_us: status.since_us,
+        remedy: trouble.remedy,
+        command: trouble.command.or(Some("althing mqtt".into())),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Trouble;
+
+    #[test]
+    fn a_short_outage_needs_nobody() {
+        let failing = |may_pass| {
+            let trouble = Trouble { reason: "".into(), remedy: "".into(), command: None, may_pass };
+            let (state, since_us) = (State::Failing, Some(0));
+            Status { state, since_us, trouble: Some(trouble), ..Status::default() }
+        };
+        assert!(need(&failing(true), OUTAGE_US_MAX - 1).is_none());
+        assert!(need(&failing(true), OUTAGE_US_MAX).is_some());
+        assert!(need(&failing(false), 0).is_some());
+    }
+}

@@ -1,0 +1,194 @@
+//! Sets the broker and the inputs, and shows their state.
+
+use crate::Mqtt;
+use crate::{
+    Address, Broker, Input, Status, api, input,
+    settings::{BROKER, Settings},
+    status,
+};
+use althing_capsules::{Change, Concluded, write_need};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
+use althing_outbound::{
+    credentials,
+    stored::{self, delete_need, quoted},
+};
+use althing_protocol::{Error, Result, SYS};
+use althing_realm::{Freshness, kv};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+
+/// The holder renews three times in this time: 2,880 entries a day.
+const LEASE_S: u32 = 90;
+/// Sensors on batteries are often silent for most of an hour.
+const INTERVAL_S: u32 = 3_600;
+
+pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            api::MQTT_SHOW,
+            "Shows the MQTT broker of the realm, the inputs, and the state of the connection.",
+            GrantNeeded::new(SYS, "list at /.althing/mqtt"),
+            |_: &Nothing| Ok(Need::new(SYS, "list").at("/.althing/mqtt")),
+            with(mqtt, show),
+        ),
+        Operation::local_action(
+            api::MQTT_SET,
+            "Names the MQTT broker that gets all readings of the realm. Replaces all earlier settings.",
+            GrantNeeded::new(SYS, "put at /.althing/mqtt/broker"),
+            |input: &SetInput| Ok(write_need(BROKER, input.sign)),
+            with(mqtt, set),
+        )
+        .example(json!({"address": "mqtt://127.0.0.1:1883"})),
+        Operation::local_action(
+            api::MQTT_OFF,
+            "Ends the connection to the MQTT broker, and forgets the broker. The inputs stay.",
+            GrantNeeded::new(SYS, "delete at /.althing/mqtt/broker"),
+            |input: &OffInput| Ok(delete_need(BROKER, input.sign)),
+            with(mqtt, off),
+        ),
+        Operation::local_action(
+            api::MQTT_ADD,
+            "Makes the messages of a topic the series mqtt-in/DEVICE/NAME. Replaces an input of that name.",
+            GrantNeeded::new(SYS, "put at /.althing/mqtt/inputs/NAME"),
+            |input: &AddInput| Ok(write_need(&input::key(input::short(&input.name))?, input.sign)),
+            with(mqtt, add),
+        )
+        .example(json!({"name": "freezer/temperature", "topic": "zigbee2mqtt/freezer", "field": "temperature"})),
+        Operation::local_action(
+            api::MQTT_REMOVE,
+            "Removes an input. The history of its series stays.",
+            GrantNeeded::new(SYS, "delete at /.althing/mqtt/inputs/NAME"),
+            |input: &RemoveInput| Ok(delete_need(&input::key(input::short(&input.name))?, input.sign)),
+            with(mqtt, remove),
+        )
+        .example(json!({"name": "freezer/temperature"})),
+    ]
+}
+
+/// A broker.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SetInput {
+    /// `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS.
+    pub address: String,
+    /// The name of the user at the broker.
+    pub user: Option<String>,
+    /// The credential with the user's password. It must be stored for `address`.
+    pub credential: Option<String>,
+    /// The certificates of the issuers to trust, in PEM. Default: those of each machine.
+    pub ca: Option<String>,
+    /// The base topic. Default: `althing/` and the first eight digits of the realm's id.
+    pub topic: Option<String>,
+    /// The topic below which Home Assistant looks for sensors. Default: `homeassistant`.
+    pub discovery: Option<String>,
+    /// If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90.
+    pub lease_s: Option<u32>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+/// The signer of the change.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OffInput {
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+/// A topic, and the series that it becomes.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AddInput {
+    /// `DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`.
+    pub name: String,
+    /// One topic, without wildcards.
+    pub topic: String,
+    /// If the messages are JSON: the field with the value. Dots lead into objects and arrays.
+    pub field: Option<String>,
+    /// The unit of the values.
+    #[serde(default)]
+    pub unit: String,
+    /// The time between two messages, in seconds. Default: 3600.
+    pub interval_s: Option<u32>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+/// An input.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RemoveInput {
+    /// `DEVICE/NAME`.
+    pub name: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+async fn show(mqtt: Arc<Mqtt>, context: Context, _: Nothing) -> Result<Status> {
+    status::read(&mqtt, context.read).await
+}
+
+async fn set(mqtt: Arc<Mqtt>, context: Context, input: SetInput) -> Result<Concluded> {
+    let SetInput { address, user, credential, ca, topic, discovery, lease_s, sign } = input;
+    let address: Address = address.parse()?;
+    let broker = Broker {
+        address: address.to_string(),
+        user,
+        credential,
+        ca,
+        // Two realms at one broker must not share the topic of their last wills.
+        topic: topic.unwrap_or_else(|| format!("althing/{:.8}", mqtt.node.realm.id().to_string())),
+        discovery: discovery.unwrap_or_else(|| "homeassistant".into()),
+        lease_s: lease_s.unwrap_or(LEASE_S),
+    };
+    broker.check()?;
+    if let Some(name) = &broker.credential {
+        credentials::password(&mqtt.capsules, name, &address).await?;
+    }
+    let inputs = mqtt.capsules.look(Freshness::Linearizable, |_, view| input::read(view)).await?;
+    inputs.iter().try_for_each(|(name, input)| check_is_no_loop(&broker, name, input))?;
+    let change = Change::default().put(BROKER, stored::encode(&broker)?);
+    mqtt.capsules.conclude(&context, change, sign).await
+}
+
+fn check_is_no_loop(broker: &Broker, name: &str, input: &Input) -> Result<()> {
+    if !broker.is_own(&input.topic) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "input {name}: the realm itself publishes below {}, so values would circle; choose another topic",
+        quoted(&broker.topic)
+    )))
+}
+
+async fn off(mqtt: Arc<Mqtt>, context: Context, input: OffInput) -> Result<Concluded> {
+    mqtt.capsules.conclude(&context, Change::default().delete(BROKER), input.sign).await
+}
+
+async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concluded> {
+    let AddInput { name, topic, field, unit, interval_s, sign } = input;
+    let name = input::short(&name);
+    let input = Input { topic, field, unit, interval_s: interval_s.unwrap_or(INTERVAL_S) };
+    input.check(name)?;
+    let Settings { broker, inputs, .. } = Settings::now(&mqtt).await?;
+    check_is_no_loop(&broker, name, &input)?;
+    input::check_room(&inputs, name)?;
+    let change = Change::default().put(&input::key(name)?, stored::encode(&input)?);
+    mqtt.capsules.conclude(&context, change, sign).await
+}
+
+async fn remove(mqtt: Arc<Mqtt>, context: Context, input: RemoveInput) -> Result<Concluded> {
+    let (key, name) = (input::key(input::short(&input.name))?, input.name);
+    let change = mqtt.capsules.look(Freshness::Linearizable, move |_, view| {
+        kv::get(view, &key)?.map(|_| Change::default().delete(&key)).ok_or_else(|| {
+            Error::not_found(format!("input {name}: does not exist; `althing mqtt` shows all"))
+        })
+    });
+    mqtt.capsules.conclude(&context, change.await?, input.sign).await
+}

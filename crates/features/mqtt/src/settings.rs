@@ -1,0 +1,135 @@
+//! The settings of the broker, as they lie in the realm.
+
+use crate::Mqtt;
+use crate::{
+    Address,
+    input::{self, Inputs},
+    topic::check_topic,
+};
+use althing_outbound::{credentials, stored::quoted};
+use althing_protocol::{Error, Result, is_prefix};
+use althing_realm::{Freshness, View, kv};
+use rustls::pki_types::{CertificateDer, pem::PemObject};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::ops::RangeInclusive;
+
+pub(crate) const BROKER: &str = "/.althing/mqtt/broker";
+/// The certificates that one broker's settings may have.
+pub const CERTIFICATES_BYTES_MAX: usize = 32 << 10;
+const USER_BYTES_MAX: usize = 256;
+const LEASE_S: RangeInclusive<u32> = 3..=3_600;
+
+/// The broker of a realm.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Broker {
+    /// `mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS.
+    pub address: String,
+    /// The name of the user at the broker.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+    /// The credential with the user's password.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub credential: Option<String>,
+    /// The certificates of the issuers to trust, in PEM. Without them, a node trusts the issuers of its machine.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ca: Option<String>,
+    /// The base topic: the realm publishes below it.
+    pub topic: String,
+    /// The topic below which Home Assistant looks for sensors.
+    pub discovery: String,
+    /// If the holder of the lease dies, another node takes over after at most this many seconds.
+    pub lease_s: u32,
+}
+
+impl Broker {
+    pub(crate) fn check(&self) -> Result<()> {
+        let address: Address = self.address.parse()?;
+        check_base(&self.topic)?;
+        check_base(&self.discovery)?;
+        self.credential.as_deref().map(credentials::key).transpose()?;
+        self.ca.as_deref().map(check_certificates).transpose()?;
+        let is_bad = |user: &str| user.len() > USER_BYTES_MAX || user.contains(char::is_control);
+        let fault = if self.user.as_deref().is_some_and(is_bad) {
+            format!("the user wants at most {USER_BYTES_MAX} bytes of plain text")
+        } else if self.credential.is_some() && self.user.is_none() {
+            "MQTT sends no password without a user; add --user".to_owned()
+        } else if self.ca.is_some() && !address.is_secure {
+            "certificates are for TLS; write mqtts://".to_owned()
+        } else if self.topic == self.discovery {
+            "the realm and Home Assistant would share one status; choose another --topic".to_owned()
+        } else if !LEASE_S.contains(&self.lease_s) {
+            format!("the lease wants {} to {} s", LEASE_S.start(), LEASE_S.end())
+        } else {
+            return Ok(());
+        };
+        Err(Error::invalid(format!("broker {address}: {fault}")))
+    }
+
+    /// Whether the realm publishes at `topic`. As an input, such a topic would close a loop.
+    pub(crate) fn is_own(&self, topic: &str) -> bool {
+        is_prefix(self.topic.as_bytes(), topic.as_bytes())
+    }
+}
+
+fn check_base(topic: &str) -> Result<()> {
+    check_topic(topic)?;
+    if !topic.starts_with('$') && !topic.ends_with('/') {
+        return Ok(());
+    }
+    Err(Error::invalid(format!("topic {}: must not begin with $ or end with /", quoted(topic))))
+}
+
+fn check_certificates(pem: &str) -> Result<()> {
+    let certificates = || CertificateDer::pem_slice_iter(pem.as_bytes());
+    let fault = if pem.len() > CERTIFICATES_BYTES_MAX {
+        format!("has more than {CERTIFICATES_BYTES_MAX} bytes")
+    } else if pem.contains("PRIVATE KEY") {
+        "has a private key, which would lie in the realm in the clear".to_owned()
+    } else if certificates().next().is_none() || certificates().any(|one| one.is_err()) {
+        "has no certificate in PEM".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(Error::invalid(format!("--ca: {fault}; give only the certificate of the broker's issuer")))
+}
+
+/// The entries that wrote the broker and its credential. If either changes, the holder connects anew.
+pub(crate) type Revision = [u64; 2];
+
+/// All that the holder of the lease goes by.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Settings {
+    pub(crate) broker: Broker,
+    pub(crate) revision: Revision,
+    pub(crate) inputs: Inputs,
+}
+
+impl Settings {
+    /// The settings, for a caller that needs a broker.
+    pub(crate) async fn now(mqtt: &Mqtt) -> Result<Self> {
+        let found = mqtt.capsules.look(Freshness::Linearizable, |_, view| Self::read(view)).await?;
+        found.ok_or_else(|| {
+            Error::not_found("broker: none is set; run `althing mqtt set mqtt://HOST`")
+        })
+    }
+
+    /// None if no broker is set. Blocks.
+    ///
+    /// # Errors
+    /// `invalid` when somebody has written the key by hand, and wrongly.
+    pub(crate) fn read(view: &View) -> Result<Option<Self>> {
+        let Some(stored) = kv::get(view, BROKER)? else { return Ok(None) };
+        let broker: Broker = serde_json::from_slice(&stored.value)
+            .map_err(|_| Error::invalid(format!("key {BROKER}: has no settings of a broker")))?;
+        broker.check()?;
+        let credential = match &broker.credential {
+            Some(name) => kv::get(view, &credentials::key(name)?)?,
+            None => None,
+        };
+        let revision = [stored.modify, credential.map_or(0, |stored| stored.modify)];
+        let mut inputs = input::read(view)?;
+        inputs.retain(|_, input| !broker.is_own(&input.topic));
+        Ok(Some(Self { broker, revision, inputs }))
+    }
+}

@@ -1,0 +1,177 @@
+//! The state of the connection in words. The holder writes a report into the realm, so all nodes say the same.
+
+use crate::Mqtt;
+use crate::{
+    Broker, Input,
+    settings::{Revision, Settings},
+};
+use althing_context::lease;
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{Freshness, View, blocking, kv};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+pub(crate) const LEASE: &str = "althing/mqtt";
+pub(crate) const REPORT: &str = "/.althing/nodes/mqtt";
+
+/// The broker of the realm, and the state of the connection.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MqttStatus")]
+pub struct Status {
+    /// `off`, `connecting`, `connected` or `failing`.
+    pub state: State,
+    /// The settings, unless the state is `off` or they are damaged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub broker: Option<Broker>,
+    /// The topics that become series, by `DEVICE/NAME`.
+    pub inputs: BTreeMap<String, Input>,
+    /// The number of the member that has the lease.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub member: Option<u64>,
+    /// The beginning of this state, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since_us: Option<u64>,
+    /// Why the connection fails, or does only a part of its work.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trouble: Option<Trouble>,
+}
+
+/// The state of the connection to the broker.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "MqttState")]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum State {
+    #[default]
+    Off,
+    Connecting,
+    Connected,
+    Failing,
+}
+
+/// A fault between the realm and its broker.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MqttTrouble")]
+pub struct Trouble {
+    /// The fault, as a sentence.
+    pub reason: String,
+    /// The remedy, as a sentence.
+    pub remedy: String,
+    /// The command that mends the fault, where there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
+    /// Whether the fault may end without a person, as when the broker restarts.
+    pub may_pass: bool,
+}
+
+impl Trouble {
+    pub(crate) fn lasting(reason: impl Into<String>, remedy: &str) -> Self {
+        Self { reason: reason.into(), remedy: remedy.into(), command: None, may_pass: false }
+    }
+
+    pub(crate) fn passing(reason: impl Into<String>, remedy: &str) -> Self {
+        Self { may_pass: true, ..Self::lasting(reason, remedy) }
+    }
+
+    fn of_grants(work: &str, commands: &[String]) -> Option<Self> {
+        let trouble = Self::lasting(format!("The nodes may not {work}."), "Give them the grant.");
+        (!commands.is_empty()).then(|| Self { command: Some(commands.join(" && ")), ..trouble })
+    }
+}
+
+impl From<Error> for Trouble {
+    /// An error has its remedy behind the first semicolon.
+    fn from(error: Error) -> Self {
+        let (reason, remedy) = error
+            .message
+            .split_once("; ")
+            .unwrap_or((&error.message, "run `althing mqtt set` again"));
+        let sentence = |text: &str| {
+            let mut letters = text.chars();
+            let first = letters.next().unwrap_or_default().to_ascii_uppercase();
+            format!("{first}{}.", letters.as_str())
+        };
+        Self {
+            may_pass: error.kind == Kind::Unavailable,
+            ..Self::lasting(sentence(reason), &sentence(remedy))
+        }
+    }
+}
+
+/// The value of the key [`REPORT`].
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Report {
+    pub(crate) member: u64,
+    /// The settings that the report is about.
+    pub(crate) revision: Revision,
+    pub(crate) is_connected: bool,
+    pub(crate) trouble: Option<Trouble>,
+    pub(crate) since_us: u64,
+}
+
+impl Report {
+    /// Takes the place of `last`. Gives whether the report is news. A failure keeps its beginning if its reason changes.
+    pub(crate) fn replace(mut self, last: &mut Option<Self>) -> bool {
+        let is_same =
+            |last: &&Self| (last.revision, last.is_connected) == (self.revision, self.is_connected);
+        if let Some(last) = last.as_ref().filter(is_same) {
+            if last.trouble == self.trouble {
+                return false;
+            }
+            self.since_us = last.since_us;
+        }
+        match &self.trouble {
+            Some(Trouble { reason, remedy, .. }) => tracing::warn!("MQTT: {reason} {remedy}"),
+            None => tracing::info!("MQTT: connected to the broker"),
+        }
+        *last = Some(self);
+        true
+    }
+}
+
+/// Why no node can take the lease and report, if the realm itself is the cause.
+pub(crate) async fn obstacle(mqtt: &Mqtt, view: &View) -> Option<Trouble> {
+    if let Err(error) = mqtt.node.realm.check_switched("leases", view).await {
+        return Some(error.into());
+    }
+    let mut commands = althing_capsules::missing_grants(&mqtt.node.realm, &mqtt.node.key.public());
+    commands.extend(lease::missing_grant(&mqtt.node, LEASE));
+    Trouble::of_grants("hold the lease on the broker", &commands)
+}
+
+pub(crate) async fn read(mqtt: &Mqtt, read: Freshness) -> Result<Status> {
+    let view = mqtt.node.realm.view(read).await?;
+    let at = view.clone();
+    let found = blocking(move || Ok((Settings::read(&at), kv::get(&at, REPORT)?))).await?;
+    let (Settings { broker, revision, inputs }, report) = match found {
+        (Ok(Some(settings)), report) => (settings, report),
+        (Ok(None), _) => return Ok(Status::default()),
+        (Err(error), _) => {
+            return Ok(Status {
+                state: State::Failing,
+                trouble: Some(error.into()),
+                ..Status::default()
+            });
+        }
+    };
+    let mut status =
+        Status { state: State::Connecting, broker: Some(broker), inputs, ..Status::default() };
+    let report = report.and_then(|stored| serde_json::from_slice::<Report>(&stored.value).ok());
+    if let Some(report) = report.filter(|report| report.revision == revision) {
+        status.state = if report.is_connected { State::Connected } else { State::Failing };
+        (status.member, status.since_us) = (Some(report.member), Some(report.since_us));
+        status.trouble = report.trouble;
+    }
+    // An observer has no grants of its own, so it cannot tell which grants the members lack.
+    if !mqtt.node.realm.observes() {
+        if let Some(trouble) = obstacle(mqtt, &view).await {
+            (status.state, status.trouble) = (State::Failing, Some(trouble));
+        } else if status.trouble.is_none() && !status.inputs.is_empty() {
+            let commands =
+                althing_readings::missing_grants(&mqtt.node.realm, &mqtt.node.key.public());
+            status.trouble = Trouble::of_grants("record the inputs", &commands);
+        }
+    }
+    Ok(status)
+}

@@ -1,0 +1,36 @@
+//! The names of topics.
+
+use althing_outbound::stored::quoted;
+use althing_protocol::{Error, Result};
+
+const TOPIC_BYTES_MAX: usize = 256;
+
+/// Checks that `topic` names one topic. A broker closes the connection of a client that sends a bad one.
+pub(crate) fn check_topic(topic: &str) -> Result<()> {
+    let is_no_character =
+        |c: char| matches!(c, '\u{fdd0}'..='\u{fdef}') || c as u32 & 0xfffe == 0xfffe;
+    let fault = if topic.is_empty() || topic.len() > TOPIC_BYTES_MAX {
+        format!("wants 1 to {TOPIC_BYTES_MAX} bytes")
+    } else if topic.contains(['+', '#']) {
+        "has a wildcard; name one topic".to_owned()
+    } else if topic.contains(char::is_control) || topic.contains(is_no_character) {
+        "has a character that MQTT forbids; leave it out".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(Error::invalid(format!("topic {}: {fault}", quoted(topic))))
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn a_topic_is_one_topic_of_plain_text() {
+        check_topic("zigbee2mqtt/Küche oben").unwrap();
+        for topic in ["", "a/+", "#", "a\n", "a\u{ffff}", &"a".repeat(TOPIC_BYTES_MAX + 1)] {
+            assert!(check_topic(topic).is_err(), "{topic}");
+        }
+    }
+}

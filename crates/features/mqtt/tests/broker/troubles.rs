@@ -1,0 +1,143 @@
+//! A broker that is down, slow or strict, and a realm that is too old.
+
+use crate::{credentials::STORE, mosquitto::Mosquitto, node::Node, until, webhooks};
+use althing_protocol::{SEMANTICS, sys};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
+use rustix::process::Signal;
+use serde_json::json;
+use std::{fs, process::Command, time::Instant};
+
+#[tokio::test]
+async fn a_broker_that_is_down_is_named_and_found_when_it_comes() {
+    let (node, mut broker) =
+        (Node::new().await, Mosquitto::configured("mqtt", "allow_anonymous true"));
+    node.set(&broker, json!({})).await;
+    assert!(node.troubled("Connection refused").await.may_pass);
+    broker.start().await;
+    assert_eq!(node.connected().await.trouble, None);
+}
+
+#[tokio::test]
+async fn a_server_that_hangs_up_is_asked_less_and_less_often() {
+    let (node, server) =
+        (Node::new().await, tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let address = format!("mqtt://{}", server.local_addr().unwrap());
+    let begun = Instant::now();
+    node.call("action:mqtt.set.v1", json!({ "address": address })).await;
+    for _ in 0..3 {
+        drop(server.accept().await.unwrap());
+    }
+    assert!(begun.elapsed().as_millis() >= 500 + 1_000);
+}
+
+#[tokio::test]
+async fn neighbours_that_hang_are_given_up_and_no_value_queues() {
+    let (node, broker) = (Node::new().await, Mosquitto::open().await);
+    let witness = broker.witness().await;
+    node.set(&broker, json!({})).await;
+    node.connected().await;
+    broker.signal(Signal::STOP);
+    for value in 0..=50 {
+        node.measure("a/b/c", Some(value.into()), 3_600).await;
+    }
+    // A webhook that hangs takes as long, so both waits run at once.
+    let _silent = webhooks::server(&node).await;
+    let (posted, _) =
+        tokio::join!(webhooks::post(&node), node.troubled("has not answered within 10 s"));
+    assert!(posted.unwrap_err().message.contains("no answer within 10 s"));
+    broker.signal(Signal::CONT);
+    node.connected().await;
+    witness.sees("house/readings/a/b/c", r#""value":50.0"#).await;
+    assert!(witness.count("a/b/c") <= 3);
+}
+
+#[tokio::test]
+async fn a_wrong_password_is_named_and_the_right_one_is_used_at_once() {
+    let (node, mut broker) =
+        (Node::new().await, Mosquitto::configured("mqtt", "password_file DIR/users"));
+    let mut passwd = Command::new("mosquitto_passwd");
+    assert!(
+        passwd
+            .args(["-c", "-b"])
+            .arg(broker.path("users"))
+            .args(["me", "sésame "])
+            .status()
+            .unwrap()
+            .success()
+    );
+    broker.start().await;
+    let password = |secret| json!({"name": "pw", "secret": secret, "receiver": broker.address()});
+    node.call(STORE, password("wrong")).await;
+    node.set(&broker, json!({"user": "me", "credential": "pw"})).await;
+    assert!(!node.troubled("refuses the user or the password").await.may_pass);
+    let error = node.mqtt.publish("a", &json!(1)).await.unwrap_err();
+    assert!(
+        error.message.contains("refuses the user") && !error.message.contains("wrong"),
+        "{error}"
+    );
+    node.call(STORE, password("sésame ")).await;
+    node.connected().await;
+    node.call("action:credentials.delete.v1", json!({"name": "pw"})).await;
+    node.troubled("Credential pw: does not exist").await;
+}
+
+#[tokio::test]
+async fn tls_trusts_only_the_named_issuer() {
+    let settings = "allow_anonymous true\ncertfile DIR/crt\nkeyfile DIR/key";
+    let (node, mut broker) = (Node::new().await, Mosquitto::configured("mqtts", settings));
+    let mut params = CertificateParams::default();
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
+    let (key, params) =
+        (KeyPair::generate().unwrap(), CertificateParams::new(["127.0.0.1".into()]).unwrap());
+    fs::write(broker.path("crt"), params.signed_by(&key, &issuer).unwrap().pem()).unwrap();
+    fs::write(broker.path("key"), key.serialize_pem()).unwrap();
+    broker.start().await;
+    node.set(&broker, json!({})).await;
+    node.troubled("UnknownIssuer").await;
+    node.set(&broker, json!({"ca": issuer.pem()})).await;
+    node.connected().await;
+
+    let hook = broker.address().replace("mqtts", "https");
+    node.call(STORE, json!({"name": "hook", "secret": hook})).await;
+    let error = node.outbound.post("hook", "1", &json!({})).await.unwrap_err();
+    assert!(error.message.contains("does not trust"), "{error}");
+}
+
+#[tokio::test]
+async fn wrong_settings_are_refused_or_named() {
+    let (node, broker) = (Node::new().await, Mosquitto::configured("mqtts", ""));
+    for (field, value, words) in [
+        ("ca", json!("no PEM"), "no certificate"),
+        ("ca", json!("-----BEGIN PRIVATE KEY-----"), "private key"),
+        ("ca", json!("a".repeat(33 << 10)), "32768 bytes"),
+        ("user", json!("a".repeat(257)), "256 bytes"),
+        ("credential", json!("pw"), "--user"),
+        ("topic", json!("a/"), "end with /"),
+        ("topic", json!("homeassistant"), "share one status"),
+        ("lease_s", json!(2), "3 to 3600 s"),
+    ] {
+        node.refuses(
+            "action:mqtt.set.v1",
+            json!({"address": broker.address(), field: value}),
+            words,
+        )
+        .await;
+    }
+    node.submit(sys::put("/.althing/mqtt/broker", "rubbish")).await;
+    node.troubled("has no settings of a broker").await;
+}
+
+#[tokio::test]
+async fn an_older_realm_is_told_each_command() {
+    let (node, broker) = (Node::found(Vec::new(), 1).await, Mosquitto::open().await);
+    node.set(&broker, json!({})).await;
+    assert!(node.troubled("runs semantics 1").await.remedy.contains("althing semantics 2"));
+    node.submit(sys::semantics(SEMANTICS, true)).await;
+    let command = node.troubled("may not hold the lease").await.command.unwrap();
+    assert_eq!(command, "althing grant role:node sys/leases.hold --prefix althing");
+    node.submit(sys::grant(&althing_context::lease::grants()[0])).await;
+    until("a login", async || (broker.logins() == 1).then_some(())).await;
+    node.call("action:mqtt.add.v1", json!({"name": "a/b", "topic": "t"})).await;
+    assert!(node.troubled("may not record").await.command.unwrap().contains("--prefix /readings"));
+}

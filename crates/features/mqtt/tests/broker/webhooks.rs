@@ -1,0 +1,74 @@
+//! Outgoing HTTP, against servers on loopback that answer as told.
+
+use crate::{credentials::STORE, node::Node};
+use althing_protocol::{Error, Kind};
+use serde_json::json;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{TcpListener, TcpStream},
+};
+
+/// A server, stored as the webhook `hook`.
+pub(crate) async fn server(node: &Node) -> TcpListener {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = format!("http://me:sesame@{}/sesame", listener.local_addr().unwrap());
+    node.call(STORE, json!({"name": "hook", "secret": address})).await;
+    listener
+}
+
+/// Answers one request. The connection stays open for as long as the caller keeps it.
+async fn answer(listener: &TcpListener, answer: &str) -> (String, TcpStream) {
+    let (mut stream, mut request) = (listener.accept().await.unwrap().0, Vec::new());
+    while !request.ends_with(b"}") {
+        request.push(stream.read_u8().await.unwrap());
+    }
+    stream.write_all(answer.as_bytes()).await.unwrap();
+    (String::from_utf8(request).unwrap(), stream)
+}
+
+pub(crate) async fn post(node: &Node) -> Result<(), Error> {
+    node.outbound.post("hook", "freezer-7", &json!({"value": -3})).await
+}
+
+#[track_caller]
+fn check(error: &Error, kind: Kind, words: &str) {
+    assert!(error.kind == kind && error.message.contains(words), "{error}");
+    assert!(!error.message.contains("sesame") && !error.message.contains("127.0.0.1"), "{error}");
+}
+
+#[tokio::test]
+async fn a_webhook_gets_json_and_the_id_and_its_endless_answer_is_not_read() {
+    let node = Node::new().await;
+    let server = server(&node).await;
+    let endless = "HTTP/1.1 200 OK\r\ncontent-length: 999999999999\r\n\r\n";
+    let (posted, (request, _open)) = tokio::join!(post(&node), answer(&server, endless));
+    posted.unwrap();
+    for part in [
+        "POST /sesame HTTP/1.1",
+        "idempotency-key: freezer-7",
+        "content-type: application/json",
+        "authorization: Basic bWU6c2VzYW1l",
+        r#"{"value":-3}"#,
+    ] {
+        assert!(request.contains(part), "{request}");
+    }
+    let forged = node.outbound.post("hook", "a\r\nx: y", &json!({})).await;
+    check(&forged.unwrap_err(), Kind::Invalid, "header");
+}
+
+#[tokio::test]
+async fn a_failure_says_whether_to_try_again_and_hides_the_address() {
+    let node = Node::new().await;
+    let server = server(&node).await;
+    for (head, kind, words) in [
+        ("HTTP/1.1 307 x\r\nlocation: /sesame/2\r\n\r\n", Kind::Invalid, "follows no redirect"),
+        ("HTTP/1.1 404 sesame\r\n\r\nsesame", Kind::Invalid, "404 Not Found"),
+        ("HTTP/1.1 503 x\r\n\r\n", Kind::Unavailable, "503"),
+        ("220 sesame ESMTP\r\n", Kind::Unavailable, "not in the protocol"),
+    ] {
+        let (posted, _open) = tokio::join!(post(&node), answer(&server, head));
+        check(&posted.unwrap_err(), kind, words);
+    }
+    drop(server);
+    check(&post(&node).await.unwrap_err(), Kind::Unavailable, "connection refused");
+}

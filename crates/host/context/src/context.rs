@@ -1,0 +1,100 @@
+//! The things of a node that one feature gets, and the tasks of that feature.
+
+use crate::task::{self, TaskStatus};
+use althing_protocol::SecretKey;
+use althing_realm::Realm;
+use futures::{FutureExt as _, future::BoxFuture};
+use parking_lot::Mutex;
+use std::{sync::Arc, time::Duration};
+use tokio::time::sleep;
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
+
+/// Between two looks at the leadership. The realm's answer may be as old.
+const LEADER_LOOK: Duration = Duration::from_millis(500);
+
+/// The node, as one feature has it. All clones share the feature's tasks.
+#[derive(Clone)]
+pub struct NodeContext {
+    /// The realm that the node runs.
+    pub realm: Arc<Realm>,
+    /// The node's own key.
+    pub key: SecretKey,
+    tracker: TaskTracker,
+    stopping: CancellationToken,
+    statuses: Arc<Mutex<Vec<task::Shared>>>,
+}
+
+impl NodeContext {
+    pub(crate) fn new(realm: &Arc<Realm>, key: SecretKey) -> Self {
+        let (tracker, stopping) = (TaskTracker::new(), CancellationToken::new());
+        Self { realm: Arc::clone(realm), key, tracker, stopping, statuses: Arc::default() }
+    }
+
+    /// Starts a background task, and drops it when the feature stops. `althing doctor` lists it by its name.
+    pub fn spawn(&self, name: impl Into<String>, task: impl Future<Output = ()> + Send + 'static) {
+        let stopping = self.stopping.clone();
+        self.spawn_graceful(name, stopping.run_until_cancelled_owned(task.boxed()).map(drop));
+    }
+
+    /// As [`Self::spawn`], for a task with a last step, such as the release of a lease. The task must end by itself
+    /// once [`Self::stopping`] is cancelled.
+    pub fn spawn_graceful(
+        &self,
+        name: impl Into<String>,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        self.list_and_spawn(name.into(), task.boxed());
+    }
+
+    /// A task that ends leaves the list, unless it has panicked.
+    fn list_and_spawn(&self, name: String, task: BoxFuture<'static, ()>) {
+        let (status, statuses) = (task::status(name), Arc::clone(&self.statuses));
+        statuses.lock().push(Arc::clone(&status));
+        self.tracker.spawn(async move {
+            if task::run(&status, task).await {
+                statuses.lock().retain(|other| !Arc::ptr_eq(other, &status));
+            }
+        });
+    }
+
+    /// For the short tasks of requests. The feature's stop waits for them, and no list shows them.
+    pub fn tracker(&self) -> &TaskTracker {
+        &self.tracker
+    }
+
+    /// Is cancelled when the feature stops.
+    pub fn stopping(&self) -> &CancellationToken {
+        &self.stopping
+    }
+
+    /// Starts `work` whenever this node begins to lead, and drops it when the node no longer leads. Never returns.
+    pub async fn while_leader<F: Future<Output = ()>>(&self, mut work: impl FnMut() -> F) {
+        let until_leads = |wanted| async move {
+            while self.realm.leads() != wanted {
+                sleep(LEADER_LOOK).await;
+            }
+        };
+        loop {
+            task::note_state("waits until this node leads");
+            until_leads(true).await;
+            task::note_state(task::RUNS);
+            tokio::select! {
+                biased;
+                () = until_leads(false) => {}
+                () = work() => until_leads(false).await,
+            }
+        }
+    }
+
+    /// Tells the tasks to end, at once. The future waits until they have.
+    pub fn stop(&self) -> impl Future<Output = ()> {
+        self.stopping.cancel();
+        self.tracker.close();
+        self.tracker.wait()
+    }
+
+    pub(crate) fn statuses(&self, feature: &str) -> Vec<TaskStatus> {
+        let named = |it: &task::Shared| TaskStatus { feature: feature.into(), ..it.lock().clone() };
+        self.statuses.lock().iter().map(named).collect()
+    }
+}

@@ -1,0 +1,248 @@
+//! Leases of nodes: each gives one piece of work to one member.
+
+use crate::{NodeContext, note_error, task};
+use althing_operations::uptime;
+use althing_protocol::{Error, Kind, NODE_ROLE, Result, SYS, decode, leases, v1};
+use althing_realm::{Freshness, View, blocking};
+use futures::FutureExt as _;
+use parking_lot::Mutex;
+use std::{sync::Arc, time::Duration};
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+/// The names of the nodes' leases lie below this name: `althing/mqtt`.
+const PREFIX: &str = "althing";
+/// Between two tries to take or to renew a lease.
+const PAUSE: Duration = Duration::from_millis(500);
+/// A node that stops waits no longer for its release. Without the release, the lease runs out.
+const RELEASE_WAIT: Duration = Duration::from_secs(2);
+
+/// The grant that lets the nodes of a new realm hold their leases.
+pub fn grants() -> Vec<v1::Grant> {
+    vec![v1::Grant {
+        subject: format!("role:{NODE_ROLE}"),
+        program: SYS.into(),
+        method: leases::HOLD.into(),
+        prefix: PREFIX.into(),
+        ..v1::Grant::default()
+    }]
+}
+
+/// The command that gives an older realm this grant, if this node may not hold `name`.
+pub fn missing_grant(node: &NodeContext, name: &str) -> Option<String> {
+    let is_missing = node.realm.allow(&node.key.public(), &leases::need(name)).is_err();
+    is_missing
+        .then(|| format!("althing grant role:{NODE_ROLE} {SYS}/{} --prefix {PREFIX}", leases::HOLD))
+}
+
+/// The lease in `view`, whichever node has it. Blocks.
+///
+/// # Errors
+/// `internal` if the state cannot be read.
+pub fn find(view: &View, name: &str) -> Result<Option<v1::Lease>> {
+    let found = althing_machine::leases::get(view, name);
+    Ok(found
+        .map_err(|error| Error::internal(format!("lease {name}: {error}")))?
+        .and_then(|named| named.lease))
+}
+
+/// A lease that a node asks for.
+pub struct LeaseTerms {
+    /// Like `althing/mqtt`.
+    pub name: String,
+    /// The holder's work, for `althing leases`.
+    pub note: &'static str,
+    /// If the holder dies, the other nodes wait at most this long.
+    pub ttl: Duration,
+}
+
+impl NodeContext {
+    /// One try to take the lease. After a crash, the node goes on with its own lease.
+    ///
+    /// # Errors
+    /// `conflict` if another node has the lease. If this node knows that already, it writes nothing.
+    pub async fn take_lease(&self, terms: &LeaseTerms) -> Result<Arc<Lease>> {
+        let LeaseTerms { name, note, ttl } = terms;
+        let (view, own_name) = (self.realm.view(Freshness::Local).await?, name.to_owned());
+        let instruction = match blocking(move || find(&view, &own_name)).await? {
+            None => leases::acquire(&v1::LeaseAcquire {
+                name: name.into(),
+                ttl_us: u64::try_from(ttl.as_micros()).unwrap_or(u64::MAX),
+                note: (*note).into(),
+            }),
+            Some(own) if own.holder == self.key.public().0 => {
+                leases::renew(&v1::LeaseHeld { name: name.into(), fence: own.fence })
+            }
+            Some(_) => return Err(Error::conflict(format!("lease {name}: another node has it"))),
+        };
+        let asked = uptime::now();
+        let named: v1::NamedLease = decode("lease", &submit(self, instruction).await?)?;
+        let v1::Lease { fence, ttl_us, .. } = named.lease.unwrap_or_default();
+        let ttl = Duration::from_micros(ttl_us);
+        let asked = Mutex::new(asked);
+        Ok(Arc::new(Lease { node: self.clone(), name: name.into(), fence, ttl, asked }))
+    }
+
+    /// Competes for a lease until `stop` is cancelled, and runs `work` whenever this node has the lease.
+    ///
+    /// Before each try, `ask` gives the terms, and a value for `work`. If it gives none, the next try waits for an entry.
+    pub async fn while_leased<T, A, W>(
+        &self,
+        stop: &CancellationToken,
+        ask: impl Fn() -> A,
+        work: impl Fn(Arc<Lease>, T) -> W,
+    ) where
+        A: Future<Output = Result<Option<(LeaseTerms, T)>>> + Send,
+        W: Future<Output = ()> + Send,
+    {
+        let mut applied = self.realm.applied();
+        loop {
+            task::note_state("waits for its lease");
+            let wait = async {
+                loop {
+                    applied.mark_unchanged();
+                    let asked = ask().boxed().await.transpose();
+                    let is_wanted = asked.is_some();
+                    match asked {
+                        Some(Ok((terms, value))) => match self.take_lease(&terms).await {
+                            Ok(lease) => return (lease, value),
+                            Err(error) if error.kind == Kind::Conflict => {}
+                            Err(error) => note_error(&error),
+                        },
+                        Some(Err(error)) => note_error(&error),
+                        None => task::note_state("has no work"),
+                    }
+                    sleep(PAUSE).await;
+                    if !is_wanted {
+                        let _ = applied.changed().await;
+                        task::note_state("waits for its lease");
+                    }
+                }
+            };
+            let Some((lease, value)) = stop.run_until_cancelled(wait).await else { return };
+            let work = stop.run_until_cancelled(work(Arc::clone(&lease), value).boxed());
+            if let Err(error) = lease.hold(work).await {
+                tracing::warn!(%error, "this node leaves the work of a lease");
+                note_error(&error);
+            }
+        }
+    }
+}
+
+/// A lease that this node has, or had. It keeps other nodes out, but not other tasks of this node.
+pub struct Lease {
+    node: NodeContext,
+    name: String,
+    /// The index of the entry that gave the lease.
+    pub fence: u64,
+    /// The time from a renewal to the end of the lease.
+    pub ttl: Duration,
+    /// The uptime at which the node asked for the lease, or for its last renewal. The entry cannot be older.
+    asked: Mutex<Duration>,
+}
+
+impl Lease {
+    /// Renews the lease while `work` runs. Releases the lease after `work` has ended, unless another task still has it.
+    ///
+    /// # Errors
+    /// If the lease is lost. Then `work` is dropped.
+    pub async fn hold<T>(self: Arc<Self>, work: impl Future<Output = T>) -> Result<T> {
+        task::note_state("has its lease");
+        let done = tokio::select! {
+            // A node that wakes from a long sleep must see its deadline before it says a word.
+            biased;
+            lost = self.keep().boxed() => Err(lost),
+            done = Box::pin(work) => Ok(done),
+        };
+        task::note_state(task::RUNS);
+        if let Some(lease) = Arc::into_inner(self).filter(|_| done.is_ok()) {
+            lease.release().boxed().await;
+        }
+        done
+    }
+
+    /// As [`Self::hold`], for work whose result is worth more than the lease: `work` goes on after a loss.
+    pub async fn outlast<T>(self: Arc<Self>, work: impl Future<Output = T>) -> T {
+        let mut work = Box::pin(work);
+        match self.hold(&mut work).await {
+            Ok(done) => done,
+            Err(_) => work.await,
+        }
+    }
+
+    /// Whether the holder may still act. A node that wakes from a long sleep learns here before [`Self::hold`] returns.
+    pub fn is_fresh(&self) -> bool {
+        uptime::now() < self.asked() + self.ttl * 4 / 5
+    }
+
+    fn asked(&self) -> Duration {
+        *self.asked.lock()
+    }
+
+    /// Renews the lease. Returns when the lease is lost, or has only a fifth of its time left: the clocks may differ.
+    async fn keep(&self) -> Error {
+        loop {
+            let renewed = self.asked();
+            let deadline = uptime::sleep_until(renewed + self.ttl * 4 / 5);
+            tokio::select! {
+                biased;
+                () = deadline => return Error::unavailable(format!("lease {}: was not renewed in time", self.name)),
+                asked = self.renew(renewed + self.ttl / 3) => match asked {
+                    Ok(asked) => *self.asked.lock() = asked,
+                    Err(error) => return error,
+                },
+            };
+        }
+    }
+
+    /// Tries from the uptime `due` on. Gives the uptime of the try that succeeded.
+    async fn renew(&self, due: Duration) -> Result<Duration> {
+        uptime::sleep_until(due).await;
+        loop {
+            let asked = uptime::now();
+            match submit(&self.node, leases::renew(&self.held())).await {
+                Ok(_) => return Ok(asked),
+                Err(error) if matches!(error.kind, Kind::Conflict | Kind::Denied) => {
+                    return Err(error);
+                }
+                Err(_) => sleep(PAUSE).await,
+            }
+        }
+    }
+
+    /// Writes a key that disappears with the lease.
+    ///
+    /// # Errors
+    /// `conflict` for a former holder.
+    pub async fn put(&self, key: &str, value: Vec<u8>) -> Result<()> {
+        let put = v1::Op { op: Some(v1::op::Op::Put(v1::Put { key: key.into(), value })) };
+        self.txn(v1::Txn { success: vec![put], ..v1::Txn::default() }, true).await.map(drop)
+    }
+
+    /// Runs a transaction, and gives its output. With `bind`, its keys disappear with the lease.
+    ///
+    /// # Errors
+    /// `conflict` for a former holder.
+    pub async fn txn(&self, txn: v1::Txn, bind: bool) -> Result<Vec<u8>> {
+        let (name, fence) = (self.name.clone(), Some(self.fence));
+        submit(&self.node, leases::txn(&v1::LeaseTxn { name, fence, txn: Some(txn), bind })).await
+    }
+
+    /// Frees the name for the other nodes.
+    async fn release(self) {
+        let _ = timeout(RELEASE_WAIT, submit(&self.node, leases::release(&self.held()))).await;
+    }
+
+    fn held(&self) -> v1::LeaseHeld {
+        v1::LeaseHeld { name: self.name.clone(), fence: self.fence }
+    }
+}
+
+async fn submit(node: &NodeContext, instruction: v1::Instruction) -> Result<Vec<u8>> {
+    node.realm
+        .submit_as(&node.key, vec![instruction])
+        .await?
+        .pop()
+        .unwrap_or_default()
+        .into_output()
+}

@@ -1,0 +1,21 @@
+//! The seam between a node and its features.
+//!
+//! ```text
+//!   Features ── add ──> Feature          operations, tasks, needs
+//!                          │
+//!                          └─> NodeContext    the realm, the node's key, tasks, leases, the leader's work
+//! ```
+//!
+//! Does not know: any feature, capsules, HTTP, tokens.
+
+mod context;
+mod feature;
+pub mod lease;
+mod need;
+mod task;
+pub mod words;
+
+pub use context::NodeContext;
+pub use feature::{Feature, Features, RunningNode};
+pub use need::{Need, NeedKinds, NeedReport, Needs, ReportedNeed, Urgency};
+pub use task::{TaskError, TaskStatus, note_error};

@@ -1,0 +1,88 @@
+//! Needs: faults that do not end without a person.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Something that a person has to do.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Need {
+    /// Stays the same for as long as the same thing is needed.
+    pub id: String,
+    /// The fault, in a few words.
+    pub title: String,
+    /// The beginning of the fault, and its consequence.
+    pub reason: String,
+    /// Since when, in microseconds since the Unix epoch, where that is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since_us: Option<u64>,
+    /// The remedy.
+    pub remedy: String,
+    /// The command that does it or shows more, where there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
+}
+
+/// The needs of one feature at one moment.
+#[derive(Clone, Debug, Default)]
+pub struct Needs {
+    /// The most urgent first.
+    pub present: Vec<Need>,
+    /// Ids of faults within their time of grace. That time may have begun anew, so an earlier need has not ended.
+    pub pending: Vec<String>,
+}
+
+/// Describes all needs that one feature can have.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct NeedKinds {
+    /// Their ids. A final `*` stands for any rest.
+    pub ids: &'static [&'static str],
+    /// Their place among the needs of the house.
+    pub urgency: Urgency,
+    /// Whether a node keeps them in its memory, and so finds them only a while after its start.
+    pub are_found_late: bool,
+}
+
+/// The most urgent first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Urgency {
+    /// A person has asked to be told of this. It stands before a machine that is away.
+    Requested,
+    /// Data is not kept, or not worked on.
+    Data,
+    /// Another system is not reached.
+    #[default]
+    Connection,
+}
+
+/// The needs that one member sees.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct NeedReport {
+    /// The most urgent first.
+    pub needs: Vec<ReportedNeed>,
+    /// Ids of needs that may go on although `needs` lacks them. A final `*` stands for any rest.
+    pub unknown: Vec<String>,
+}
+
+/// A need, in the words of `althing status`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ReportedNeed {
+    /// The same on each member, and for as long as the need lasts.
+    pub id: String,
+    /// The fault, in a few words.
+    pub title: String,
+    /// Its beginning and its consequence.
+    pub reason: String,
+    /// The remedy.
+    pub remedy: String,
+    /// The command for the remedy, if there is one.
+    pub command: Option<String>,
+}
+
+impl NeedReport {
+    /// Whether the member would list the need `id` if the need went on.
+    pub fn covers(&self, id: &str) -> bool {
+        let names =
+            |it: &String| it.strip_suffix('*').map_or(it == id, |head| id.starts_with(head));
+        !self.unknown.iter().any(names)
+    }
+}

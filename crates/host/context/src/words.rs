@@ -1,0 +1,45 @@
+//! Numbers, times and sentences, as people read them.
+
+use std::time::{Duration, UNIX_EPOCH};
+
+/// A small number as a word.
+pub fn count(n: u64) -> String {
+    const WORDS: [&str; 10] =
+        ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
+    let word = usize::try_from(n).ok().and_then(|n| WORDS.get(n));
+    word.map_or_else(|| n.to_string(), |word| (*word).to_owned())
+}
+
+/// `text` with a capital at its beginning.
+pub fn capital(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
+}
+
+/// Makes a sentence of the message of an error.
+pub fn said(text: &str) -> String {
+    let text = text.trim().trim_end_matches('.');
+    format!("{}.", capital(text))
+}
+
+/// A time of day; with the date when that was another day.
+pub fn time(us: u64, now_us: u64) -> String {
+    const DAY_US: u64 = 86_400_000_000;
+    let text =
+        humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(us)).to_string();
+    let (date, time) = text.split_once('T').unwrap_or(("", &text));
+    let time = time.get(..5).unwrap_or(time);
+    if us / DAY_US == now_us / DAY_US {
+        format!("{time} UTC")
+    } else {
+        format!("{date} {time} UTC")
+    }
+}
+
+/// A size in the units of the page and of the commands.
+pub fn size(bytes: u64) -> String {
+    match bytes >> 20 {
+        mib @ ..1024 => format!("{mib} MiB"),
+        mib => format!("{:.1} GiB", mib as f64 / 1024.0),
+    }
+}

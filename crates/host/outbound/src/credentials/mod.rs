@@ -1,0 +1,164 @@
+//! Secrets in the realm, each with the places that may receive it.
+//!
+//! The secret and its places are sealed together, and the seal is bound to the key. So a caller who may change other
+//! settings, or copy keys, cannot send a secret elsewhere. Only `query:credentials.get.v1` gives a secret to a client.
+//!
+//! ```text
+//!   sealed, receiver, secret   the stored credential, its places, and the form in which other parts get it
+//!   oauth, endpoint            the settings of an OAuth client, and the talk with its token endpoint
+//!   tokens, refresh, keeper    the newest tokens, one refresh under a lease, and the leader's schedule
+//!   operations, shown          the operations, and a credential without its secret
+//! ```
+
+pub mod api;
+mod endpoint;
+mod keeper;
+mod needs;
+mod oauth;
+pub(crate) mod operations;
+mod receiver;
+mod refresh;
+mod sealed;
+mod secret;
+mod shown;
+mod tokens;
+
+pub(crate) use keeper::run;
+pub(crate) use needs::needs;
+pub use oauth::{Login, OauthClient};
+pub use operations::CredentialSecret;
+pub use receiver::{Receiver, check_receivers};
+pub(crate) use refresh::Refreshes;
+pub use sealed::key;
+pub use secret::Secret;
+pub use shown::{Credential, CredentialKind, CredentialList, CredentialState, list};
+
+use crate::{Outbound, broker::Address, http, stored};
+use althing_capsules::{Capsules, Change};
+use althing_protocol::{Error, Need, Result};
+use althing_realm::Freshness;
+use reqwest::Url;
+use sealed::{Sealed, open};
+use std::sync::Arc;
+
+/// The longest secret.
+pub const SECRET_BYTES_MAX: usize = 8 << 10;
+/// The program in grants for the things that one node does.
+const NODE: &str = "node";
+
+/// The grant with which a caller lets the node send the credential to one of its receivers.
+///
+/// # Errors
+/// `invalid` if `name` is no name of a credential.
+pub fn use_need(name: &str) -> Result<Need> {
+    need("credential_use", name)
+}
+
+/// The grant with which a caller sees the secret.
+///
+/// # Errors
+/// `invalid` if `name` is no name of a credential.
+pub fn get_need(name: &str) -> Result<Need> {
+    need("credential_get", name)
+}
+
+/// The prefix of grants for the credentials that `extension` stores. Without the mark in front, a grant for a person's
+/// credential would also cover those of an extension of the same name.
+pub fn own_prefix(extension: &str) -> String {
+    format!("ext:{extension}/")
+}
+
+fn need(method: &str, name: &str) -> Result<Need> {
+    key(name)?;
+    let own = name.split_once('/').map(|(extension, rest)| own_prefix(extension) + rest);
+    Ok(Need::new(NODE, method).at(own.as_deref().unwrap_or(name)))
+}
+
+/// Whether `name` is `EXTENSION/NAME`. An extension has chosen the receivers of such a credential.
+pub fn is_own(name: &str) -> bool {
+    name.contains('/')
+}
+
+/// The secret, if the credential names the scheme, host and port of the address `receiver`. An access token near
+/// its end is refreshed first. No grant is checked.
+///
+/// # Errors
+/// `denied` for another receiver, `conflict` in the state `reconnect`, `unavailable` if a later try may succeed.
+pub async fn secret_for(outbound: &Arc<Outbound>, name: &str, receiver: &str) -> Result<Secret> {
+    let sealed = open_for(&outbound.capsules, name, &receiver::of_address(receiver)?).await?;
+    Ok(secret::of(outbound, name, &sealed).await?.0)
+}
+
+/// Checks that the credential exists and names `receiver`. Refreshes nothing.
+///
+/// # Errors
+/// `not-found`, `invalid` or `denied`, with the command that stores the credential.
+pub async fn check_receiver(outbound: &Outbound, name: &str, receiver: &str) -> Result<()> {
+    open_for(&outbound.capsules, name, &receiver::of_address(receiver)?).await.map(drop)
+}
+
+/// Deletes the credentials that an extension has stored.
+///
+/// # Errors
+/// `unavailable` if the realm takes no writes.
+pub async fn remove_of(capsules: &Arc<Capsules>, extension: &str) -> Result<()> {
+    let folder = sealed::folder(Some(extension))?;
+    let change = capsules.look(Freshness::Linearizable, move |_, view| {
+        let all = stored::below(view, &folder, usize::MAX)?;
+        let delete = |change: Change, (name, _): &(_, _)| change.delete(&format!("{folder}{name}"));
+        Ok((!all.is_empty()).then(|| all.iter().fold(Change::default(), delete)))
+    });
+    match change.await? {
+        Some(change) => capsules.commit_as_node(change).await,
+        None => Ok(()),
+    }
+}
+
+/// `to` is in its normal form.
+async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Sealed> {
+    let user = if to.starts_with("imap") { " --user USER" } else { "" };
+    let store = format!("althing credentials store {name} --for {to}{user}");
+    let sealed = open(capsules, name, store.clone()).await?;
+    if sealed.receivers().iter().any(|receiver| receiver == to) {
+        return Ok(sealed);
+    }
+    let only = format!("may go only to {}", sealed.receivers().join(", "));
+    let (fault, command) = match &sealed {
+        Sealed::Webhook { .. } => ("is a webhook, not a password".to_owned(), store),
+        Sealed::Oauth(_) => (only, format!("althing credentials connect {name} --for {to}")),
+        _ => (only, store),
+    };
+    Err(Error::denied(format!("credential {name}: {fault}; run `{command}`")))
+}
+
+/// The address of a webhook.
+pub(crate) async fn webhook(capsules: &Arc<Capsules>, name: &str) -> Result<Url> {
+    if http::address(name).is_some() {
+        return Err(Error::invalid(
+            "webhook: is named by its address, which is a secret; run `althing credentials store NAME`, and give NAME",
+        ));
+    }
+    let command = format!("althing credentials store {name}");
+    let address = match &open(capsules, name, command).await? {
+        Sealed::Webhook { address } => http::address(address),
+        _ => None,
+    };
+    address.ok_or_else(|| {
+        Error::invalid(format!(
+            "credential {name}: is no webhook; `althing credentials list` shows the webhooks"
+        ))
+    })
+}
+
+/// The password of a broker, if it was stored for `to`.
+///
+/// # Errors
+/// `not-found`, `invalid` or `denied`, with the command that stores the password.
+pub async fn password(capsules: &Arc<Capsules>, name: &str, to: &Address) -> Result<String> {
+    match &open_for(capsules, name, &to.to_string()).await? {
+        Sealed::Password { password, .. } => Ok(password.clone()),
+        _ => Err(Error::denied(format!(
+            "credential {name}: is no password; run `althing credentials store {name} --for {to}`"
+        ))),
+    }
+}

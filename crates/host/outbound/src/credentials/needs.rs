@@ -1,0 +1,58 @@
+//! Accounts whose tokens the nodes cannot refresh.
+
+use super::{Credential, CredentialList, CredentialState};
+use althing_context::{Need, Needs, words};
+
+/// The outage of a provider usually ends within this time, and the nodes try again by themselves.
+const OUTAGE_US_MAX: u64 = 30 * 60_000_000;
+
+pub(crate) fn needs(list: &CredentialList, now_us: u64) -> Needs {
+    let all = list.credentials.iter();
+    let failing = all.clone().filter(|it| matches!(it.state, Some(CredentialState::Failing)));
+    Needs {
+        present: all.filter_map(|credential| need(credential, now_us)).collect(),
+        pending: failing.map(|credential| format!("credential-{}", credential.name)).collect(),
+    }
+}
+
+fn need(credential: &Credential, now_us: u64) -> Option<Need> {
+    let Credential { name, state, since_us, reason, command, .. } = credential;
+    let lasts = since_us.is_some_and(|us| now_us.saturating_sub(us) >= OUTAGE_US_MAX);
+    let (title, remedy) = match (*state)? {
+        CredentialState::Reconnect => {
+            (format!("The account {name} must be connected again"), "Log in again with a browser.")
+        }
+        CredentialState::Failing if lasts => (
+            format!("The account {name} gets no new token"),
+            "Look at the provider. The nodes keep the grant, and go on trying.",
+        ),
+        CredentialState::Connected | CredentialState::Failing => return None,
+    };
+    Some(Need {
+        id: format!("credential-{name}"),
+        title,
+        reason: words::said(reason.as_deref()?),
+        since_us: *since_us,
+        remedy: remedy.into(),
+        command: command.clone().or(Some("althing credentials list".into())),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_short_outage_needs_nobody() {
+        let account = |state| Credential {
+            state: Some(state),
+            since_us: Some(0),
+            reason: Some("why".into()),
+            ..Credential::default()
+        };
+        assert!(need(&account(CredentialState::Connected), OUTAGE_US_MAX).is_none());
+        assert!(need(&account(CredentialState::Failing), OUTAGE_US_MAX - 1).is_none());
+        assert!(need(&account(CredentialState::Failing), OUTAGE_US_MAX).is_some());
+        assert!(need(&account(CredentialState::Reconnect), 0).is_some());
+    }
+}

@@ -1,0 +1,117 @@
+//! The node's part of the authorization code flow: it exchanges the code, so the tokens pass through no client.
+
+use super::store::{check_line, check_room, check_user};
+use crate::{
+    Outbound,
+    credentials::{
+        OauthClient, SECRET_BYTES_MAX, check_receivers, endpoint, is_own, key,
+        oauth::Grant,
+        refresh,
+        sealed::{self, Sealed},
+        shown::connect_command,
+    },
+};
+use althing_capsules::{Concluded, write_need};
+use althing_operations::Context;
+use althing_protocol::{Error, Kind, Result};
+use data_encoding::HEXLOWER;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// The answer that a provider gave to a browser, and the settings of the account.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConnectInput {
+    /// 1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced.
+    pub name: String,
+    /// The only addresses that may receive the access token, such as `imaps://imap.example.com`.
+    pub receivers: Vec<String>,
+    /// The user that goes with the token. IMAP needs the user.
+    pub user: Option<String>,
+    /// The registered program.
+    pub client: OauthClient,
+    /// Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint.
+    pub client_secret: Option<String>,
+    /// The authorization code.
+    pub code: String,
+    /// The verifier of PKCE.
+    pub verifier: String,
+    /// The address to which the provider sent the code.
+    pub redirect_uri: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+pub(super) async fn connect(
+    outbound: Arc<Outbound>,
+    context: Context,
+    input: ConnectInput,
+) -> Result<Concluded> {
+    let (key, receivers) = (key(&input.name)?, check_receivers(&input.receivers)?);
+    check(&input)?;
+    let ConnectInput {
+        name, user, client, client_secret, code, verifier, redirect_uri, sign, ..
+    } = input;
+    // The provider takes the code only once, so all checks come first.
+    context.allow(&write_need(&key, sign)).await?;
+    refresh::check_realm(&outbound, &name).await?;
+    check_room(&outbound, &name).await?;
+    let client_secret = match client_secret {
+        None => stored_secret(&outbound, &name, &client).await?,
+        given => given,
+    };
+    let exchanged =
+        endpoint::exchange(&client, client_secret.as_deref(), &code, &verifier, &redirect_uri);
+    // With `unavailable`, a client would send the spent code again.
+    let first = exchanged.await.map_err(|reason| {
+        Error::invalid(format!(
+            "credential {name}: {reason}; check the settings and the provider, then connect again"
+        ))
+    })?;
+    let id = HEXLOWER.encode(&rand::random::<[u8; 16]>());
+    let grant =
+        Sealed::Oauth(Box::new(Grant { id, client, client_secret, user, receivers, first }));
+    let change = sealed::seal(&outbound.capsules, &key, &grant).await?;
+    outbound.capsules.conclude(&context, change, sign).await
+}
+
+fn check(input: &ConnectInput) -> Result<()> {
+    let name = &input.name;
+    if is_own(name) {
+        return Err(Error::invalid(format!(
+            "credential {name}: belongs to an extension; connect an account under a name without /"
+        )));
+    }
+    input.client.check()?;
+    check_user(name, input.user.as_deref())?;
+    let texts = [
+        ("code", &input.code),
+        ("verifier", &input.verifier),
+        ("redirect address", &input.redirect_uri),
+    ];
+    let secret = input.client_secret.as_ref().map(|secret| ("client secret", secret));
+    texts
+        .into_iter()
+        .chain(secret)
+        .try_for_each(|(what, text)| check_line(name, what, text, SECRET_BYTES_MAX))
+}
+
+/// The client's secret goes only to the endpoint for which a person gave it.
+async fn stored_secret(
+    outbound: &Outbound,
+    name: &str,
+    client: &OauthClient,
+) -> Result<Option<String>> {
+    match &sealed::open(&outbound.capsules, name, connect_command(name)).await {
+        Ok(Sealed::Oauth(old))
+            if (&old.client.token_url, &old.client.client_id)
+                == (&client.token_url, &client.client_id) =>
+        {
+            Ok(old.client_secret.clone())
+        }
+        Err(error) if !matches!(error.kind, Kind::NotFound | Kind::Invalid) => Err(error.clone()),
+        _ => Ok(None),
+    }
+}

@@ -1,0 +1,198 @@
+//! The operations on credentials.
+
+mod connect;
+mod store;
+
+pub use connect::ConnectInput;
+pub use store::StoreInput;
+
+use super::{
+    CredentialKind, CredentialList, NODE, Secret, api, get_need, is_own, key, need, own_prefix,
+    sealed::{self, OWN},
+    secret, shown,
+};
+use crate::{Outbound, stored};
+use althing_capsules::{Change, Concluded, write_need};
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_protocol::{Error, Result, SYS};
+use althing_realm::{Freshness, kv};
+use connect::connect;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+use store::store;
+
+/// The method of `node` that stores, lists and deletes the credentials named `EXTENSION/NAME`.
+const STORE: &str = "credential_store";
+
+pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
+    let or_own = |grant: &str| format!("{grant}, or {NODE}/{STORE} at ext:EXTENSION/NAME");
+    vec![
+        Operation::local_action(
+            api::CREDENTIALS_STORE,
+            "Keeps the address of a webhook, a password or an API key, encrypted with the realm keys.",
+            GrantNeeded::new(SYS, or_own("put at /.althing/credentials/NAME")),
+            |input: &StoreInput| change_need(&input.name, input.sign, write_need),
+            with(outbound, store),
+        )
+        .example(json!({"name": "phone", "secret": "http://127.0.0.1:8123/api/webhook/abc"})),
+        Operation::local_action(
+            api::CREDENTIALS_CONNECT,
+            "Exchanges an authorization code of OAuth 2 for tokens, and keeps the tokens as a credential.",
+            GrantNeeded::new(NODE, "credential_connect at NAME, and sys/put at /.althing/credentials/NAME"),
+            |input: &ConnectInput| need("credential_connect", &input.name),
+            with(outbound, connect),
+        )
+        .example(json!({
+            "name": "post", "receivers": ["imaps://imap.example.com"], "user": "ada@example.com",
+            "client": {"auth_url": "http://127.0.0.1:9/authorize", "token_url": "http://127.0.0.1:9/token", "client_id": "althing"},
+            "code": "CODE", "verifier": "VERIFIER", "redirect_uri": "http://127.0.0.1:8400/",
+        })),
+        Operation::local_action(
+            api::CREDENTIALS_DELETE,
+            "Deletes a credential.",
+            GrantNeeded::new(SYS, or_own("delete at /.althing/credentials/NAME")),
+            |input: &DeleteInput| change_need(&input.name, input.sign, stored::delete_need),
+            with(outbound, delete),
+        )
+        .example(json!({"name": "phone"})),
+        Operation::query(
+            api::CREDENTIALS_LIST,
+            "Lists the names, kinds and states of the credentials, without their secrets.",
+            GrantNeeded::new(SYS, or_own("list at /.althing/credentials")),
+            list_need,
+            with(outbound, list),
+        ),
+        Operation::query(
+            api::CREDENTIALS_GET,
+            "Gives the secret of a credential. An access token near its end is refreshed first.",
+            GrantNeeded::new(NODE, "credential_get at NAME"),
+            |input: &GetInput| get_need(&input.name),
+            with(outbound, get),
+        )
+        .example(json!({"name": "weather"})),
+    ]
+}
+
+fn change_need(name: &str, sign: bool, of_key: fn(&str, bool) -> Need) -> Result<Need> {
+    if is_own(name) { need(STORE, name) } else { Ok(of_key(&key(name)?, sign)) }
+}
+
+/// The node writes the credentials of extensions, so no client signs such a change.
+async fn conclude(
+    outbound: &Outbound,
+    context: &Context,
+    name: &str,
+    change: Change,
+    sign: bool,
+) -> Result<Concluded> {
+    if !is_own(name) {
+        return outbound.capsules.conclude(context, change, sign).await;
+    }
+    outbound.capsules.commit_as_node(change).await?;
+    let index = outbound.node.realm.view(Freshness::Linearizable).await?.applied().index;
+    Ok(Concluded { index: Some(index), unsigned: None })
+}
+
+/// A credential.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteInput {
+    /// Its name.
+    pub name: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+async fn delete(
+    outbound: Arc<Outbound>,
+    context: Context,
+    input: DeleteInput,
+) -> Result<Concluded> {
+    let (key, name) = (key(&input.name)?, input.name.clone());
+    let change = outbound.capsules.look(Freshness::Linearizable, move |_, view| {
+        kv::get(view, &key)?.map(|_| Change::default().delete(&key)).ok_or_else(|| {
+            Error::not_found(format!(
+                "credential {name}: does not exist; `althing credentials list` shows all"
+            ))
+        })
+    });
+    conclude(&outbound, &context, &input.name, change.await?, input.sign).await
+}
+
+/// The credentials of people, or those of one extension.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ListInput {
+    /// List only the credentials that this extension has stored.
+    pub extension: Option<String>,
+}
+
+fn list_need(input: &ListInput) -> Result<Need> {
+    let folder = sealed::folder(input.extension.as_deref())?;
+    Ok(match &input.extension {
+        Some(extension) => Need::new(NODE, STORE).at(own_prefix(extension)),
+        None => Need::new(SYS, "list").at(folder.trim_end_matches('/')),
+    })
+}
+
+async fn list(
+    outbound: Arc<Outbound>,
+    context: Context,
+    input: ListInput,
+) -> Result<CredentialList> {
+    let Some(extension) = input.extension else {
+        return shown::list(&outbound, context.read).await;
+    };
+    let credentials = outbound.capsules.look(context.read, move |capsules, view| {
+        shown::below(capsules, view, OWN, &format!("{extension}/"))
+    });
+    Ok(CredentialList { credentials: credentials.await? })
+}
+
+/// A password, an API key or an account with OAuth.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GetInput {
+    /// The name of the credential.
+    pub name: String,
+}
+
+/// The secret of a credential. It has no `Debug`, so no log can show it.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct CredentialSecret {
+    /// The name of the credential.
+    pub name: String,
+    /// `password`, `api-key` or `oauth`.
+    pub kind: CredentialKind,
+    /// The password, the key or the access token. No operation gives a refresh token.
+    pub secret: String,
+    /// The user that goes with the password or the token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+    /// The header that takes the API key, unless the key is a bearer token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub header: Option<String>,
+    /// The end of the access token, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires_us: Option<u64>,
+}
+
+async fn get(
+    outbound: Arc<Outbound>,
+    _: Context,
+    GetInput { name }: GetInput,
+) -> Result<CredentialSecret> {
+    let sealed =
+        sealed::open(&outbound.capsules, &name, "althing credentials --help".into()).await?;
+    let (secret, expires_us) = secret::of(&outbound, &name, &sealed).await?;
+    let (kind, header) = match &secret {
+        Secret::Password { .. } => (CredentialKind::Password, None),
+        Secret::ApiKey { header, .. } => (CredentialKind::ApiKey, header.clone()),
+        Secret::Token { .. } => (CredentialKind::Oauth, None),
+    };
+    let (user, secret) = (secret.user().map(str::to_owned), secret.text().to_owned());
+    Ok(CredentialSecret { name, kind, secret, user, header, expires_us })
+}

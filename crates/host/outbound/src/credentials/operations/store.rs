@@ -1,0 +1,144 @@
+//! Stores a secret that a person or an extension has at hand.
+
+use super::conclude;
+use crate::{
+    Outbound,
+    credentials::{
+        SECRET_BYTES_MAX, check_receivers, is_own, key,
+        sealed::{self, CREDENTIALS, CREDENTIALS_MAX, OWN, Sealed},
+    },
+    http, stored,
+};
+use althing_capsules::Concluded;
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, View};
+use reqwest::header::HeaderName;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// Credentials that one extension stores.
+const OWN_MAX: usize = 16;
+/// The longest user, and the longest name of a header.
+const WORD_BYTES_MAX: usize = 256;
+/// These headers steer a request, so they carry no key.
+const STEERING: [&str; 6] =
+    ["host", "connection", "content-length", "transfer-encoding", "upgrade", "accept-encoding"];
+
+/// A secret, and the places that may receive it.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct StoreInput {
+    /// 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced.
+    pub name: String,
+    /// With receivers, a password or an API key. Without receivers, the address of a webhook.
+    pub secret: String,
+    /// The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
+    #[serde(default)]
+    pub receivers: Vec<String>,
+    /// One more of the `receivers`.
+    pub receiver: Option<String>,
+    /// The user that goes with the password.
+    pub user: Option<String>,
+    /// The secret is an API key, which a request carries as `Authorization: Bearer KEY`.
+    #[serde(default)]
+    pub api_key: bool,
+    /// The secret is an API key, which a request carries bare in this header.
+    pub header: Option<String>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+pub(super) async fn store(
+    outbound: Arc<Outbound>,
+    context: Context,
+    input: StoreInput,
+) -> Result<Concluded> {
+    let (name, sign) = (input.name.clone(), input.sign);
+    let sealed = checked(input)?;
+    check_room(&outbound, &name).await?;
+    let change = sealed::seal(&outbound.capsules, &key(&name)?, &sealed).await?;
+    conclude(&outbound, &context, &name, change, sign).await
+}
+
+fn checked(input: StoreInput) -> Result<Sealed> {
+    let StoreInput { name, secret, mut receivers, receiver, user, api_key, header, .. } = input;
+    let refused = |fault: &str| Err(Error::invalid(format!("credential {name}: {fault}")));
+    check_line(&name, "secret", &secret, SECRET_BYTES_MAX)?;
+    check_user(&name, user.as_deref())?;
+    receivers.extend(receiver);
+    let is_key = api_key || header.is_some();
+    if receivers.is_empty() && !is_key && user.is_none() && !is_own(&name) {
+        return match http::address(&secret) {
+            Some(_) => Ok(Sealed::Webhook { address: secret }),
+            None => refused(
+                "the secret is no address like https://HOST/PATH; for a password, name its receiver with --for",
+            ),
+        };
+    }
+    let (receivers, header) =
+        (check_receivers(&receivers)?, header.map(|it| it.to_ascii_lowercase()));
+    if !is_key {
+        Ok(Sealed::Password { password: secret, user, receivers })
+    } else if user.is_some() {
+        refused("an API key has no user; leave --user out")
+    } else if !receivers.iter().all(|receiver| receiver.starts_with("http")) {
+        refused(
+            "an API key goes only to https:// and http://; store a password for other receivers",
+        )
+    } else if !secret.is_ascii() || secret.trim() != secret {
+        refused(
+            "the API key has a character outside ASCII, or a space at an end; copy the key again",
+        )
+    } else if header.as_deref().is_some_and(|header| !carries_keys(header)) {
+        refused("this header cannot carry a key; name a header like X-Api-Key")
+    } else {
+        Ok(Sealed::ApiKey { key: secret, header, receivers })
+    }
+}
+
+fn carries_keys(header: &str) -> bool {
+    header.len() <= WORD_BYTES_MAX
+        && header.parse::<HeaderName>().is_ok()
+        && !STEERING.contains(&header)
+}
+
+pub(super) fn check_user(name: &str, user: Option<&str>) -> Result<()> {
+    user.map_or(Ok(()), |user| check_line(name, "user", user, WORD_BYTES_MAX))
+}
+
+/// `what` names the text, which no error repeats.
+pub(super) fn check_line(name: &str, what: &str, text: &str, bytes_max: usize) -> Result<()> {
+    let fault = if text.is_empty() || text.len() > bytes_max {
+        format!("wants a {what} of 1 to {bytes_max} bytes")
+    } else if text.contains(char::is_control) {
+        format!("the {what} has a line end or a control character; give one line")
+    } else {
+        return Ok(());
+    };
+    Err(Error::invalid(format!("credential {name}: {fault}")))
+}
+
+/// Extensions have a limit of their own, so that they cannot use up the room of people.
+pub(super) async fn check_room(outbound: &Outbound, name: &str) -> Result<()> {
+    let name = name.to_owned();
+    let checked = outbound.capsules.look(Freshness::Linearizable, move |_, view| {
+        let Some((extension, rest)) = name.split_once('/') else {
+            return has_room(view, CREDENTIALS, &name, CREDENTIALS_MAX, "the realm has");
+        };
+        let folder = sealed::folder(Some(extension))?;
+        has_room(view, &folder, rest, OWN_MAX, &format!("extension {extension} has"))?;
+        has_room(view, OWN, &name, CREDENTIALS_MAX, "all extensions together have")
+    });
+    checked.await
+}
+
+fn has_room(view: &View, folder: &str, name: &str, count_max: usize, has: &str) -> Result<()> {
+    let all = stored::below(view, folder, count_max)?;
+    if all.iter().filter(|(other, _)| other != name).count() < count_max {
+        return Ok(());
+    }
+    Err(Error::exhausted(format!("credentials: {has} {count_max}; delete one")))
+}

@@ -1,0 +1,260 @@
+//! The refresh of an access token, by one task of one node at a time.
+//!
+//! Many providers take a refresh token only once, and end the grant if they see the token again. So a node asks only
+//! under a lease, and only if the tokens are still those that it found due. Callers get tokens from the realm alone,
+//! never from the provider's answer. A token is therefore durable before anything uses it.
+
+use super::{
+    endpoint, key,
+    oauth::Grant,
+    sealed::{Sealed, unseal},
+    shown::connect_command,
+    tokens::{self, Failure, Newest, Tokens},
+};
+use crate::{
+    Outbound,
+    events::{self, Announcement},
+};
+use althing_context::lease::{self, LeaseTerms};
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{Freshness, kv, now_us};
+use parking_lot::Mutex;
+use serde_json::json;
+use std::{
+    collections::HashMap,
+    sync::{Arc, Weak},
+    time::Duration,
+};
+use tokio::{
+    sync::Mutex as Turn,
+    time::{sleep, timeout},
+};
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
+
+/// The topic of the event that tells of a credential in the state `reconnect`.
+const RECONNECT_TOPIC: &str = "credentials/reconnect";
+/// The lease outlasts the slowest answer of a provider, even if no renewal succeeds.
+const LEASE_TTL: Duration = endpoint::ANSWER_WAIT.saturating_mul(3);
+/// A caller waits so long for a refresh, and a node that stops waits so long for its refreshes.
+const REFRESH_WAIT: Duration = endpoint::ANSWER_WAIT.saturating_add(Duration::from_secs(5));
+/// Between two looks at another node's refresh, and between two tries of a write.
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// The refreshes that run on this node.
+#[derive(Default)]
+pub(crate) struct Refreshes {
+    /// By the name of the credential. A lease does not keep the node's own tasks apart.
+    turns: Mutex<HashMap<String, Weak<Turn<()>>>>,
+    tasks: TaskTracker,
+    abandoned: CancellationToken,
+}
+
+impl Refreshes {
+    fn turn(&self, name: &str) -> Arc<Turn<()>> {
+        let mut turns = self.turns.lock();
+        turns.retain(|_, turn| turn.strong_count() > 0);
+        let turn = turns.get(name).and_then(Weak::upgrade).unwrap_or_default();
+        turns.insert(name.to_owned(), Arc::downgrade(&turn));
+        turn
+    }
+
+    /// Lets the running refreshes write their tokens, and begins no others.
+    pub(crate) async fn finish(&self) {
+        self.tasks.close();
+        let _ = timeout(REFRESH_WAIT, self.tasks.wait()).await;
+        self.abandoned.cancel();
+    }
+}
+
+/// Tokens for use now. While refreshes fail, the old access token serves until its end.
+pub(super) async fn fresh(outbound: &Arc<Outbound>, name: &str, grant: &Grant) -> Result<Tokens> {
+    let seen = read(outbound, name, grant).await?;
+    if seen.tokens.due_us().is_none_or(|due_us| due_us > now_us()) {
+        return usable(name, seen.tokens);
+    }
+    match renew(outbound, name, grant, seen.revision).await {
+        Err(error) if error.kind == Kind::NotFound => return Err(error),
+        Err(error) => return usable(name, seen.tokens).map_err(|_| error),
+        Ok(()) => {}
+    }
+    let Newest { tokens, .. } = read(outbound, name, grant).await?;
+    // The provider has just given this token. Another refresh would bring no better one.
+    if tokens.failure.is_none() { Ok(tokens) } else { usable(name, tokens) }
+}
+
+fn usable(name: &str, tokens: Tokens) -> Result<Tokens> {
+    match &tokens.failure {
+        Some(Failure { reason, retry_us: None, .. }) => Err(Error::conflict(format!(
+            "credential {name}: {reason}; run `{}`",
+            connect_command(name)
+        ))),
+        _ if !tokens.has_expired(now_us()) => Ok(tokens),
+        failure => Err(Error::unavailable(format!(
+            "credential {name}: the access token has expired{}; the nodes keep the grant, so try again later",
+            failure.as_ref().map(|failure| format!(", and {}", failure.reason)).unwrap_or_default()
+        ))),
+    }
+}
+
+/// Returns when any node has written a successor of the tokens of this `revision`. The successor may tell of a failure.
+pub(super) async fn renew(
+    outbound: &Arc<Outbound>,
+    name: &str,
+    grant: &Grant,
+    revision: u64,
+) -> Result<()> {
+    let renewed = timeout(REFRESH_WAIT, async {
+        check_realm(outbound, name).await?;
+        loop {
+            let turn = outbound.refreshes.turn(name).lock_owned().await;
+            if read(outbound, name, grant).await?.revision != revision {
+                return Ok(());
+            }
+            let (own_outbound, name, grant) =
+                (Arc::clone(outbound), name.to_owned(), grant.clone());
+            // A task, because a caller that hangs up must not take a new refresh token with it.
+            let task = outbound.refreshes.tasks.spawn(async move {
+                let (_turn, work) = (turn, under_lease(&own_outbound, &name, &grant, revision));
+                own_outbound.refreshes.abandoned.run_until_cancelled(Box::pin(work)).await
+            });
+            match task.await.ok().flatten().unwrap_or_else(|| Err(stopping())) {
+                Err(error) if error.kind == Kind::Conflict => sleep(PAUSE).await,
+                done => return done,
+            }
+        }
+    });
+    renewed.await.unwrap_or_else(|_| {
+        Err(Error::unavailable(format!(
+            "credential {name}: a refresh has not ended within {} s; try again later",
+            REFRESH_WAIT.as_secs()
+        )))
+    })
+}
+
+fn stopping() -> Error {
+    Error::unavailable("node: stops; ask another node")
+}
+
+/// A node that could not keep new tokens must not ask for them.
+pub(super) async fn check_realm(outbound: &Outbound, name: &str) -> Result<()> {
+    let view = outbound.node.realm.view(Freshness::Local).await?;
+    outbound.node.realm.check_switched("accounts with OAuth", &view).await?;
+    let mut commands =
+        althing_capsules::missing_grants(&outbound.node.realm, &outbound.node.key.public());
+    commands.extend(lease::missing_grant(&outbound.node, &lease_name(name)));
+    if commands.is_empty() {
+        return Ok(());
+    }
+    Err(Error::denied(format!(
+        "credential {name}: the nodes may not refresh its tokens; run `{}`",
+        commands.join(" && ")
+    )))
+}
+
+fn lease_name(name: &str) -> String {
+    format!("althing/credentials/{name}")
+}
+
+async fn read(outbound: &Outbound, name: &str, grant: &Grant) -> Result<Newest> {
+    let (name, grant) = (name.to_owned(), grant.clone());
+    let newest = outbound.capsules.look(Freshness::Linearizable, move |capsules, view| {
+        let key = key(&name)?;
+        let stored = kv::get(view, &key)?.map(|stored| stored.value).unwrap_or_default();
+        match &unseal(capsules, view, &key, &stored)? {
+            Some(Sealed::Oauth(now)) if now.id == grant.id => {
+                Newest::read(capsules, view, &name, &grant)
+            }
+            _ => Err(Error::not_found(format!(
+                "credential {name}: was replaced or deleted during a refresh; try again"
+            ))),
+        }
+    });
+    newest.await
+}
+
+/// The error `conflict` says that another node has the lease.
+async fn under_lease(
+    outbound: &Arc<Outbound>,
+    name: &str,
+    grant: &Grant,
+    revision: u64,
+) -> Result<()> {
+    if outbound.refreshes.tasks.is_closed() {
+        return Err(stopping());
+    }
+    let terms =
+        LeaseTerms { name: lease_name(name), note: "the refresh of a token", ttl: LEASE_TTL };
+    let lease = outbound.node.take_lease(&terms).await?;
+    let held = Arc::clone(&lease);
+    let refresh = async move {
+        let old = read(outbound, name, grant).await?;
+        if !held.is_fresh() {
+            return Err(Error::unavailable(format!(
+                "lease {}: was not renewed in time",
+                terms.name
+            )));
+        }
+        if old.revision == revision {
+            // From here on, the provider's answer is worth more than the lease.
+            ask_and_keep(outbound, name, grant, &old).await;
+        }
+        Ok(())
+    };
+    lease.outlast(refresh).await
+}
+
+/// Memory has the only copy of a new refresh token, so the node tries until the realm has the token.
+async fn ask_and_keep(outbound: &Outbound, name: &str, grant: &Grant, old: &Newest) {
+    let next = endpoint::refresh(grant, &old.tokens).await.unwrap_or_else(|refusal| {
+        tracing::warn!("credential {name}: {}", refusal.reason);
+        old.tokens.failed(refusal.reason, refusal.may_pass, now_us())
+    });
+    while keep(outbound, name, grant, old, &next)
+        .await
+        .is_err_and(|error| error.kind != Kind::NotFound)
+    {
+        sleep(PAUSE).await;
+    }
+}
+
+/// The write does not depend on the lease. A node that was cut off for long may have the only token that works.
+async fn keep(
+    outbound: &Outbound,
+    name: &str,
+    grant: &Grant,
+    old: &Newest,
+    next: &Tokens,
+) -> Result<()> {
+    let now = read(outbound, name, grant).await?;
+    let is_news = match next.failure {
+        Some(_) if next.refresh_token == old.tokens.refresh_token => now.revision == old.revision,
+        _ => now.tokens.refresh_token == old.tokens.refresh_token,
+    };
+    if !is_news {
+        return Ok(());
+    }
+    let mut change = now.replace(&outbound.capsules, &tokens::key(name, grant), next).await?;
+    if let Some(Failure { reason, retry_us: None, .. }) = &next.failure {
+        let payload = json!({"name": name, "reason": reason, "command": connect_command(name)});
+        change = change.put(events::KEY, Announcement::of_node(RECONNECT_TOPIC, payload).encode()?);
+    }
+    outbound.capsules.commit_as_node(change).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_old_token_serves_while_refreshes_fail_but_not_after_a_refusal() {
+        let after = |life_s, may_pass| {
+            let tokens = Tokens::new("a".into(), Some("r".into()), now_us(), Some(life_s));
+            usable("work", tokens.failed(String::new(), may_pass, now_us()))
+                .err()
+                .map(|error| error.kind)
+        };
+        assert_eq!(after(3_600, true), None);
+        assert_eq!(after(0, true), Some(Kind::Unavailable));
+        assert_eq!(after(3_600, false), Some(Kind::Conflict));
+    }
+}

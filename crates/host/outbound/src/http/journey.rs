@@ -1,0 +1,136 @@
+//! The request of a client or a guest, with its redirects. Each hop passes the guard.
+
+use super::{
+    Guard, Method, Request, StatusCode, Url,
+    echo::Echo,
+    exchange::{self, Deadline},
+    header::{self, HeaderName, HeaderValue},
+    limits::{REDIRECTS_MAX, REQUESTS_PER_MINUTE},
+    place,
+};
+use crate::{Outbound, credentials};
+use althing_operations::{Context, RateLimit};
+use althing_protocol::{Error, Result};
+use std::sync::Arc;
+
+/// The only headers that follow a redirect to another origin. Any other header may hold a secret of the caller.
+const HARMLESS: [HeaderName; 5] = [
+    header::ACCEPT,
+    header::ACCEPT_LANGUAGE,
+    header::CONTENT_TYPE,
+    header::RANGE,
+    header::USER_AGENT,
+];
+
+/// The things that all requests of a node share.
+pub(super) struct Gateway {
+    pub(super) outbound: Arc<Outbound>,
+    pub(super) guard: Guard,
+    pub(super) rate: RateLimit,
+}
+
+pub(super) struct Journey {
+    /// The next hop. After [`travel`](Self::travel), the last one.
+    pub(super) request: Request,
+    /// The handle of a credential that is not in the headers yet.
+    pub(super) credential: Option<String>,
+    pub(super) follows_redirects: bool,
+    pub(super) deadline: Deadline,
+    pub(super) echo: Echo,
+    pub(super) redirects: usize,
+    /// Whether a server may have got a request.
+    pub(super) has_begun: bool,
+}
+
+impl Journey {
+    /// The head of the last answer.
+    pub(super) async fn travel(
+        &mut self,
+        gateway: &Gateway,
+        context: &Context,
+    ) -> Result<reqwest::Response> {
+        loop {
+            let answer = self.hop(gateway, context).await?;
+            // This also keeps a secret in `Location` out of the next request, and out of each message.
+            self.echo.check_headers(answer.headers())?;
+            let is_redirect = matches!(answer.status().as_u16(), 301..=303 | 307 | 308);
+            let location = answer.headers().get(header::LOCATION);
+            let Some(location) = location.filter(|_| is_redirect && self.follows_redirects) else {
+                return Ok(answer);
+            };
+            if self.redirects == REDIRECTS_MAX {
+                return Err(Error::invalid(format!(
+                    "the server redirects more than {REDIRECTS_MAX} times; use the final address"
+                )));
+            }
+            let next = self.next_address(location)?;
+            redirect(&mut self.request, answer.status(), next);
+            self.redirects += 1;
+        }
+    }
+
+    async fn hop(&mut self, gateway: &Gateway, context: &Context) -> Result<reqwest::Response> {
+        gateway.rate.check(&context.caller.key, 1).map_err(|error| Error {
+            message: format!(
+                "the caller has sent {REQUESTS_PER_MINUTE} requests in a minute; wait a moment"
+            ),
+            ..error
+        })?;
+        let (Request { method, url, .. }, deadline) = (&self.request, self.deadline);
+        let addresses = deadline.keep(gateway.guard.request(context, method, url)).await?;
+        if let Some(name) = self.credential.take() {
+            deadline.keep(self.add_credential(&gateway.outbound, &name)).await?;
+        }
+        self.has_begun = true;
+        exchange::begin(&self.request, Some(addresses), deadline, "the address").await
+    }
+
+    async fn add_credential(&mut self, outbound: &Arc<Outbound>, name: &str) -> Result<()> {
+        let secret =
+            credentials::secret_for(outbound, name, &place::origin(&self.request.url)).await?;
+        let (header, value) = secret.header();
+        let pair = HeaderName::from_bytes(header.as_bytes())
+            .ok()
+            .zip(HeaderValue::from_bytes(value.as_bytes()).ok());
+        let (header, mut sent) = pair.ok_or_else(|| {
+            Error::invalid(format!("credential {name}: cannot stand in a header; store it again"))
+        })?;
+        sent.set_sensitive(true);
+        self.request.headers.insert(header, sent);
+        self.echo.watch(secret.text());
+        if let Some(encoded) = value.strip_prefix("Basic ") {
+            self.echo.watch(encoded.trim_end_matches('='));
+        }
+        Ok(())
+    }
+
+    fn next_address(&self, location: &HeaderValue) -> Result<Url> {
+        let next =
+            str::from_utf8(location.as_bytes()).ok().and_then(|it| self.request.url.join(it).ok());
+        let next = next.ok_or_else(|| Error::invalid("the address is malformed"));
+        next.and_then(|next| place::check(&next).map(|()| next))
+            .map_err(|error| Error::invalid(format!("the server redirects, and {}", error.message)))
+    }
+}
+
+/// Makes the next hop of `request`, as browsers do.
+fn redirect(request: &mut Request, status: StatusCode, next: Url) {
+    let becomes_get = match status {
+        StatusCode::SEE_OTHER => request.method != Method::HEAD,
+        StatusCode::MOVED_PERMANENTLY | StatusCode::FOUND => request.method == Method::POST,
+        _ => false,
+    };
+    if becomes_get {
+        (request.method, request.body) = (Method::GET, Vec::new());
+        request.headers.remove(header::CONTENT_TYPE);
+    }
+    // The credential is one of the headers. It stays behind, even if a later hop comes back.
+    if next.origin() != request.url.origin() {
+        let kept = request
+            .headers
+            .iter()
+            .filter(|(name, value)| HARMLESS.contains(name) && !value.is_sensitive());
+        request.headers = kept.map(|(name, value)| (name.clone(), value.clone())).collect();
+    }
+    request.url = next;
+}

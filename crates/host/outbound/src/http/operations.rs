@@ -1,0 +1,230 @@
+//! `query:http.request.v1` and `action:http.request.v1`.
+
+use super::{
+    Guard, Method,
+    body::Reader,
+    echo::Echo,
+    exchange::Deadline,
+    header::{self, HeaderMap},
+    input::Input,
+    journey::{Gateway, Journey},
+    limits::{CAPSULE_BYTES_MAX, INLINE_BYTES_MAX, OPEN_PER_CALLER_MAX, REQUESTS_PER_MINUTE},
+    place::{self, PROGRAM},
+};
+use crate::{Outbound, credentials};
+use althing_capsules::{Announced, Attributes, Body, collect, path, write_need};
+use althing_operations::{Context, GrantNeeded, Need, Operation, RateLimit, text, with};
+use althing_protocol::{Error, PublicKey, Result};
+use futures::{StreamExt, stream};
+use parking_lot::Mutex;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::{Arc, Weak},
+};
+use tokio::sync::Semaphore;
+
+struct Http {
+    gateway: Gateway,
+    /// Each caller has turns of its own, so a server that stalls delays no other caller.
+    turns: Mutex<HashMap<PublicKey, Weak<Semaphore>>>,
+}
+
+/// Both operations. `guard` has the resolver.
+pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
+    let gateway = Gateway {
+        outbound: outbound.clone(),
+        guard,
+        rate: RateLimit::per_minute(REQUESTS_PER_MINUTE),
+    };
+    let http = Arc::new(Http { gateway, turns: Mutex::default() });
+    // A grant for a wildcard counts too, so the guard asks for the grant.
+    vec![
+        Operation::query(
+            "query:http.request.v1",
+            "Sends GET or HEAD to a web server.",
+            GrantNeeded::new(PROGRAM, "http_get").at("url"),
+            |input: &Input| check_is_query(input).map(|()| None::<Need>),
+            with(&http, request),
+        )
+        .example(json!({"url": "https://api.example.com/v1/rates"})),
+        Operation::local_action(
+            "action:http.request.v1",
+            "Sends a request with any method to a web server. The answer can become a capsule.",
+            GrantNeeded::new(PROGRAM, "http_get, http_post, http_put, http_patch, http_delete")
+                .at("url"),
+            |_: &Input| Ok(None::<Need>),
+            with(&http, request),
+        )
+        .example(
+            json!({"method": "POST", "url": "https://api.example.com/v1/notes", "body": "hello"}),
+        ),
+    ]
+}
+
+/// The answer of a web server, whatever its status.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename = "HttpAnswer")]
+pub struct Answer {
+    /// The status, like 200.
+    pub status: u16,
+    /// The address that answered, after all redirects.
+    pub url: String,
+    /// The headers, with names in small letters. The values of one name have `, ` between them; those of
+    /// `set-cookie` have a line end.
+    pub headers: BTreeMap<String, String>,
+    /// The body, if it is UTF-8.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body: Option<String>,
+    /// Any other body, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body_base64: Option<String>,
+    /// The path of the capsule, if the body is there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub capsule: Option<String>,
+}
+
+fn check_is_query(input: &Input) -> Result<()> {
+    let fault = match input.method()? {
+        Method::GET | Method::HEAD if input.capsule.is_none() => return Ok(()),
+        Method::GET | Method::HEAD => "capsule: a query writes nothing".to_owned(),
+        method => {
+            format!("method {method}: clients repeat queries, so a query sends only GET and HEAD")
+        }
+    };
+    Err(Error::invalid(format!("{fault}; use action:http.request.v1")))
+}
+
+async fn request(http: Arc<Http>, context: Context, mut input: Input) -> Result<Answer> {
+    let mut journey = Journey {
+        request: input.request()?,
+        credential: input.credential.take(),
+        follows_redirects: input.follow_redirects.unwrap_or(true),
+        deadline: Deadline::after(input.timeout()?),
+        echo: Echo::default(),
+        redirects: 0,
+        has_begun: false,
+    };
+    let capsule = input.capsule.as_deref().map(path::parse).transpose()?;
+    allow(&context, &journey, capsule.as_deref()).await?;
+    let first = place::origin(&journey.request.url);
+    http.answer(&context, &mut journey, capsule).await.map_err(|error| {
+        // Path and query may hold a secret of the caller.
+        let place = match journey.redirects {
+            0 => first,
+            _ => format!("{first} redirects to {}", place::origin(&journey.request.url)),
+        };
+        // With a time to wait, clients take an action for not begun, and repeat it.
+        let retry_after_ms = error.retry_after_ms.filter(|_| !journey.has_begun);
+        Error { message: format!("{place}: {}", error.message), retry_after_ms, ..error }
+    })
+}
+
+/// Nothing is sent, and no turn is taken, before the caller has all grants that the input tells.
+async fn allow(context: &Context, journey: &Journey, capsule: Option<&str>) -> Result<()> {
+    Guard::allow(context, &journey.request.method, &journey.request.url).await?;
+    if let Some(name) = &journey.credential {
+        context.allow(&credentials::use_need(name)?).await?;
+    }
+    let Some(path) = capsule else { return Ok(()) };
+    if journey.request.method == Method::HEAD || path.ends_with('/') {
+        return Err(Error::invalid(format!(
+            "capsule {path}: needs the path of a file, and another method than HEAD"
+        )));
+    }
+    path::check_is_free(path)?;
+    context.allow(&write_need(path, false)).await
+}
+
+impl Http {
+    async fn answer(
+        &self,
+        context: &Context,
+        journey: &mut Journey,
+        capsule: Option<String>,
+    ) -> Result<Answer> {
+        let (turns, deadline) = (self.turns_of(context.caller.key), journey.deadline);
+        let _turn = deadline.within(turns.acquire()).await.ok_or_else(|| {
+            Error::exhausted(format!(
+                "the caller has {OPEN_PER_CALLER_MAX} open requests; wait until one ends"
+            ))
+        })?;
+        let head = journey.travel(&self.gateway, context).await?;
+        // The page of an error must not replace the caller's file.
+        let capsule = capsule.filter(|_| head.status().is_success());
+        let (status, headers) = (head.status().as_u16(), shown(head.headers()));
+        let bytes_max = if capsule.is_some() { CAPSULE_BYTES_MAX } else { INLINE_BYTES_MAX };
+        let bytes =
+            watched(Reader::new(head, bytes_max, deadline)?, std::mem::take(&mut journey.echo));
+        let (body, body_base64) = match &capsule {
+            Some(path) => {
+                self.store(context, path, &headers, bytes).await.map(|()| (None, None))?
+            }
+            None => text::text_or_base64(collect("answer", bytes, usize::MAX).await?),
+        };
+        Ok(Answer {
+            status,
+            url: journey.request.url.to_string(),
+            headers,
+            body,
+            body_base64,
+            capsule,
+        })
+    }
+
+    fn turns_of(&self, caller: PublicKey) -> Arc<Semaphore> {
+        let mut all = self.turns.lock();
+        all.get(&caller).and_then(Weak::upgrade).unwrap_or_else(|| {
+            let turns = Arc::new(Semaphore::new(OPEN_PER_CALLER_MAX));
+            all.retain(|_, turns| turns.strong_count() > 0);
+            all.insert(caller, Arc::downgrade(&turns));
+            turns
+        })
+    }
+
+    async fn store(
+        &self,
+        context: &Context,
+        path: &str,
+        headers: &BTreeMap<String, String>,
+        body: Body,
+    ) -> Result<()> {
+        let content_type = headers.get(header::CONTENT_TYPE.as_str()).cloned();
+        let typed = Attributes { content_type, ..Attributes::default() };
+        // If the server's type is malformed, the ending of the path decides.
+        let attributes = if typed.check().is_ok() { typed } else { Attributes::default() };
+        let announced = Announced { attributes: attributes.clone(), ..Announced::default() };
+        let capsules = &self.gateway.outbound.capsules;
+        let received = capsules.receive(context, path, false, announced, body).await?;
+        capsules
+            .commit(context, capsules.seal(context, &received, attributes).await?)
+            .await
+            .map(drop)
+    }
+}
+
+/// The body. It fails at the first piece that repeats the credential.
+fn watched(reader: Reader, echo: Echo) -> Body {
+    let pieces = stream::try_unfold((reader, echo), |(mut reader, mut echo)| async move {
+        let Some(piece) = reader.next().await? else { return Ok(None) };
+        echo.check_piece(&piece)?;
+        Ok(Some((piece.into(), (reader, echo))))
+    });
+    pieces.boxed()
+}
+
+fn shown(headers: &HeaderMap) -> BTreeMap<String, String> {
+    // The caller gets the decoded body, which has another length.
+    let is_encoded = headers.contains_key(header::CONTENT_ENCODING);
+    let is_stale = |name: &&header::HeaderName| {
+        is_encoded && [header::CONTENT_ENCODING, header::CONTENT_LENGTH].contains(name)
+    };
+    let joined = |name: &header::HeaderName| {
+        let values = headers.get_all(name).iter().map(|it| String::from_utf8_lossy(it.as_bytes()));
+        let between = if name == header::SET_COOKIE { "\n" } else { ", " };
+        (name.to_string(), Vec::from_iter(values).join(between))
+    };
+    headers.keys().filter(|name| !is_stale(name)).map(joined).collect()
+}

@@ -1,0 +1,80 @@
+//! The handle of credentials and HTTP on one node.
+
+use crate::{credentials, http};
+use althing_capsules::Capsules;
+use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode};
+use althing_operations::Operation;
+use althing_protocol::{Error, Result};
+use althing_realm::Freshness;
+use futures::future::BoxFuture;
+use serde_json::Value;
+use std::sync::{Arc, Weak};
+
+/// Keeps the credentials fresh, and talks to webhooks. No method checks a grant.
+pub struct Outbound {
+    pub(crate) node: NodeContext,
+    /// They have the realm keys, which seal the credentials.
+    pub(crate) capsules: Arc<Capsules>,
+    pub(crate) refreshes: credentials::Refreshes,
+}
+
+impl Outbound {
+    /// Starts nothing yet.
+    pub fn new(node: NodeContext, capsules: &Arc<Capsules>) -> Arc<Self> {
+        let refreshes = credentials::Refreshes::default();
+        Arc::new(Self { node, capsules: Arc::clone(capsules), refreshes })
+    }
+
+    /// Posts `body` to the address in the credential of this name. `id` becomes the header `Idempotency-Key`.
+    ///
+    /// # Errors
+    /// `unavailable` when another try may succeed. Any other error needs a person. No error has the address.
+    pub async fn post(&self, credential: &str, id: &str, body: &Value) -> Result<()> {
+        let address = credentials::webhook(&self.capsules, credential).await?;
+        let posted = http::post(address, id, body).await;
+        posted.map_err(|e| Error::new(e.kind, format!("webhook {credential}: {}", e.message)))
+    }
+
+    /// Checks that [`post`](Self::post) can use the credential of this name. Sends nothing.
+    ///
+    /// # Errors
+    /// `not-found` or `invalid`, with the command that stores a webhook.
+    pub async fn check_webhook(&self, credential: &str) -> Result<()> {
+        credentials::webhook(&self.capsules, credential).await.map(drop)
+    }
+}
+
+impl Feature for Outbound {
+    fn name(&self) -> &'static str {
+        "credentials"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        let mut all = credentials::operations::all(&self);
+        all.extend(http::operations(&self, http::Guard::default()));
+        all
+    }
+
+    fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
+        if !self.node.realm.observes() {
+            self.node.spawn("refreshing tokens", credentials::run(Arc::clone(&self)));
+        }
+    }
+
+    fn need_kinds(&self) -> NeedKinds {
+        NeedKinds { ids: &["credential-*"], ..NeedKinds::default() }
+    }
+
+    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
+        Box::pin(async move {
+            Ok(credentials::needs(&credentials::list(self, Freshness::Local).await?, now_us))
+        })
+    }
+
+    fn stop(&self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async {
+            self.refreshes.finish().await;
+            Ok(())
+        })
+    }
+}

@@ -1,0 +1,176 @@
+//! One node of a test: its features, and calls of their operations.
+
+use crate::{OWNER, TestHost, context, key};
+use althing_capsules::Capsules;
+use althing_context::{Feature, Features, NeedReport, NodeContext, RunningNode};
+use althing_operations::{Context, Freshness, Operation, Registry};
+use althing_protocol::{Error, Result, SecretKey, v1};
+use althing_realm::{Realm, kv};
+use futures::future::{BoxFuture, err};
+use parking_lot::Mutex;
+use serde_json::Value;
+use std::{
+    sync::{Arc, OnceLock, Weak},
+    time::Duration,
+};
+use tempfile::TempDir;
+
+/// A node without its server.
+pub struct TestNode {
+    /// Its realm.
+    pub realm: Arc<Realm>,
+    /// Its own key.
+    pub key: SecretKey,
+    /// Its data directory.
+    pub dir: TempDir,
+    pub(crate) host: TestHost,
+    capsules: OnceLock<Arc<Capsules>>,
+    /// Each feature has a list of its own, so that a test can stop one. It calls the registry beside it.
+    features: Mutex<Vec<(Features, Arc<Operations>)>>,
+    operations: Mutex<Arc<Operations>>,
+}
+
+impl TestNode {
+    pub(crate) async fn open(host: TestHost, dir: TempDir, key: SecretKey) -> Self {
+        let realm = Realm::open(host.options(&dir, &key)).await.unwrap();
+        let operations = Mutex::new(Operations::of(&realm, []));
+        Self {
+            realm,
+            key,
+            dir,
+            host,
+            capsules: OnceLock::new(),
+            features: Mutex::default(),
+            operations,
+        }
+    }
+
+    /// Shuts the node down, and opens its directory again, without features.
+    pub async fn reopen(self) -> Self {
+        for (list, _) in self.features.into_inner().into_iter().rev() {
+            list.stop().await.unwrap();
+        }
+        self.realm.shutdown().await.unwrap();
+        drop((self.realm, self.capsules, self.operations));
+        Self::open(self.host, self.dir, self.key).await
+    }
+
+    /// Adds and starts a feature. It can call its own operations, and those of the earlier features.
+    pub fn add<F: Feature>(&self, make: impl FnOnce(NodeContext) -> Arc<F>) -> Arc<F> {
+        let mut list = Features::new(&self.realm, self.key.clone());
+        let feature = list.add(make);
+        self.start(list);
+        feature
+    }
+
+    /// Adds a feature that has only operations.
+    pub fn offer<T: Send + Sync + 'static>(
+        &self,
+        handle: &Arc<T>,
+        operations: fn(&Arc<T>) -> Vec<Operation>,
+    ) {
+        let mut list = Features::new(&self.realm, self.key.clone());
+        list.offer(handle, operations);
+        self.start(list);
+    }
+
+    fn start(&self, list: Features) {
+        let mut features = self.features.lock();
+        let operations =
+            Operations::of(&self.realm, features.iter().map(|it| &it.0).chain([&list]));
+        list.start(&(Arc::downgrade(&operations) as Weak<dyn RunningNode>));
+        *self.operations.lock() = Arc::clone(&operations);
+        features.push((list, operations));
+    }
+
+    /// Stops the tasks of `feature`, unless they have stopped. Its operations go on until the test adds the next feature.
+    pub async fn stop<F: Feature>(&self, feature: &Arc<F>) {
+        let is_meant =
+            |it: &Arc<dyn Feature>| std::ptr::addr_eq(Arc::as_ptr(it), Arc::as_ptr(feature));
+        let found =
+            self.features.lock().extract_if(.., |(list, _)| list.iter().any(is_meant)).next();
+        if let Some((list, _)) = found {
+            list.stop().await.unwrap();
+        }
+    }
+
+    /// Starts the capsules at the first call.
+    pub fn capsules(&self) -> Arc<Capsules> {
+        let options = althing_capsules::Options {
+            dir: self.dir.path().join("capsules"),
+            snapshot_dirs: Vec::new(),
+            bucket: None,
+            free_bytes_min: 0,
+            cache_bytes: 0,
+            chains_max: 1,
+            background_bytes_per_second: None,
+            gone_after: Duration::MAX,
+            steady_for: Duration::MAX,
+            collect_every: None,
+            scrub_every: None,
+        };
+        let start = || self.add(|node| Capsules::start(node, options).unwrap());
+        Arc::clone(self.capsules.get_or_init(start))
+    }
+
+    /// Runs an operation for the caller of this number.
+    ///
+    /// # Errors
+    /// The operation's.
+    pub async fn call_as(&self, caller: u8, operation: &str, input: Value) -> Result<Value> {
+        let operations = Arc::clone(&self.operations.lock());
+        operations.0.dispatch(context(&self.realm, caller), operation, input).await
+    }
+
+    /// Runs an operation for the owner. It must succeed.
+    pub async fn call(&self, operation: &str, input: Value) -> Value {
+        self.call_as(OWNER, operation, input).await.unwrap()
+    }
+
+    /// The owner's call must fail with `words`.
+    pub async fn refuses(&self, operation: &str, input: Value, words: &str) {
+        let error = self.call_as(OWNER, operation, input).await.unwrap_err();
+        assert!(error.message.contains(words), "{error}");
+    }
+
+    /// Submits an instruction of the owner. It must succeed.
+    pub async fn submit(&self, instruction: v1::Instruction) {
+        let mut outcomes = self.realm.submit_as(&key(OWNER), vec![instruction]).await.unwrap();
+        outcomes.remove(0).into_output().unwrap();
+    }
+
+    /// The newest value of a key of `sys`.
+    pub async fn get(&self, key: &str) -> Option<Vec<u8>> {
+        let view = self.realm.view(Freshness::Linearizable).await.unwrap();
+        kv::get(&view, key).unwrap().map(|stored| stored.value)
+    }
+}
+
+struct Operations(Registry);
+
+impl Operations {
+    fn of<'a>(realm: &Arc<Realm>, lists: impl IntoIterator<Item = &'a Features>) -> Arc<Self> {
+        let mut all = realm.operations();
+        all.extend(lists.into_iter().flat_map(Features::operations));
+        Arc::new(Self(Registry::new(all).unwrap()))
+    }
+}
+
+impl RunningNode for Operations {
+    fn registry(&self) -> &Registry {
+        &self.0
+    }
+
+    fn call(
+        self: Arc<Self>,
+        context: Context,
+        operation: String,
+        input: Value,
+    ) -> BoxFuture<'static, Result<Value>> {
+        Box::pin(async move { self.0.dispatch(context, &operation, input).await })
+    }
+
+    fn need_report(&self) -> BoxFuture<'_, Result<NeedReport>> {
+        Box::pin(err(Error::unavailable("test host: has no house; test needs with a whole node")))
+    }
+}

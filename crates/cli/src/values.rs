@@ -3,12 +3,12 @@
 use althing_node::outputs::admin::Status;
 pub(crate) use althing_operations::text::insert;
 use althing_protocol::{Error, Result, text_of};
+pub(crate) use althing_protocol::{file_error, read_text};
 use serde_json::Value;
 use std::{
     convert::Infallible,
-    fs::{self, File},
+    fs::File,
     io::{Read, stdin},
-    path::Path,
     str::FromStr,
     time::{SystemTime, UNIX_EPOCH},
 };
@@ -100,28 +100,6 @@ fn head(reader: impl Read, bytes_max: usize) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     reader.take(bytes_max as u64 + 1).read_to_end(&mut bytes)?;
     Ok(bytes)
-}
-
-/// The text of a file that a person wrote.
-///
-/// # Errors
-/// Those of the file system, and `invalid` where it is in an encoding that nobody can tell.
-pub(crate) fn read_text(path: &Path) -> Result<String> {
-    let bytes = fs::read(path).map_err(|e| file_error(path, &e))?;
-    text_of(&path.display().to_string(), bytes)
-}
-
-/// The error of a file of this machine.
-pub(crate) fn file_error(path: impl AsRef<std::path::Path>, error: &std::io::Error) -> Error {
-    let message = format!("{}: {error}", path.as_ref().display());
-    match error.kind() {
-        std::io::ErrorKind::NotFound => Error::not_found(message),
-        std::io::ErrorKind::PermissionDenied => Error::denied(message),
-        std::io::ErrorKind::IsADirectory | std::io::ErrorKind::NotADirectory => {
-            Error::invalid(message)
-        }
-        _ => Error::unavailable(message),
-    }
 }
 
 /// A time on the command line: seconds, minutes, hours or days from now.

@@ -22,6 +22,7 @@ mod operation;
 mod rate;
 mod registry;
 pub mod session;
+pub mod shown;
 pub mod sys;
 pub mod task;
 pub mod text;

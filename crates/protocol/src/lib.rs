@@ -50,7 +50,7 @@ pub use member::{NODE_ROLE, check_address, check_labels};
 pub use need::{EXTENSION_ROLE, Need, is_prefix};
 pub use publish::ImageClaim;
 pub use strict::decode;
-pub use text::text_of;
+pub use text::{file_error, read_text, text_of};
 
 /// The custom section of a component in which a contract says what its calls and queries take, as JSON.
 pub const DESCRIPTION_SECTION: &str = "althing:description";

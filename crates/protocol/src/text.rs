@@ -1,6 +1,11 @@
 //! Text files as people save them.
 
 use crate::{Error, Result};
+use std::{
+    fs,
+    io::{self, ErrorKind},
+    path::Path,
+};
 
 /// The text of a file that a person saved: UTF-8 with or without a byte-order mark, or UTF-16, in which
 /// Windows PowerShell writes what `>` is given. `what` names the file in the error.
@@ -28,6 +33,26 @@ pub fn text_of(what: &str, bytes: Vec<u8>) -> Result<String> {
     match String::from_utf16(&units) {
         Ok(text) if body.len().is_multiple_of(2) => Ok(text),
         _ => refused("but in damaged UTF-16".into()),
+    }
+}
+
+/// The text of a file that a person wrote.
+///
+/// # Errors
+/// Those of the file system, and `invalid` where it is in an encoding that nobody can tell.
+pub fn read_text(path: &Path) -> Result<String> {
+    let bytes = fs::read(path).map_err(|e| file_error(path, &e))?;
+    text_of(&path.display().to_string(), bytes)
+}
+
+/// The error of a file of this machine.
+pub fn file_error(path: impl AsRef<Path>, error: &io::Error) -> Error {
+    let message = format!("{}: {error}", path.as_ref().display());
+    match error.kind() {
+        ErrorKind::NotFound => Error::not_found(message),
+        ErrorKind::PermissionDenied => Error::denied(message),
+        ErrorKind::IsADirectory | ErrorKind::NotADirectory => Error::invalid(message),
+        _ => Error::unavailable(message),
     }
 }
 

@@ -8,8 +8,8 @@ mod attributes;
 mod methods;
 mod types;
 
-use crate::{Tools, manifest::file_error};
-use althing_protocol::{DESCRIPTION_SECTION, Result, limits::DESCRIPTION_BYTES_MAX};
+use crate::Tools;
+use althing_protocol::{DESCRIPTION_SECTION, Result, file_error, limits::DESCRIPTION_BYTES_MAX};
 use methods::Described;
 use std::{fs, io::ErrorKind, ops::Range, path::Path};
 use wasm_encoder::{ComponentSection as _, CustomSection};

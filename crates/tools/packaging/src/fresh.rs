@@ -3,8 +3,8 @@
 //! Builds of Python and JavaScript are slow and not reproducible. So a hash of a component's inputs is stored beside
 //! the component, in `NAME.inputs`.
 
-use crate::{Project, manifest::file_error, project::write_if_changed};
-use althing_protocol::{Error, Hash, Result};
+use crate::{Project, project::write_if_changed};
+use althing_protocol::{Error, Hash, Result, file_error};
 use std::{fs, path::Path};
 use walkdir::{DirEntry, WalkDir};
 

@@ -2,10 +2,9 @@
 
 use crate::{
     command::{run, works},
-    manifest::file_error,
     rust::Toolchain,
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, file_error};
 use etcetera::BaseStrategy as _;
 use std::{
     env, fs,

@@ -6,11 +6,10 @@ use crate::{
     command::{run, works},
     description,
     install::{debian_install, npm},
-    manifest::file_error,
     project::write_if_changed,
     world::{self, folder},
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, file_error};
 use std::{
     env, fs,
     path::{Path, PathBuf},
@@ -28,7 +27,7 @@ const TESTS: &str = "tests";
 pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Result<&'static str> {
     let packages: Vec<&str> = TOOLS.split(' ').collect();
     let modules = npm(tools, &packages.join("+"), &packages)?;
-    let made = tempfile::tempdir().map_err(|e| file_error(&env::temp_dir(), &e))?;
+    let made = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;
     let mut build = Command::new("node");
     build.arg(project.sdk().join("build.js"));
     build.arg(project.dir()).arg(project.wit()).arg(modules).arg(made.path());

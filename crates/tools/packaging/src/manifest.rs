@@ -1,10 +1,9 @@
 //! `althing.toml`: the name, version and limits of a package.
 
-use althing_protocol::{Error, ProgramId, Result, text_of, v1};
+use althing_protocol::{Error, ProgramId, Result, file_error, text_of, v1};
 use serde::{Deserialize, de::DeserializeOwned};
 use std::{
     fs,
-    io::ErrorKind,
     path::{Path, PathBuf},
 };
 
@@ -153,17 +152,6 @@ fn extension_key(manifest: &toml::Table) -> Option<&'static str> {
         let limits = manifest.get("limits")?;
         EXTENSION_LIMITS.into_iter().find(|key| limits.get(key).is_some())
     })
-}
-
-/// Converts an I/O error on `path` to an `Error` of the matching kind.
-pub(crate) fn file_error(path: &Path, error: &std::io::Error) -> Error {
-    let message = format!("{}: {error}", path.display());
-    match error.kind() {
-        ErrorKind::NotFound => Error::not_found(message),
-        ErrorKind::PermissionDenied => Error::denied(message),
-        ErrorKind::IsADirectory | ErrorKind::NotADirectory => Error::invalid(message),
-        _ => Error::unavailable(message),
-    }
 }
 
 #[cfg(test)]

@@ -4,11 +4,11 @@ use crate::{
     Tools,
     command::run,
     fresh, is_extension, is_task, js,
-    manifest::{FILE, ManifestFile, file_error},
+    manifest::{FILE, ManifestFile},
     plugin::is_driver,
     python, rust, script,
 };
-use althing_protocol::{Error, Hash, Result};
+use althing_protocol::{Error, Hash, Result, file_error};
 use std::{
     fmt, fs,
     os::unix::fs::PermissionsExt as _,

@@ -10,11 +10,10 @@ use crate::{
     command::{run, works},
     description,
     install::{debian_install, venv},
-    manifest::file_error,
     project::write_if_changed,
     world::{self, folder},
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, file_error};
 use std::{
     env,
     ffi::OsString,
@@ -45,7 +44,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     let packages: Vec<&str> = TOOLS.split(' ').collect();
     let bin = venv(tools, &packages.join("+"), &packages)?;
     let python = bin.join("python");
-    let made = tempfile::tempdir().map_err(|e| file_error(&env::temp_dir(), &e))?;
+    let made = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;
     let mut paths = vec![project.sdk(), made.path().to_owned()];
     let requirements = project.dir().join(REQUIREMENTS);
     if requirements.is_file() {

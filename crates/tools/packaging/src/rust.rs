@@ -12,12 +12,11 @@ use crate::{
     command::{run, works},
     description,
     install::{debian_has, debian_install},
-    manifest::file_error,
     prepare::prepared,
     project::write_if_changed,
     transform,
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, file_error};
 use serde::Deserialize;
 use std::{
     env, fs,

@@ -1,7 +1,7 @@
 //! Plugins in Python. The interpreter on the node runs their source, so a build only checks the source.
 
-use crate::{Project, Tools, command::run, manifest::file_error, python, write_if_changed};
-use althing_protocol::{Result, text_of};
+use crate::{Project, Tools, command::run, python, write_if_changed};
+use althing_protocol::{Result, file_error, text_of};
 use std::{
     env, fs,
     path::{Path, PathBuf},
@@ -17,7 +17,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, out: &Path) -> Result<Path
     let text = text_of(&source.display().to_string(), bytes)?;
 
     // The check runs apart from the project, where a module of the author could hide one of Python.
-    let apart = tempfile::tempdir().map_err(|e| file_error(&env::temp_dir(), &e))?;
+    let apart = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;
     write_if_changed(&apart.path().join(FILE), text.as_bytes())?;
     let mut check = python::native(project, tools)?;
     check.args(["-m", "althing.plugin.check", FILE]).current_dir(apart.path());

@@ -4,9 +4,8 @@ use crate::{
     Tools,
     command::{run, works},
     install::debian_install,
-    manifest::file_error,
 };
-use althing_protocol::Result;
+use althing_protocol::{Result, file_error};
 use std::{fs, path::Path, process::Command};
 
 /// Options of clang for a module without a C library or an entry point.

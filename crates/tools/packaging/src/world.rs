@@ -1,7 +1,6 @@
 //! The world of a component. The SDK's build tool derives the world from the sources.
 
-use crate::manifest::file_error;
-use althing_protocol::Result;
+use althing_protocol::{Result, file_error};
 use std::{fs, path::Path};
 
 /// The file in which the tools of the SDKs leave the world's name, in the directory `made`.

@@ -1,0 +1,83 @@
+//! Texts, numbers and times as people read them.
+
+use crate::text::steers;
+use std::{
+    borrow::Cow,
+    time::{Duration, UNIX_EPOCH},
+};
+
+/// `text` without control characters and marks that turn the direction of writing: what the realm
+/// stores must not steer a terminal.
+pub fn printable(text: &str) -> Cow<'_, str> {
+    if !text.contains(steers) {
+        return Cow::Borrowed(text);
+    }
+    let shown = text.chars().flat_map(|c| {
+        let escaped = steers(c).then(|| c.escape_default());
+        let plain = (!steers(c)).then_some(c);
+        escaped.into_iter().flatten().chain(plain)
+    });
+    Cow::Owned(shown.collect())
+}
+
+/// A value on one line: as text where it is text, cut to `width` characters.
+pub fn preview(bytes: &[u8], width: usize) -> String {
+    let Ok(text) = std::str::from_utf8(bytes) else {
+        return format!("({} bytes)", bytes.len());
+    };
+    let shown = printable(text);
+    if shown.chars().count() <= width {
+        return shown.into_owned();
+    }
+    let mut cut: String = shown.chars().take(width.saturating_sub(1)).collect();
+    cut.push('…');
+    cut
+}
+
+/// Microseconds since the epoch as a time in UTC.
+pub fn time(us: u64) -> String {
+    // Past the year 9999 the format has no words.
+    const LATEST_US: u64 = 253_402_300_799_000_000;
+    if us > LATEST_US {
+        return format!("{us} us");
+    }
+    humantime::format_rfc3339_millis(UNIX_EPOCH + Duration::from_micros(us)).to_string()
+}
+
+/// A number with its thousands apart.
+pub fn number(n: u64) -> String {
+    let digits = n.to_string();
+    let mut shown = String::with_capacity(digits.len() + digits.len() / 3);
+    for (i, digit) in digits.chars().enumerate() {
+        if i > 0 && (digits.len() - i).is_multiple_of(3) {
+            shown.push(' ');
+        }
+        shown.push(digit);
+    }
+    shown
+}
+
+/// So many of something, whose plural ends in an s.
+pub fn counted(n: u64, what: &str) -> String {
+    format!("{} {what}{}", number(n), if n == 1 { "" } else { "s" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn previews_fit_and_say_what_is_no_text() {
+        assert_eq!(preview(b"abc", 3), "abc");
+        assert_eq!(preview("abäd".as_bytes(), 3), "ab…");
+        assert_eq!(preview(&[0xff, 0], 9), "(2 bytes)");
+        assert_eq!(printable("a\u{202e}b\u{7}"), "a\\u{202e}b\\u{7}");
+    }
+
+    #[test]
+    fn times_and_numbers() {
+        assert_eq!(time(1_500_000), "1970-01-01T00:00:01.500Z");
+        assert_eq!(time(u64::MAX), format!("{} us", u64::MAX));
+        assert_eq!([number(7), number(1_234), number(1_234_567)], ["7", "1 234", "1 234 567"]);
+    }
+}

@@ -20,7 +20,7 @@ use std::sync::Arc;
 /// The reason in the newest reading of a series that only imports have written.
 const REASON: &str = "imported from a file";
 /// Values of one request, and of one hour. So many fit into the key of an hour.
-const VALUES_MAX: usize = 36_000;
+pub(crate) const VALUES_MAX: usize = 36_000;
 /// Hours with values in one request. Each hour is a key that the node holds in memory meanwhile.
 const HOURS_MAX: usize = 200;
 

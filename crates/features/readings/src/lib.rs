@@ -23,6 +23,7 @@ mod chart;
 mod claim;
 mod close;
 mod column;
+pub mod csv_file;
 mod cycle;
 mod draft;
 mod feed;

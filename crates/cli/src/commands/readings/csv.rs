@@ -1,6 +1,7 @@
 //! Values as lines of CSV that a spreadsheet opens as they are meant.
 
 use crate::output;
+use althing_readings::csv_file::looks_like_formula;
 
 /// The mark at the beginning tells a spreadsheet that the text is UTF-8.
 pub(super) const HEAD: &str = "\u{feff}time (UTC),series,mean,min,max,unit\r\n";
@@ -19,10 +20,6 @@ pub(crate) fn cell(text: &str) -> String {
         true => format!("\"{guard}{}\"", text.replace('"', "\"\"")),
         false => format!("{guard}{text}"),
     }
-}
-
-pub(super) fn looks_like_formula(text: &str) -> bool {
-    text.trim_start().starts_with(['=', '+', '-', '@']) || text.starts_with(['\t', '\r'])
 }
 
 #[cfg(test)]

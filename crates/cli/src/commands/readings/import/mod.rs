@@ -1,27 +1,11 @@
 //! `althing readings import`: a logger's file becomes series.
 //!
-//! ```text
-//!   layout    finds the separator, the header and the first row
-//!   columns   says which column holds the time, and which hold values, with their units
-//!   timeline  the time of each row                 moment   one date, time or zone
-//!   sheet     reads all rows into series           number   one number
-//!   series    sorts and checks one series          send     cuts a series into requests
-//! ```
-//!
 //! The whole file is read and checked before the first value is sent.
 
-mod columns;
-mod layout;
-mod moment;
-mod number;
 mod send;
-mod series;
-mod sheet;
-#[cfg(test)]
-mod tests;
-mod timeline;
 
 use crate::{
+    commands::job,
     context::Context,
     exit::Outcome,
     output::{self, table},
@@ -29,13 +13,20 @@ use crate::{
 };
 use althing_node::outputs::readings::Imported;
 use althing_protocol::Error;
+use althing_readings::csv_file::{self, Choices, Mark, Order, Series, Sheet, Zone};
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use serde_json::{Value, json};
-use series::Series;
-use sheet::{Choices, Sheet};
-use std::path::Path;
+use std::{path::Path, time::UNIX_EPOCH};
 
 /// A year of ten series, measured every 5 s, has about 400 MiB.
 const FILE_BYTES_MAX: usize = 1 << 30;
+const ORDERS: &[(&str, &str, Order)] = &[
+    ("dmy", "Day, month, year", Order::Dmy),
+    ("mdy", "Month, day, year", Order::Mdy),
+    ("ymd", "Year, month, day", Order::Ymd),
+];
+const MARKS: &[(&str, &str, Mark)] =
+    &[("point", "1,234.5", Mark::Point), ("comma", "1.234,5", Mark::Comma)];
 
 /// Make series of a logger's CSV file, or of a file that `export --csv` wrote
 #[derive(Debug, clap::Args)]
@@ -47,24 +38,34 @@ pub(crate) struct Args {
     #[arg(long)]
     dry_run: bool,
     /// The beginning of the series' names [default: import/FILE, or the series that the file names]
-    #[arg(long = "as", value_name = "NODE/PLUGIN", value_parser = columns::prefix)]
+    #[arg(long = "as", value_name = "NODE/PLUGIN", value_parser = csv_file::prefix)]
     prefix: Option<String>,
     /// The zone of times that name none, like Europe/Berlin, UTC or +01:00 [default: the zone in the header,
     /// else the zone of this machine]
-    #[arg(long, allow_hyphen_values = true, value_parser = moment::Zone::parse)]
-    zone: Option<moment::Zone>,
+    #[arg(long, allow_hyphen_values = true, value_parser = Zone::parse)]
+    zone: Option<Zone>,
     /// The order of day, month and year in dates like 01/02/26
-    #[arg(long, value_name = "ORDER")]
-    dates: Option<moment::Order>,
+    #[arg(long, value_name = "ORDER", value_parser = one_of(ORDERS))]
+    dates: Option<Order>,
     /// The decimal mark in numbers like 1,234
-    #[arg(long, value_name = "MARK")]
-    decimal: Option<number::Mark>,
+    #[arg(long, value_name = "MARK", value_parser = one_of(MARKS))]
+    decimal: Option<Mark>,
     /// The unit of a column or series, if the file names none or a wrong one; may be repeated
-    #[arg(long = "unit", value_name = "NAME=UNIT", value_parser = columns::unit_of)]
+    #[arg(long = "unit", value_name = "NAME=UNIT", value_parser = csv_file::unit_of)]
     units: Vec<(String, String)>,
     /// Leave out this column or series; may be repeated
     #[arg(long = "skip", value_name = "NAME")]
     skipped: Vec<String>,
+}
+
+/// The parser for a table of words, each with its help and its meaning.
+fn one_of<T: Copy + Send + Sync>(
+    words: &'static [(&str, &str, T)],
+) -> impl TypedValueParser<Value = T> {
+    let names = words.iter().map(|&(name, help, _)| PossibleValue::new(name).help(help));
+    PossibleValuesParser::new(names).try_map(move |name| {
+        words.iter().find(|word| word.0 == name).map(|word| word.2).ok_or("is unknown")
+    })
 }
 
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
@@ -76,8 +77,11 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     };
     let text = source.read_text(FILE_BYTES_MAX)?;
     let stem = Path::new(name).file_stem().unwrap_or_default().to_string_lossy().into_owned();
-    let now_us = chrono::Utc::now().timestamp_micros().unsigned_abs();
-    let choices = Choices { stem, prefix, zone, dates, decimal, units, skipped, now_us };
+    let now_us = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
+    let machine_zone =
+        job::zone::Zone::of_machine().ok().and_then(|zone| Zone::parse(&zone.name?).ok());
+    let choices =
+        Choices { stem, prefix, zone, machine_zone, dates, decimal, units, skipped, now_us };
     let sheet =
         Sheet::read(&text, &choices).map_err(|fault| Error::invalid(format!("{name}: {fault}")))?;
     drop(text);
@@ -86,11 +90,6 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         false => Some(send::all(context, &sheet.series).await?),
     };
     context.out.show(&document(&sheet, imported), || report(&sheet, imported))
-}
-
-/// The beginning of a text of the file, for a message.
-fn quoted(text: &str) -> String {
-    format!("\"{}\"", output::preview(text.as_bytes(), 60))
 }
 
 fn document(sheet: &Sheet, imported: Option<Imported>) -> Value {

@@ -1,9 +1,9 @@
 //! Cuts series into requests of `action:readings.import.v1`, and sends them.
 
-use super::series::{Series, Value, hours};
 use crate::context::Context;
 use althing_node::outputs::readings::Imported;
 use althing_protocol::{Error, Result};
+use althing_readings::csv_file::{Series, Value, hours};
 use serde_json::json;
 
 /// Values of a request, unless a single hour has more.

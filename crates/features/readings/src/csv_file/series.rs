@@ -1,30 +1,35 @@
 //! A series that was read from a file.
 
 use super::{columns, quoted};
-use crate::output;
-
-const MINUTE_US: u64 = 60_000_000;
-const HOUR_US: u64 = 60 * MINUTE_US;
-/// Limits of the realm. They are checked here too, so that no import ends half done.
-const HOUR_VALUES_MAX: usize = 36_000;
-const UNIT_BYTES_MAX: usize = 16;
+use crate::{
+    import::VALUES_MAX,
+    measurement::UNIT_BYTES_MAX,
+    series::{HOUR_US, MINUTE_US},
+};
+use althing_operations::shown;
 
 /// Values of one unit. If a series changes its unit, it is there once for each unit.
 #[derive(Debug, PartialEq)]
-pub(super) struct Series {
-    pub(super) column: String,
-    pub(super) name: String,
-    pub(super) unit: String,
+pub struct Series {
+    /// The title in the file.
+    pub column: String,
+    /// `NODE/PLUGIN/NAME`.
+    pub name: String,
+    /// May be empty.
+    pub unit: String,
     /// In order of time.
-    pub(super) values: Vec<Value>,
+    pub values: Vec<Value>,
 }
 
+/// One cell or row of the file.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Value {
-    pub(super) time_us: u64,
-    pub(super) mean: f64,
+pub struct Value {
+    /// Since the Unix epoch.
+    pub time_us: u64,
+    /// The measured value, or the mean of several.
+    pub mean: f64,
     /// The least and the greatest value.
-    pub(super) range: [f64; 2],
+    pub range: [f64; 2],
 }
 
 impl Value {
@@ -41,7 +46,7 @@ impl Series {
             || last == Some(&columns::plain(name))
     }
 
-    /// Sorts the values, and checks them against the limits of the realm.
+    /// Sorts the values, and checks them against the limits of the realm, so that no import ends half done.
     pub(super) fn settle(&mut self, notes: &mut Vec<String>) -> Result<(), String> {
         let column = quoted(&self.column);
         if self.unit.len() > UNIT_BYTES_MAX || self.unit.contains(char::is_control) {
@@ -57,7 +62,7 @@ impl Series {
         let count = self.values.len();
         self.values.dedup_by_key(|value| value.time_us);
         if let twins @ 1.. = count - self.values.len() {
-            let twins = output::counted(twins as u64, "value");
+            let twins = shown::counted(twins as u64, "value");
             notes.push(format!(
                 "{column} has different values for one time; the first counts, {twins} left out"
             ));
@@ -67,10 +72,10 @@ impl Series {
                 "{column} has means of less than a minute; their min and max are left out"
             ));
         }
-        match hours(&self.values).find(|hour| hour.len() > HOUR_VALUES_MAX) {
+        match hours(&self.values).find(|hour| hour.len() > VALUES_MAX) {
             Some(hour) => Err(format!(
-                "{column} has more than {HOUR_VALUES_MAX} values in the hour of {}; keep ten a second at most",
-                output::time(hour[0].time_us)
+                "{column} has more than {VALUES_MAX} values in the hour of {}; keep ten a second at most",
+                shown::time(hour[0].time_us)
             )),
             None => Ok(()),
         }
@@ -78,7 +83,7 @@ impl Series {
 
     /// The number of values at the beginning that are means of minutes or hours. An export has them for the
     /// time whose measured values have expired.
-    pub(super) fn means(&self) -> usize {
+    pub fn means(&self) -> usize {
         let is_whole =
             |hour: &&[Value]| hour.iter().all(|value| value.time_us.is_multiple_of(MINUTE_US));
         let (mut seen, mut means) = (0, 0);
@@ -92,7 +97,7 @@ impl Series {
     }
 
     /// The usual time between two values.
-    pub(super) fn interval_us(&self) -> u64 {
+    pub fn interval_us(&self) -> u64 {
         let mut steps: Vec<_> =
             self.values.windows(2).map(|two| two[1].time_us - two[0].time_us).collect();
         match steps.len() {
@@ -102,19 +107,19 @@ impl Series {
     }
 
     /// The first and the last time.
-    pub(super) fn span(&self) -> (u64, u64) {
+    pub fn span(&self) -> (u64, u64) {
         let time = |value: Option<&Value>| value.map_or(0, |value| value.time_us);
         (time(self.values.first()), time(self.values.last()))
     }
 
     /// The least and the greatest value.
-    pub(super) fn extremes(&self) -> (f64, f64) {
+    pub fn extremes(&self) -> (f64, f64) {
         let ranges = self.values.iter().map(|value| value.range);
         ranges.fold((f64::MAX, f64::MIN), |(min, max), [low, high]| (min.min(low), max.max(high)))
     }
 }
 
 /// The values of each hour.
-pub(super) fn hours(values: &[Value]) -> impl Iterator<Item = &[Value]> {
+pub fn hours(values: &[Value]) -> impl Iterator<Item = &[Value]> {
     values.chunk_by(|a, b| a.time_us / HOUR_US == b.time_us / HOUR_US)
 }

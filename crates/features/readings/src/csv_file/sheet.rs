@@ -9,7 +9,7 @@ use super::{
     series::{Series, Value},
     timeline::Timeline,
 };
-use crate::{commands::readings::csv::looks_like_formula, output};
+use althing_operations::shown;
 use csv::StringRecord;
 use std::{
     cell::OnceCell,
@@ -23,33 +23,43 @@ const SERIES_MAX: usize = 1_024;
 
 /// The things that the user says about a file.
 #[derive(Default)]
-pub(super) struct Choices {
+pub struct Choices {
     /// The file's name without its ending.
-    pub(super) stem: String,
-    pub(super) prefix: Option<String>,
-    pub(super) zone: Option<Zone>,
-    pub(super) dates: Option<Order>,
-    pub(super) decimal: Option<Mark>,
-    pub(super) units: Vec<(String, String)>,
-    pub(super) skipped: Vec<String>,
-    pub(super) now_us: u64,
+    pub stem: String,
+    /// `NODE/PLUGIN`, the beginning of the series' names.
+    pub prefix: Option<String>,
+    /// The zone of times that name none.
+    pub zone: Option<Zone>,
+    /// The zone that counts if neither the user nor the header names one.
+    pub machine_zone: Option<Zone>,
+    /// For dates with two meanings.
+    pub dates: Option<Order>,
+    /// For numbers with two meanings.
+    pub decimal: Option<Mark>,
+    /// Names of columns or series, each with its unit.
+    pub units: Vec<(String, String)>,
+    /// Columns or series to leave out.
+    pub skipped: Vec<String>,
+    /// Later times are refused.
+    pub now_us: u64,
 }
 
 /// A file as it was understood.
 #[derive(Debug)]
-pub(super) struct Sheet {
+pub struct Sheet {
     /// The columns of the time, in words.
-    pub(super) time: String,
+    pub time: String,
     /// The zone and its source, in words.
-    pub(super) zone: String,
-    pub(super) series: Vec<Series>,
+    pub zone: String,
+    /// In the order of the file.
+    pub series: Vec<Series>,
     /// Everything that was left out.
-    pub(super) notes: Vec<String>,
+    pub notes: Vec<String>,
 }
 
 impl Sheet {
     /// An error is the rest of a sentence that begins with the file's name.
-    pub(super) fn read(text: &str, choices: &Choices) -> Result<Self, String> {
+    pub fn read(text: &str, choices: &Choices) -> Result<Self, String> {
         let layout = Layout::find(text)?;
         let shape = Shape::of(&layout);
         let timeline = Timeline::read(&layout, choices, matches!(shape, Shape::Long(_)))?;
@@ -285,10 +295,15 @@ fn unguarded(cell: &str) -> &str {
     cell.strip_prefix('\'').filter(|rest| looks_like_formula(rest)).unwrap_or(cell)
 }
 
+/// Whether a spreadsheet would run `text`.
+pub fn looks_like_formula(text: &str) -> bool {
+    text.trim_start().starts_with(['=', '+', '-', '@']) || text.starts_with(['\t', '\r'])
+}
+
 fn check_count(count: usize, max: usize, things: &str) -> Result<(), String> {
     match count > max {
         true => {
-            Err(format!("has more than {} {things}; split the file", output::number(max as u64)))
+            Err(format!("has more than {} {things}; split the file", shown::number(max as u64)))
         }
         false => Ok(()),
     }

@@ -157,13 +157,15 @@ pub(super) fn is_path(text: &str, count: usize) -> bool {
     text.split('/').count() == count && text.split('/').all(is_name)
 }
 
-pub(super) fn prefix(text: &str) -> Result<String, String> {
+/// Reads `NODE/PLUGIN`.
+pub fn prefix(text: &str) -> Result<String, String> {
     let text = text.trim_end_matches('/');
     let wanted = || "wants two names of a-z 0-9 - _, like cellar/logger".to_owned();
     is_path(text, 2).then(|| text.to_owned()).ok_or_else(wanted)
 }
 
-pub(super) fn unit_of(text: &str) -> Result<(String, String), String> {
+/// Reads `NAME=UNIT`.
+pub fn unit_of(text: &str) -> Result<(String, String), String> {
     let (name, unit) = text.rsplit_once('=').ok_or("wants NAME=UNIT, like temperature=°C")?;
     Ok((name.into(), spelt(unit)))
 }

@@ -5,7 +5,7 @@ use super::{
     number::Mark,
     sheet::{Choices, Sheet},
 };
-use crate::output;
+use althing_operations::shown;
 use proptest::{prelude::*, test_runner::RngSeed};
 
 fn choices() -> Choices {
@@ -19,7 +19,7 @@ fn read_with(text: &str, choices: &Choices) -> Result<Vec<String>, String> {
     let line = |series: super::Series| {
         let values = series.values.iter();
         let values =
-            values.map(|value| format!(" {}={}", &output::time(value.time_us)[5..16], value.mean));
+            values.map(|value| format!(" {}={}", &shown::time(value.time_us)[5..16], value.mean));
         format!("{} {}{}", series.name, series.unit, values.collect::<String>())
     };
     Ok(series.map(line).collect())

@@ -1,8 +1,8 @@
 //! Numbers as people write them: with a decimal point or comma, marks between thousands, and a unit behind.
 
 /// The decimal mark of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum Mark {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mark {
     /// 1,234.5
     Point,
     /// 1.234,5

@@ -10,8 +10,8 @@ const NAMED_MONTHS: [&str; 5] = ["%d-%B-%Y", "%d %B %Y", "%d. %B %Y", "%B %d, %Y
 const CLOCKS: [&str; 4] = ["%I:%M:%S%.f %p", "%I:%M %p", "%H:%M:%S%.f", "%H:%M"];
 
 /// The order of the parts of a date.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum Order {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Order {
     /// Day, month, year
     Dmy,
     /// Month, day, year
@@ -125,13 +125,16 @@ fn offset(text: &str) -> Option<FixedOffset> {
 
 /// The zone of times that name no offset.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Zone {
+pub enum Zone {
+    /// The same offset all year.
     Fixed(FixedOffset),
+    /// A zone of the IANA tables.
     Named(Tz),
 }
 
 impl Zone {
-    pub(super) fn parse(text: &str) -> Result<Self, String> {
+    /// Reads a name or an offset.
+    pub fn parse(text: &str) -> Result<Self, String> {
         let named = || TZ_VARIANTS.into_iter().find(|zone| zone.name().eq_ignore_ascii_case(text));
         let zone = offset(text).map(Self::Fixed).or_else(|| named().map(Self::Named));
         zone.ok_or_else(|| {

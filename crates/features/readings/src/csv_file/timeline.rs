@@ -6,11 +6,10 @@ use super::{
     quoted,
     sheet::Choices,
 };
-use crate::commands::job;
+use crate::measurement::AHEAD_US_MAX;
+use althing_operations::shown;
 use csv::StringRecord;
 
-/// The node takes no time that is further ahead of its clock.
-const AHEAD_US_MAX: u64 = 10_000_000;
 /// No zone is further ahead of UTC.
 const EAST_US_MAX: u64 = 14 * 3_600_000_000;
 
@@ -100,10 +99,9 @@ fn zone(layout: &Layout<'_>, choices: &Choices) -> Result<(Zone, &'static str), 
     if let Some(zone) = titles.into_iter().find_map(|row| Zone::in_title(&layout.time.text(row))) {
         return Ok((zone, "from the header"));
     }
-    let name = job::zone::Zone::of_machine().ok().and_then(|zone| zone.name);
-    let zone = name.and_then(|name| Zone::parse(&name).ok());
-    let zone =
-        zone.ok_or("names no time zone, and this machine's zone has no known name; give --zone")?;
+    let zone = choices
+        .machine_zone
+        .ok_or("names no time zone, and this machine's zone has no known name; give --zone")?;
     Ok((zone, "of this machine; --zone names another"))
 }
 
@@ -145,6 +143,6 @@ fn described(layout: &Layout<'_>, times_us: &[u64]) -> String {
         .map(|at| quoted(layout.header.get(at).unwrap_or_default()));
     let kind = if matches!(layout.time, Time::Epoch(_)) { ", since the Unix epoch" } else { "" };
     let first = quoted(&layout.time.text(&layout.rows().next().unwrap_or_default()));
-    let time = crate::output::time(times_us.first().copied().unwrap_or_default());
+    let time = shown::time(times_us.first().copied().unwrap_or_default());
     format!("{}{kind}; {first} is {time}", titles.collect::<Vec<_>>().join(" and "))
 }

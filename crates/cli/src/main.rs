@@ -8,7 +8,6 @@ mod context;
 mod diagnostics;
 mod exit;
 mod help;
-mod ingest;
 mod mistake;
 mod models_program;
 mod output;

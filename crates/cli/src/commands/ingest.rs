@@ -1,17 +1,29 @@
 //! `althing ingest`.
 
-use super::up::Signals;
+use super::{capsule::send_file, up::Signals};
 use crate::{
     context::{Context, Remote},
     exit::{Outcome, Stop},
-    ingest::{Contents, Ingest, Options, Prefix, Summary, TAGGER, Touched, Watch},
+    output::{fields, number},
     values::file_error,
 };
-use althing_node::outputs::programs::Programs;
+use althing_capsules::api::{CAPSULE_PUT, CAPSULE_REMOVE, PutInput, RemoveInput};
+use althing_client::Upload;
+use althing_ingest::{
+    CapsuleWriter, Contents, Event, Ingest, Listener, Options, Prefix, Summary, TAGGER, Touched,
+    Watch,
+};
+use althing_node::api::realm::PROGRAM_LIST;
+use althing_operations::Nothing;
 use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use indicatif::ProgressBar;
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
 
+const BAR: &str = "{spinner} {human_pos} files  {per_sec}  {elapsed}";
 /// How long a node that does not answer is left alone.
 const PAUSE: Duration = Duration::from_secs(5);
 
@@ -89,7 +101,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if !root.is_dir() {
         return Err(Error::invalid(format!("{}: is not a directory", args.dir.display())).into());
     }
-    let remote = Arc::new(context.remote().await?);
+    let remote = context.remote().await?;
     let tags = tags(context, &args, &remote).await?;
     let options = Options {
         prefix: Prefix::new(&args.prefix)?,
@@ -97,7 +109,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         tags,
         retag: args.retag,
         dry_run: args.dry_run,
-        list: context.verbose(),
+        read: context.globals.read,
         delete: args.delete,
         replace: args.replace,
         allows_mass_delete: args.allow_mass_delete,
@@ -107,11 +119,29 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let watch =
         args.watch.then(|| Watch::start(&options.root, options.without.clone())).transpose()?;
     if args.contents {
-        let contents = Contents::new(&options, &remote, context.out);
-        return drive(context, &args, watch, async |touched| contents.touched(touched).await).await;
+        let contents = Contents::new(&options, &remote.client, &remote);
+        return drive(context, &args, watch, async |touched, listener| {
+            contents.touched(touched, listener).await
+        })
+        .await;
     }
-    let mut ingest = Ingest::new(options, remote, context.out);
-    drive(context, &args, watch, async |touched| ingest.touched(touched).await).await
+    let mut ingest = Ingest::new(options, Arc::new(remote.client));
+    drive(context, &args, watch, async |touched, listener| ingest.touched(touched, listener).await)
+        .await
+}
+
+impl CapsuleWriter for Remote {
+    async fn send_file(&self, upload: &mut Upload, file: &Path) -> Result<u64> {
+        send_file(&self.client, upload, file).await
+    }
+
+    async fn put(&self, input: PutInput) -> Result<()> {
+        self.transact(CAPSULE_PUT, &input).await.map(drop)
+    }
+
+    async fn remove(&self, input: RemoveInput) -> Result<()> {
+        self.transact(CAPSULE_REMOVE, &input).await.map(drop)
+    }
 }
 
 /// Whether tagger gets its batches: it does where it runs, and what it misses is said.
@@ -119,7 +149,7 @@ async fn tags(context: &Context, args: &Args, remote: &Remote) -> Result<bool> {
     if args.no_tag || args.contents {
         return Ok(false);
     }
-    let output: Programs = remote.ask("query:program.list.v1", json!({})).await?;
+    let output = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let runs =
         output.programs.iter().any(|program| program.program == TAGGER && program.active.is_some());
     if !runs && args.retag {
@@ -139,18 +169,27 @@ async fn drive(
     context: &Context,
     args: &Args,
     watch: Option<Watch>,
-    mut pass: impl AsyncFnMut(Touched) -> Result<Summary>,
+    mut pass: impl AsyncFnMut(Touched, Listener<'_>) -> Result<Summary>,
 ) -> Outcome {
+    let mut pass = async |touched: Touched| {
+        let is_walk = !args.contents && touched == Touched::Everything;
+        let bar =
+            if args.contents || is_walk { context.out.bar(BAR) } else { ProgressBar::hidden() };
+        if is_walk {
+            bar.enable_steady_tick(Duration::from_millis(200));
+        }
+        pass(touched, &|event| tell(context, &bar, event)).await
+    };
     let first = pass(Touched::Everything).await?;
     let Some(mut watch) = watch else {
-        context.out.show(&first, || first.text())?;
+        context.out.show(&first, || text(&first))?;
         // After a success, a script may delete the files.
         return if args.contents && first.errors > 0 { Err(Stop::Refuted) } else { Ok(()) };
     };
     let mut signals = Signals::new()?;
     context
         .out
-        .item(&first, || format!("{}\n\nwatching {}; Ctrl-C stops", first.text(), first.root))?;
+        .item(&first, || format!("{}\n\nwatching {}; Ctrl-C stops", text(&first), first.root))?;
     let follow = async {
         let mut missed = false;
         loop {
@@ -175,9 +214,44 @@ async fn drive(
     }
 }
 
+/// Problems are always named, changes when asked for.
+fn tell(context: &Context, bar: &ProgressBar, event: Event<'_>) {
+    match event {
+        Event::Progress(files) => bar.set_position(files),
+        Event::Skipped(path, reason) if !context.out.json() => {
+            bar.suspend(|| eprintln!("skipped {path}: {reason}"))
+        }
+        // A closed pipe ends the listing, not the ingest.
+        Event::Changed(sign, path) if context.verbose() => {
+            _ = bar.suspend(|| context.out.say(format!("{sign} {path}")))
+        }
+        Event::Irregular(file) => {
+            context.out.note(&format!("{}: is no regular file, and is left out", file.display()))
+        }
+        Event::Skipped(..) | Event::Changed(..) => {}
+    }
+}
+
+fn text(summary: &Summary) -> String {
+    let Summary { scanned, seconds, .. } = *summary;
+    let rate = scanned as f64 / seconds.max(0.001);
+    let counts = fields(&[
+        ("scanned", format!("{}  ({seconds:.1} s, {rate:.0} a second)", number(scanned))),
+        ("added", number(summary.added)),
+        ("changed", number(summary.changed)),
+        ("deleted", number(summary.deleted)),
+        ("unchanged", number(summary.unchanged)),
+        ("errors", number(summary.errors)),
+    ]);
+    if summary.dry_run { counts + "\n(nothing was sent)" } else { counts }
+}
+
 fn say(context: &Context, summary: &Summary) -> Outcome {
     if summary.is_idle() {
         return Ok(());
     }
-    context.out.item(summary, || summary.line())
+    let Summary { added, changed, deleted, errors, .. } = summary;
+    context.out.item(summary, || {
+        format!("added {added}, changed {changed}, deleted {deleted}, errors {errors}")
+    })
 }

@@ -13,11 +13,11 @@ use crate::{
     commands::{build, up::Signals},
     context::{Context, Remote},
     exit::{self, Outcome},
-    ingest::{Touched, Watch},
     output::printable_lines,
     package::extension::Package,
 };
 use althing_extensions::Extension;
+use althing_ingest::{Touched, Watch};
 use althing_packaging::Project;
 use althing_protocol::{Error, ProgramId, Result};
 use serde_json::json;

@@ -1,7 +1,6 @@
 //! The files of this machine: whether they have changed, are complete, or are gone. All functions block.
 
-use crate::values::file_error;
-use althing_protocol::Result;
+use althing_protocol::{Result, file_error};
 use std::{
     collections::HashSet,
     fs::{self, File},

@@ -1,7 +1,7 @@
 //! The folders above a file at the time of its put, and now. If a disk is not mounted, another folder has its path.
 
 use super::plan::Plan;
-use crate::ingest::guard;
+use crate::guard;
 use std::{
     collections::{BTreeMap, HashMap},
     path::{Path, PathBuf},

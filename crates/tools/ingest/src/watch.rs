@@ -31,7 +31,7 @@ const RENEWAL: Duration = Duration::from_secs(10 * 60);
 
 /// What to look at again of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Reach {
+pub enum Reach {
     /// The file or directory itself.
     Alone,
     /// With all that is below it.
@@ -40,7 +40,7 @@ pub(crate) enum Reach {
 
 /// What was touched.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Touched {
+pub enum Touched {
     /// These paths.
     Paths(BTreeMap<PathBuf, Reach>),
     /// Nobody knows: everything has to be looked at.
@@ -113,7 +113,7 @@ impl Touched {
 }
 
 /// Follows a tree.
-pub(crate) struct Watch {
+pub struct Watch {
     root: PathBuf,
     without: Option<PathBuf>,
     shared: Arc<Shared>,
@@ -159,7 +159,7 @@ impl Watch {
     ///
     /// # Errors
     /// `exhausted` when the system follows no more directories, `unavailable` when it cannot follow.
-    pub(crate) fn start(root: &Path, without: Option<PathBuf>) -> Result<Self> {
+    pub fn start(root: &Path, without: Option<PathBuf>) -> Result<Self> {
         let shared = Arc::new(Shared::default());
         let (noted, ignored, watched) = (Arc::clone(&shared), without.clone(), Place::of(root));
         let note = move |event: notify::Result<Event>| {
@@ -183,7 +183,7 @@ impl Watch {
     ///
     /// # Errors
     /// As [`start`](Self::start).
-    pub(crate) async fn next(&mut self) -> Result<Touched> {
+    pub async fn next(&mut self) -> Result<Touched> {
         loop {
             let touched = timeout(LOOK, self.touched()).await.unwrap_or_default();
             let is_root_touched = matches!(&touched, Touched::Paths(paths) if paths.get(&self.root) == Some(&Reach::Below));

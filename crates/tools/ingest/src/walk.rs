@@ -67,8 +67,10 @@ pub(crate) enum Walked {
 
 /// A file that could not be taken, and why.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Problem {
+pub struct Problem {
+    /// On this machine.
     pub path: String,
+    /// In words.
     pub reason: String,
 }
 

@@ -1,10 +1,14 @@
 //! The capsules that the realm holds of a folder, and the marks by which an ingest knows its own.
 
 use super::local::{self, Stamp};
-use crate::context::Remote;
-use althing_capsules::{Capsule, limits::PAGE_ITEMS_MAX, operations::capsule::CapsulePage};
+use althing_capsules::{
+    Capsule,
+    api::{CAPSULE_LIST, ListInput},
+    limits::PAGE_ITEMS_MAX,
+};
+use althing_client::Client;
+use althing_operations::Freshness;
 use althing_protocol::{Hash, Result, is_prefix};
-use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::Path};
 
 /// Names in the metadata of a capsule. The put of another writer drops them.
@@ -39,20 +43,36 @@ impl Marks {
         Hash::of(&[&self.0, path.as_bytes()].join(&0)).to_string()
     }
 
-    pub(super) fn metadata(&self, path: &str, stamp: &Stamp, folders: &str) -> Value {
-        json!({ SOURCE: self.source(path), STAMP: stamp.text(), FOLDER: folders })
+    pub(super) fn metadata(
+        &self,
+        path: &str,
+        stamp: &Stamp,
+        folders: &str,
+    ) -> BTreeMap<String, String> {
+        let marks = [(SOURCE, self.source(path)), (STAMP, stamp.text()), (FOLDER, folders.into())];
+        marks.map(|(name, value)| (name.into(), value)).into()
     }
 
     /// The capsules at `top` and below it, by path.
-    pub(super) async fn list(&self, remote: &Remote, top: &str) -> Result<BTreeMap<String, Held>> {
-        let mut input = json!({ "prefix": top, "recursive": true, "limit": PAGE_ITEMS_MAX });
+    pub(super) async fn list(
+        &self,
+        client: &Client,
+        read: Freshness,
+        top: &str,
+    ) -> Result<BTreeMap<String, Held>> {
+        let mut input = ListInput {
+            prefix: top.into(),
+            recursive: true,
+            after: None,
+            limit: Some(PAGE_ITEMS_MAX),
+        };
         let mut all = BTreeMap::new();
         loop {
-            let mut page: CapsulePage = remote.ask("query:capsule.list.v1", input.clone()).await?;
+            let mut page = client.send(CAPSULE_LIST, &input, read).await?;
             page.capsules.retain(|capsule| is_prefix(top.as_bytes(), capsule.path.as_bytes()));
             all.extend(page.capsules.into_iter().map(|capsule| self.read(capsule)));
             let Some(next) = page.next else { return Ok(all) };
-            input["after"] = next.into();
+            input.after = Some(next);
         }
     }
 

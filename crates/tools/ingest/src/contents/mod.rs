@@ -8,20 +8,15 @@ mod held;
 mod local;
 mod plan;
 
-use super::{Options, Summary, Touched, guard, walk::Problem, watch::Reach};
-use crate::{
-    commands::capsule::send_file,
-    context::Remote,
-    output::{Output, printable},
-};
-use althing_client::Upload;
+use crate::{Event, Listener, Options, Problem, Reach, Summary, Touched, guard};
+use althing_capsules::api::{PutInput, RemoveInput};
+use althing_client::{Client, Upload};
+use althing_operations::shown::printable;
 use althing_protocol::{Error, Kind, Result};
 use futures::{StreamExt as _, stream};
 use held::{Held, Marks};
-use indicatif::ProgressBar;
 use local::Stamp;
 use plan::{Plan, Put};
-use serde_json::json;
 use std::{
     collections::HashSet,
     path::{Path, PathBuf},
@@ -42,31 +37,46 @@ enum Done {
     Nothing,
 }
 
+/// Writes capsules in the way of the caller, whose own key may have to sign each change.
+pub trait CapsuleWriter {
+    /// Sends the bytes of `file`, and gives their number.
+    fn send_file(&self, upload: &mut Upload, file: &Path) -> impl Future<Output = Result<u64>>;
+    /// Makes a capsule of an upload.
+    fn put(&self, input: PutInput) -> impl Future<Output = Result<()>>;
+    /// Removes a capsule.
+    fn remove(&self, input: RemoveInput) -> impl Future<Output = Result<()>>;
+}
+
 /// An ingest of contents.
-pub(crate) struct Contents<'a> {
+pub struct Contents<'a, W> {
     options: &'a Options,
-    remote: &'a Remote,
-    out: Output,
+    client: &'a Client,
+    writer: &'a W,
     marks: Marks,
 }
 
-impl<'a> Contents<'a> {
-    pub(crate) fn new(options: &'a Options, remote: &'a Remote, out: Output) -> Self {
-        Self { options, remote, out, marks: Marks::new(&options.root, &options.prefix.to_string()) }
+impl<'a, W: CapsuleWriter> Contents<'a, W> {
+    /// Sends nothing yet.
+    pub fn new(options: &'a Options, client: &'a Client, writer: &'a W) -> Self {
+        Self {
+            options,
+            client,
+            writer,
+            marks: Marks::new(&options.root, &options.prefix.to_string()),
+        }
     }
 
     /// Brings the capsules of the touched files up to date.
-    pub(crate) async fn touched(&self, touched: Touched) -> Result<Summary> {
+    pub async fn touched(&self, touched: Touched, listener: Listener<'_>) -> Result<Summary> {
         let (start, root) = (Instant::now(), &self.options.root);
         local::check_folder(root)?;
         let identity = guard::identity(root);
-        let mut tally = Tally::new(self, touched == Touched::Everything);
+        let is_whole = touched == Touched::Everything;
+        let mut tally = Tally { summary: self.options.summary(), listener, done: 0, is_whole };
         let plan = self.guarded_plan(touched).await?;
         (tally.summary.scanned, tally.summary.unchanged) = (plan.scanned, plan.unchanged);
         plan.problems.iter().for_each(|(file, reason)| tally.problem(file, reason));
-        for file in &plan.others {
-            self.out.note(&format!("{}: is no regular file, and is left out", file.display()));
-        }
+        plan.others.iter().for_each(|file| listener(Event::Irregular(file)));
         let open = self.settle(&plan.puts).await;
         let puts = plan.puts.iter().map(async |put| (&put.file, self.put(put, &open).await));
         tally.all(puts).await?;
@@ -118,7 +128,8 @@ impl<'a> Contents<'a> {
         for top in tops.into_keys() {
             match plan::path_of(self.options, &top) {
                 Ok(path) => {
-                    plan.add(self.options, &top, self.marks.list(self.remote, &path).await?)
+                    let held = self.marks.list(self.client, self.options.read, &path).await?;
+                    plan.add(self.options, &top, held);
                 }
                 Err(error) => plan.problems.push((top, error.message)),
             }
@@ -146,15 +157,20 @@ impl<'a> Contents<'a> {
         if !self.options.dry_run {
             let mut upload = Upload::new(path, false);
             upload.announce("size", &stamp.size.to_string());
-            let sent = send_file(&self.remote.client, &mut upload, file).await;
+            let sent = self.writer.send_file(&mut upload, file).await;
             if has_changed() {
                 return Ok(Done::Unfinished);
             }
-            let input = json!({
-                "path": path, "upload": upload.name, "size": sent?, "if_revision": revision,
-                "metadata": self.marks.metadata(path, stamp, &folders::mark(&self.options.root, file)),
-            });
-            self.remote.change("action:capsule.put.v1", input).await?;
+            let mark = folders::mark(&self.options.root, file);
+            let input = PutInput {
+                path: path.clone(),
+                upload: upload.name,
+                size: sent?,
+                metadata: self.marks.metadata(path, stamp, &mark),
+                if_revision: Some(*revision),
+                ..PutInput::default()
+            };
+            self.writer.put(input).await?;
         }
         Ok(if *revision == 0 { Done::Added } else { Done::Changed })
     }
@@ -164,36 +180,31 @@ impl<'a> Contents<'a> {
             return Ok(Done::Nothing);
         }
         if !self.options.dry_run {
-            let input = json!({ "path": path, "if_revision": held.revision });
-            self.remote.change("action:capsule.remove.v1", input).await?;
+            let if_revision = Some(held.revision);
+            self.writer.remove(RemoveInput { path: path.into(), if_revision, sign: false }).await?;
         }
         Ok(Done::Deleted)
     }
 }
 
-/// Counts and prints the results of one pass.
-struct Tally {
+/// Counts and reports the results of one pass.
+struct Tally<'a> {
     summary: Summary,
-    out: Output,
-    bar: ProgressBar,
-    lists: bool,
+    listener: Listener<'a>,
+    done: u64,
     /// A pass over single files belongs to a watch, which hears when an unfinished file is complete.
     is_whole: bool,
 }
 
-impl Tally {
-    fn new(&Contents { options, out, .. }: &Contents<'_>, is_whole: bool) -> Self {
-        let bar = out.bar(super::BAR);
-        Self { summary: options.summary(), out, bar, lists: options.list, is_whole }
-    }
-
+impl Tally<'_> {
     async fn all<'a>(
         &mut self,
         work: impl Iterator<Item: Future<Output = (&'a PathBuf, Result<Done>)>>,
     ) -> Result<()> {
         let mut results = stream::iter(work).buffer_unordered(AT_ONCE);
         while let Some((file, result)) = results.next().await {
-            self.bar.inc(1);
+            self.done += 1;
+            (self.listener)(Event::Progress(self.done));
             match result {
                 Ok(done) => self.count(file, &done),
                 Err(error) if is_of_node(file, &error) => return Err(error),
@@ -214,19 +225,13 @@ impl Tally {
             Done::Unfinished | Done::Nothing => return,
         };
         *counter += 1;
-        if self.lists {
-            let line = format!("{sign} {}", file.display());
-            // A closed pipe ends the listing, not the ingest.
-            let _ = self.bar.suspend(|| self.out.say(printable(&line)));
-        }
+        (self.listener)(Event::Changed(sign, &printable(&file.to_string_lossy())));
     }
 
     fn problem(&mut self, file: &Path, reason: &str) {
         let path = file.display().to_string();
         let reason = reason.trim_start_matches(&format!("{path}: ")).to_owned();
-        if !self.out.json() {
-            self.bar.suspend(|| eprintln!("skipped {}: {}", printable(&path), printable(&reason)));
-        }
+        (self.listener)(Event::Skipped(&printable(&path), &printable(&reason)));
         self.summary.problem(Problem { path, reason });
     }
 }

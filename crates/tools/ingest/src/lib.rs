@@ -1,8 +1,8 @@
 //! A directory tree's file metadata in the realm, kept as the tree is.
 //!
-//! [`walk`] gives the tree and [`kept`] what the realm has of it, both in key order; [`diff`] merges
-//! them; [`send`] takes what differs to tagger and `sys`. [`watch`] says which parts to do again.
-//! [`contents`] sends the files themselves instead. [`guard`] keeps a missing disk from deleting anything.
+//! `walk` gives the tree and `kept` what the realm has of it, both in key order; `diff` merges
+//! them; `send` takes what differs to tagger and `sys`. `watch` says which parts to do again.
+//! `contents` sends the files themselves instead. `guard` keeps a missing disk from deleting anything.
 
 mod contents;
 mod diff;
@@ -14,33 +14,48 @@ mod summary;
 mod walk;
 mod watch;
 
-pub(crate) use contents::Contents;
-pub(crate) use name::Prefix;
-pub(crate) use send::TAGGER;
-pub(crate) use summary::Summary;
-pub(crate) use watch::{Touched, Watch};
+pub use contents::{CapsuleWriter, Contents};
+pub use name::Prefix;
+pub use send::TAGGER;
+pub use summary::Summary;
+pub use walk::Problem;
+pub use watch::{Reach, Touched, Watch};
 
-use crate::{context::Remote, output::Output};
+use althing_client::Client;
+use althing_operations::Freshness;
 use althing_protocol::{Error, Result};
 use diff::{Change, Diff, Kept};
 use futures::{Stream, StreamExt as _};
-use indicatif::ProgressBar;
 use send::{Batch, Done, Sender};
 use std::{
     path::{Path, PathBuf},
     sync::Arc,
-    time::{Duration, Instant},
+    time::Instant,
 };
-use walk::{Problem, Walk, Walked};
-use watch::Reach;
+use walk::{Walk, Walked};
 
-const BAR: &str = "{spinner} {human_pos} files  {per_sec}  {elapsed}";
+/// News of a pass, for the person who waits.
+#[derive(Clone, Copy, Debug)]
+pub enum Event<'a> {
+    /// So many files are done.
+    Progress(u64),
+    /// The path of a file that is added (`+`), changed (`~`) or deleted (`-`).
+    Changed(char, &'a str),
+    /// The path of a file that cannot be taken, and the reason.
+    Skipped(&'a str, &'a str),
+    /// A link, pipe or device, which has no contents to put.
+    Irregular(&'a Path),
+}
+
+/// Hears each [`Event`].
+pub type Listener<'a> = &'a dyn Fn(Event<'_>);
 
 /// What to ingest, and how.
 #[derive(Debug)]
-pub(crate) struct Options {
+pub struct Options {
     /// Absolute, without symlinks.
     pub root: PathBuf,
+    /// The place in the realm.
     pub prefix: Prefix,
     /// Left out: the data of a node on this machine.
     pub without: Option<PathBuf>,
@@ -48,9 +63,10 @@ pub(crate) struct Options {
     pub tags: bool,
     /// Tagger gets all files, also those that did not change.
     pub retag: bool,
+    /// Nothing is sent.
     pub dry_run: bool,
-    /// Name every change.
-    pub list: bool,
+    /// How fresh the reads of the realm are.
+    pub read: Freshness,
     /// With contents: the capsules of files that are gone are deleted.
     pub delete: bool,
     /// With contents: a file replaces a capsule that came from elsewhere.
@@ -72,49 +88,39 @@ impl Options {
 }
 
 /// An ingest under way.
-pub(crate) struct Ingest {
+pub struct Ingest {
     options: Options,
-    remote: Arc<Remote>,
+    client: Arc<Client>,
     sender: Sender,
-    out: Output,
-    bar: ProgressBar,
 }
 
 impl Ingest {
-    pub(crate) fn new(options: Options, remote: Arc<Remote>, out: Output) -> Self {
-        let sender = Sender::new(Arc::clone(&remote), options.tags);
-        Self { options, remote, sender, out, bar: out.bar(BAR) }
+    /// Sends nothing yet.
+    pub fn new(options: Options, client: Arc<Client>) -> Self {
+        let sender = Sender::new(Arc::clone(&client), options.tags);
+        Self { options, client, sender }
     }
 
-    /// Makes the realm's records those of the whole tree.
-    async fn everything(&mut self) -> Result<Summary> {
-        let mut summary = self.options.summary();
-        let start = Instant::now();
-        // After an error the comparison below finds what was not done.
-        self.sender.forget();
-        self.bar.reset();
-        self.bar.enable_steady_tick(Duration::from_millis(200));
-        let root = self.options.root.clone();
-        let result = self.path(&root, Reach::Below, &mut summary).await;
-        let result = match result {
-            Ok(()) => self.settle_all(&mut summary).await,
-            refused => refused,
+    /// Brings the records of the touched files up to date.
+    pub async fn touched(&mut self, touched: Touched, listener: Listener<'_>) -> Result<Summary> {
+        let (mut summary, start) = (self.options.summary(), Instant::now());
+        let Options { tags, retag, dry_run, .. } = self.options;
+        let (paths, settles_rules) = match touched {
+            Touched::Paths(paths) => (paths, false),
+            Touched::Everything => {
+                // After an error the comparison below finds what was not done.
+                self.sender.forget();
+                ([(self.options.root.clone(), Reach::Below)].into(), tags && retag && !dry_run)
+            }
         };
-        self.bar.disable_steady_tick();
-        self.bar.finish_and_clear();
-        summary.took(start.elapsed());
-        result.map(|()| summary)
-    }
-
-    /// Does what was touched once more.
-    pub(crate) async fn touched(&mut self, touched: Touched) -> Result<Summary> {
-        let Touched::Paths(paths) = touched else { return self.everything().await };
-        let mut summary = self.options.summary();
-        let start = Instant::now();
         for (path, reach) in paths {
-            self.path(&path, reach, &mut summary).await?;
+            self.path(&path, reach, &mut summary, listener).await?;
         }
-        self.settle(&mut summary).await?;
+        let done = self.sender.settle().await?;
+        self.untagged(done, &mut summary, listener);
+        if settles_rules {
+            self.sender.settle_rules().await?;
+        }
         summary.took(start.elapsed());
         Ok(summary)
     }
@@ -139,7 +145,7 @@ impl Ingest {
 
     /// Compares, and sends nothing.
     async fn count(&self, path: &Path, reach: Reach) -> Result<Summary> {
-        let mut diff = diff(&self.options, &self.remote, path, reach);
+        let mut diff = diff(&self.options, &self.client, path, reach);
         let mut summary = Summary::default();
         while let Some(change) = diff.next().await? {
             summary.count(&change);
@@ -160,10 +166,16 @@ impl Ingest {
     }
 
     /// Compares the files at `path` with their records, and sends the differences.
-    async fn path(&mut self, path: &Path, reach: Reach, summary: &mut Summary) -> Result<()> {
+    async fn path(
+        &mut self,
+        path: &Path,
+        reach: Reach,
+        summary: &mut Summary,
+        listener: Listener<'_>,
+    ) -> Result<()> {
         self.check_root()?;
-        let remote = Arc::clone(&self.remote);
-        let mut diff = diff(&self.options, &remote, path, reach);
+        let client = Arc::clone(&self.client);
+        let mut diff = diff(&self.options, &client, path, reach);
         let (mut batch, mut may_delete) = (Batch::default(), false);
         while let Some(change) = diff.next().await? {
             if matches!(change, Change::Deleted(_)) && !may_delete {
@@ -171,8 +183,8 @@ impl Ingest {
                 may_delete = true;
             }
             summary.count(&change);
-            self.tell(&change)?;
-            self.bar.set_position(summary.scanned);
+            self.tell(&change, listener);
+            listener(Event::Progress(summary.scanned));
             if self.options.dry_run {
                 continue;
             }
@@ -189,60 +201,41 @@ impl Ingest {
             }
             if batch.is_full() {
                 let done = self.sender.send(std::mem::take(&mut batch)).await?;
-                self.untagged(done, summary)?;
+                self.untagged(done, summary, listener);
             }
         }
         let done = self.sender.send(batch).await?;
-        self.untagged(done, summary)
-    }
-
-    async fn settle_all(&mut self, summary: &mut Summary) -> Result<()> {
-        self.settle(summary).await?;
-        let Options { tags, retag, dry_run, .. } = self.options;
-        if tags && retag && !dry_run { self.sender.settle_rules().await } else { Ok(()) }
-    }
-
-    async fn settle(&mut self, summary: &mut Summary) -> Result<()> {
-        let done = self.sender.settle().await?;
-        self.untagged(done, summary)
+        self.untagged(done, summary, listener);
+        Ok(())
     }
 
     /// Counts and names what tagger did not take.
-    fn untagged(&self, done: Done, summary: &mut Summary) -> Result<()> {
+    fn untagged(&self, done: Done, summary: &mut Summary, listener: Listener<'_>) {
         for path in done.untagged {
             let reason = "not tagged: its path is too long for tagger".to_owned();
             let problem = Change::Problem(Problem { path, reason });
             summary.count(&problem);
-            self.tell(&problem)?;
+            self.tell(&problem, listener);
         }
-        Ok(())
     }
 
-    /// Problems are always named, changes when asked for.
-    fn tell(&self, change: &Change) -> Result<()> {
-        let line = match change {
-            Change::Problem(problem) => {
-                if !self.out.json() {
-                    self.bar.suspend(|| eprintln!("skipped {}: {}", problem.path, problem.reason));
-                }
-                return Ok(());
+    fn tell(&self, change: &Change, listener: Listener<'_>) {
+        match change {
+            Change::Problem(Problem { path, reason }) => listener(Event::Skipped(path, reason)),
+            Change::Added(record) => listener(Event::Changed('+', &record.file.path)),
+            Change::Changed(record) => listener(Event::Changed('~', &record.file.path)),
+            Change::Deleted(key) => {
+                listener(Event::Changed('-', &self.options.prefix.path_of(key)))
             }
-            _ if !self.options.list || self.out.json() => return Ok(()),
-            Change::Added(record) => format!("+ {}", record.file.path),
-            Change::Changed(record) => format!("~ {}", record.file.path),
-            Change::Deleted(key) => format!("- {}", self.options.prefix.path_of(key)),
-            Change::Unchanged(_) | Change::Withheld => return Ok(()),
-        };
-        // A closed pipe ends the listing, not the ingest.
-        let _ = self.bar.suspend(|| self.out.say(line));
-        Ok(())
+            Change::Unchanged(_) | Change::Withheld => {}
+        }
     }
 }
 
 /// The comparison of the files at `path` with their records.
 fn diff<'a>(
     options: &Options,
-    remote: &'a Remote,
+    client: &'a Client,
     path: &Path,
     reach: Reach,
 ) -> Diff<impl Stream<Item = Walked> + use<>, impl Stream<Item = Result<Kept>> + use<'a>> {
@@ -253,10 +246,11 @@ fn diff<'a>(
     let walk = Walk::new(prefix, path, depth_max, options.without.clone());
     // A path that is gone, or no directory any more, leaves nothing below it.
     let at_directory = match reach == Reach::Below || !path.is_dir() {
-        true => kept::below(remote, &directory).left_stream(),
-        false => kept::at(remote, directory).right_stream(),
+        true => kept::below(client, options.read, &directory).left_stream(),
+        false => kept::at(client, options.read, directory).right_stream(),
     };
-    let mut diff = Diff::new(walk.stream(), kept::at(remote, file).chain(at_directory));
+    let mut diff =
+        Diff::new(walk.stream(), kept::at(client, options.read, file).chain(at_directory));
     diff.allows_unmounted = options.allows_mass_delete;
     diff
 }

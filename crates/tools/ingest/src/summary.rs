@@ -1,7 +1,6 @@
 //! What an ingest did.
 
 use super::{diff::Change, walk::Problem};
-use crate::output::{fields, number};
 use serde::Serialize;
 use std::time::Duration;
 
@@ -10,18 +9,28 @@ const PROBLEMS_NAMED_MAX: usize = 100;
 
 /// What an ingest did, or with `dry_run` would do.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct Summary {
+pub struct Summary {
+    /// The directory.
     pub root: String,
+    /// The place in the realm.
     pub prefix: String,
+    /// Whether nothing was sent.
     pub dry_run: bool,
     /// Whether tagger got its batches.
     pub tagged: bool,
+    /// Files that were found.
     pub scanned: u64,
+    /// Files that are new to the realm.
     pub added: u64,
+    /// Files that the realm had in another state.
     pub changed: u64,
+    /// Files that are gone.
     pub deleted: u64,
+    /// Files that the realm had as they are.
     pub unchanged: u64,
+    /// Files that could not be taken.
     pub errors: u64,
+    /// The time that the pass took.
     pub seconds: f64,
     /// The first of the errors.
     pub problems: Vec<Problem>,
@@ -56,35 +65,8 @@ impl Summary {
     }
 
     /// Whether the realm is as it was.
-    pub(crate) fn is_idle(&self) -> bool {
+    pub fn is_idle(&self) -> bool {
         self.added + self.changed + self.deleted + self.errors == 0
-    }
-
-    /// For people.
-    pub(crate) fn text(&self) -> String {
-        let rate = self.scanned as f64 / self.seconds.max(0.001);
-        let pairs = [
-            (
-                "scanned",
-                format!("{}  ({:.1} s, {:.0} a second)", number(self.scanned), self.seconds, rate),
-            ),
-            ("added", number(self.added)),
-            ("changed", number(self.changed)),
-            ("deleted", number(self.deleted)),
-            ("unchanged", number(self.unchanged)),
-            ("errors", number(self.errors)),
-        ];
-        let mut text = fields(&pairs);
-        if self.dry_run {
-            text.push_str("\n(nothing was sent)");
-        }
-        text
-    }
-
-    /// For people, on one line.
-    pub(crate) fn line(&self) -> String {
-        let Self { added, changed, deleted, errors, .. } = self;
-        format!("added {added}, changed {changed}, deleted {deleted}, errors {errors}")
     }
 }
 

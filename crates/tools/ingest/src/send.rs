@@ -4,18 +4,20 @@
 //! is found again by the next run. Batches are independent, so many are under way at once.
 
 use super::walk::{File, FileKind, Record};
-use crate::context::Remote;
-use althing_client::SubmitStream;
-use althing_operations::{sys::SubmitOutput, text::decode_base64};
+use althing_client::{Client, SubmitStream};
+use althing_operations::{
+    Freshness,
+    api::INSTRUCTION_SUBMIT,
+    sys::{Instruction, SubmitInput},
+    text::{decode_base64, encode_base64},
+};
 use althing_protocol::{Error, Result, sys, v1};
-use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 use std::sync::Arc;
 use tokio::{sync::OnceCell, task::JoinSet};
 
 /// The program that tags files.
-pub(crate) const TAGGER: &str = "tagger";
+pub const TAGGER: &str = "tagger";
 /// Changes in one batch.
 const BATCH_CHANGES_MAX: usize = 128;
 /// Keys and values in one batch, in bytes: with base64 and the tagger's copy well within a message.
@@ -123,7 +125,7 @@ pub(crate) struct Sender {
 }
 
 struct Shared {
-    remote: Arc<Remote>,
+    client: Arc<Client>,
     /// Batches signed here, opened when there is something to send.
     stream: OnceCell<SubmitStream>,
     tags: bool,
@@ -131,8 +133,8 @@ struct Shared {
 
 impl Sender {
     /// With `tags`, tagger gets its batches.
-    pub(crate) fn new(remote: Arc<Remote>, tags: bool) -> Self {
-        let shared = Shared { remote, stream: OnceCell::new(), tags };
+    pub(crate) fn new(client: Arc<Client>, tags: bool) -> Self {
+        let shared = Shared { client, stream: OnceCell::new(), tags };
         Self { shared: Arc::new(shared), under_way: JoinSet::new() }
     }
 
@@ -212,16 +214,15 @@ impl Shared {
 
     /// Submits instructions of which each must succeed, and gives their outputs.
     async fn submit(&self, instructions: Vec<v1::Instruction>) -> Result<Vec<Vec<u8>>> {
-        if self.remote.client.author().is_none() {
+        if self.client.author().is_none() {
             // The node signs for the caller.
-            let list: Vec<Value> = instructions.iter().map(instruction).collect();
-            let input = json!({ "instructions": list });
-            let output: SubmitOutput =
-                self.remote.ask("action:instruction.submit.v1", input).await?;
+            let input =
+                SubmitInput { instructions: instructions.iter().map(instruction).collect() };
+            let output = self.client.send(INSTRUCTION_SUBMIT, &input, Freshness::default()).await?;
             let outcomes = output.outcomes.iter();
             return outcomes.map(|given| decode_base64("output", &given.output_base64)).collect();
         }
-        let stream = self.stream.get_or_try_init(|| self.remote.client.submit_stream()).await?;
+        let stream = self.stream.get_or_try_init(|| self.client.submit_stream()).await?;
         let outcomes = stream.send(instructions).await?.await?;
         outcomes.into_iter().map(v1::Outcome::into_output).collect()
     }
@@ -247,11 +248,12 @@ fn remaining(output: &[u8]) -> u64 {
     serde_json::from_slice(output).map_or(0, |reply: Reply| reply.remaining)
 }
 
-fn instruction(instruction: &v1::Instruction) -> Value {
-    json!({
-        "program": instruction.program_id, "method": instruction.method,
-        "args_base64": BASE64.encode(&instruction.args),
-    })
+fn instruction(v1::Instruction { program_id, method, args, .. }: &v1::Instruction) -> Instruction {
+    Instruction {
+        program: program_id.clone(),
+        method: method.clone(),
+        args_base64: encode_base64(args),
+    }
 }
 
 #[cfg(test)]
@@ -259,6 +261,7 @@ mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::{SYS, limits};
+    use serde_json::{Value, json};
 
     fn record(path: &str) -> Record {
         let file =
@@ -289,6 +292,6 @@ mod tests {
         let args: Value = serde_json::from_slice(&batch.tagging().unwrap().args).unwrap();
         assert_eq!(args["upserts"][0]["path"], "/a");
         assert_eq!(args["removes"], json!(["/b"]));
-        assert_eq!(instruction(&batch.instructions[0])["program"], SYS);
+        assert_eq!(instruction(&batch.instructions[0]).program, SYS);
     }
 }

@@ -58,14 +58,14 @@ pub(crate) fn path(path: &Path) -> String {
 
 /// The keyspace of an ingest.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Prefix(String);
+pub struct Prefix(String);
 
 impl Prefix {
     /// Checks the prefix: slashes at its end do not count, one at its start is wanted.
     ///
     /// # Errors
     /// `invalid`, saying what a prefix looks like.
-    pub(crate) fn new(prefix: &str) -> Result<Self> {
+    pub fn new(prefix: &str) -> Result<Self> {
         let trimmed = prefix.trim_end_matches('/');
         if !trimmed.starts_with('/') || trimmed.contains("//") {
             return Err(Error::invalid(format!(

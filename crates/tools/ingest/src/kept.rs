@@ -1,0 +1,50 @@
+//! What the realm holds of a tree, in key order, read page by page.
+
+use super::diff::Kept;
+use althing_client::Client;
+use althing_node::api::realm::{Item, KV_GET, KV_LIST, KvGetInput, KvListInput};
+use althing_operations::{Freshness, text::text_or_base64};
+use althing_protocol::{Kind, Result, limits};
+use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
+
+/// The pairs whose keys begin with `prefix`. An error is the last item.
+pub(crate) fn below<'a>(
+    client: &'a Client,
+    read: Freshness,
+    prefix: &str,
+) -> impl Stream<Item = Result<Kept>> + use<'a> {
+    let limit = Some(limits::SCAN_PAIRS_MAX as u64);
+    let first = KvListInput { prefix: Some(prefix.into()), limit, ..KvListInput::default() };
+    let pages = stream::try_unfold(Some(first), move |input| async move {
+        let Some(input) = input else { return Ok(None) };
+        let page = client.send(KV_LIST, &input, read).await?;
+        let last = page.items.last().filter(|_| page.more).map(Item::key_bytes).transpose()?;
+        let next = last.map(text_or_base64).map(|(after, after_base64)| KvListInput {
+            after,
+            after_base64,
+            ..input
+        });
+        Result::<_>::Ok(Some((stream::iter(Vec::from_iter(page.items.iter().map(pair))), next)))
+    });
+    pages.try_flatten()
+}
+
+/// The pair of `key`, if there is one.
+pub(crate) fn at(
+    client: &Client,
+    read: Freshness,
+    key: String,
+) -> impl Stream<Item = Result<Kept>> {
+    stream::once(async move {
+        match client.send(KV_GET, &KvGetInput { key: Some(key), key_base64: None }, read).await {
+            Ok(item) => Some(pair(&item)),
+            Err(e) if e.kind == Kind::NotFound => None,
+            Err(e) => Some(Err(e)),
+        }
+    })
+    .filter_map(|found| async { found })
+}
+
+fn pair(item: &Item) -> Result<Kept> {
+    Ok(Kept { key: item.key_bytes()?, value: item.value_bytes()? })
+}

@@ -16,7 +16,6 @@ mod pages;
 mod plugins;
 #[cfg(test)]
 mod released;
-mod scenario;
 mod schema;
 mod service;
 mod shipped;

@@ -6,7 +6,7 @@ use super::{
     up,
 };
 use crate::{context::Context, exit::Outcome, output::fields};
-use althing_node::{InitOptions, Initialised};
+use althing_node::InitOptions;
 use althing_protocol::{Kind, PublicKey, Result, SEMANTICS, SEMANTICS_FIRST};
 use serde_json::json;
 use std::path::Path;
@@ -86,17 +86,6 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
     };
     let shown = context.out.bytes(format!("{}\n", *paper.sheet()?).as_bytes());
     shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
-}
-
-/// Makes the realm.
-pub(crate) fn init(
-    data: &Path,
-    name: &str,
-    founder: PublicKey,
-    settings: Vec<(String, String)>,
-) -> Result<Initialised> {
-    let (dir, name) = (data.to_owned(), name.to_owned());
-    althing_node::init(&InitOptions { dir, name, founder, settings })
 }
 
 /// The user's founder key, made when there is none.

@@ -1,15 +1,20 @@
 //! `althing test`.
 
-use super::build::{blocking, build, driver::script, here, out, tools};
+use super::{
+    build::{blocking, build, driver::script, here, out, tools},
+    deploy::{State, deploy_package},
+};
 use crate::{
-    context::Context,
+    context::{ANSWER_WAIT, Context, Remote},
     exit::{Outcome, Stop},
     output,
     package::Package,
-    scenario::{self, Report, Scenario, actors},
 };
+use althing_client::Endpoint;
+use althing_operations::Freshness;
 use althing_packaging::{Built, Patience, Project};
 use althing_protocol::{Error, Kind, Result};
+use althing_scenario::{Deployment, Report, Scenario, actors};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -72,7 +77,13 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
                 let package = Package::unsigned(&component, None, None)?;
                 for scenario in &scenarios {
                     eprintln!("playing {}", here(&scenario.path));
-                    reports.push(scenario::run(context, scenario, &package, &out(&project)).await?);
+                    let deploy = async |node: &Endpoint, wanted: Deployment<'_>| {
+                        deploy(context, node, &package, wanted).await
+                    };
+                    reports.push(
+                        althing_scenario::run(scenario, &package.program, &out(&project), deploy)
+                            .await?,
+                    );
                 }
                 reports.extend(play(package, of_actors).await?);
             }
@@ -88,6 +99,25 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     });
     context.out.show(&document, || shown(&project, unit.as_deref(), &reports))?;
     verdict(passed)
+}
+
+async fn deploy(
+    context: &Context,
+    node: &Endpoint,
+    built: &Package,
+    wanted: Deployment<'_>,
+) -> Result<()> {
+    let remote = Remote::connect(node, None, Freshness::default(), ANSWER_WAIT).await?;
+    if let Deployment::Earlier(file) = wanted {
+        let earlier = Package::read(file, None, Some(built.program.as_str()), None)?;
+        return deploy_package(context, &remote, &earlier, false).await.map(drop);
+    }
+    let done = deploy_package(context, &remote, built, false).await?;
+    // An upgrade needs other bytes than those that run.
+    if matches!(wanted, Deployment::Upgrade) && done.state == State::Unchanged {
+        deploy_package(context, &remote, &built.remarked(), false).await?;
+    }
+    Ok(())
 }
 
 /// The component that plays scenarios, or why `built` plays none. A plugin in Python has no `built`.
@@ -115,7 +145,7 @@ async fn play(package: Package, scenarios: Vec<actors::Scenario>) -> Result<Vec<
     }
     blocking(move || {
         let compiling = Patience::with("compiling");
-        let cast = actors::Cast::load(&package)?;
+        let cast = actors::Cast::load(&package.program, &package.manifest, &package.image)?;
         drop(compiling);
         scenarios.iter().map(|scenario| actors::run(scenario, &cast)).collect()
     })

@@ -8,10 +8,10 @@ use crate::{
     context::Context,
     exit::Outcome,
     package::Package,
-    scenario::actors::{self, Cast, Scenario},
 };
 use althing_packaging::Project;
 use althing_protocol::{Error, Result};
+use althing_scenario::actors::{self, Cast, Scenario};
 use std::path::{Path, PathBuf};
 
 /// Run a scenario of actors with a component; needs no node
@@ -60,7 +60,7 @@ pub(super) async fn run(context: &Context, args: Test) -> Outcome {
     };
     let package = Package::unsigned(&component, None, None)?;
     let report = blocking(move || {
-        let cast = Cast::load(&package)?;
+        let cast = Cast::load(&package.program, &package.manifest, &package.image)?;
         actors::run(&scenario, &cast)
     });
     let report = report.await?;

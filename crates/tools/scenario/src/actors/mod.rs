@@ -10,5 +10,5 @@ mod file;
 mod run;
 mod stage;
 
-pub(crate) use file::Scenario;
-pub(crate) use run::{Cast, run};
+pub use file::Scenario;
+pub use run::{Cast, run};

@@ -1,9 +1,8 @@
 //! A scenario of actors, as it is written in YAML.
 
 use super::super::compare::Extent;
-use crate::values::read_text;
 use althing_operations::actor::canonical;
-use althing_protocol::{ActorId, Error, Result, json, limits};
+use althing_protocol::{ActorId, Error, Result, json, limits, read_text};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use serde_saphyr::Spanned;
@@ -19,12 +18,12 @@ const INTEGERS_END: f64 = 9_223_372_036_854_775_808.0;
 
 /// A scenario.
 #[derive(Debug)]
-pub(crate) struct Scenario {
+pub struct Scenario {
     /// Where it is written.
     pub path: PathBuf,
     /// The actors that there are.
-    pub actors: BTreeMap<String, Actor>,
-    pub steps: Vec<Step>,
+    pub(crate) actors: BTreeMap<String, Actor>,
+    pub(crate) steps: Vec<Step>,
 }
 
 /// An actor of a scenario.
@@ -129,7 +128,7 @@ impl Scenario {
     ///
     /// # Errors
     /// `invalid`, with the line of what is not understood.
-    pub(crate) fn read(path: &Path) -> Result<Self> {
+    pub fn read(path: &Path) -> Result<Self> {
         let text = read_text(path)?;
         Self::parse(path, &text).map_err(|e| {
             Error::invalid(format!("scenario {}: {}", path.display(), e.message.trim_end()))
@@ -140,7 +139,7 @@ impl Scenario {
     ///
     /// # Errors
     /// As [`Scenario::read`].
-    pub(crate) fn read_all(project: &Path) -> Result<Vec<Self>> {
+    pub fn read_all(project: &Path) -> Result<Vec<Self>> {
         let files = super::super::files(&project.join("tests"), &["yaml", "yml"])?;
         let read = |file: &PathBuf| {
             Self::read(file).map_err(|e| {

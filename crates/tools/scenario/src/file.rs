@@ -1,8 +1,7 @@
 //! `tests/*.toml`.
 
 use super::compare::Extent;
-use crate::values::read_text;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, read_text};
 use serde::Deserialize;
 use serde_json::Value;
 use std::{
@@ -16,14 +15,14 @@ pub(super) const OPERATOR: &str = "me";
 
 /// A scenario.
 #[derive(Debug)]
-pub(crate) struct Scenario {
+pub struct Scenario {
     /// Where it is written.
     pub path: PathBuf,
-    /// Names of keys, besides [`OPERATOR`].
-    pub signers: Vec<String>,
+    /// Names of keys, besides `OPERATOR`.
+    pub(crate) signers: Vec<String>,
     /// The package that runs at first, when it is not the one that was built.
-    pub from: Option<PathBuf>,
-    pub steps: Vec<Step>,
+    pub(crate) from: Option<PathBuf>,
+    pub(crate) steps: Vec<Step>,
 }
 
 /// A step, and what must come of it.
@@ -93,7 +92,7 @@ impl Scenario {
     ///
     /// # Errors
     /// As [`Scenario::read`].
-    pub(crate) fn read_all(project: &Path) -> Result<Vec<Self>> {
+    pub fn read_all(project: &Path) -> Result<Vec<Self>> {
         let files = super::files(&project.join("tests"), &["toml"])?;
         files.iter().map(|file| Self::read(file)).collect()
     }
@@ -102,7 +101,7 @@ impl Scenario {
     ///
     /// # Errors
     /// `invalid`, with the line of what is not understood.
-    pub(crate) fn read(path: &Path) -> Result<Self> {
+    pub fn read(path: &Path) -> Result<Self> {
         let text = read_text(path)?;
         Self::parse(path, &text).map_err(|e| {
             Error::invalid(format!("scenario {}: {}", path.display(), e.message.trim_end()))

@@ -8,17 +8,16 @@
 //!   compare   what came against what was expected
 //! ```
 
-pub(crate) mod actors;
+pub mod actors;
 mod capsules;
 mod compare;
 mod file;
 mod run;
 
-pub(crate) use file::Scenario;
-pub(crate) use run::{Done, Report, run};
+pub use file::Scenario;
+pub use run::{Deployment, Done, Report, run};
 
-use crate::values::file_error;
-use althing_protocol::Result;
+use althing_protocol::{Result, file_error};
 use std::{
     fs,
     path::{Path, PathBuf},

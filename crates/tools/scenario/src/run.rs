@@ -5,33 +5,43 @@ use super::{
     compare::{Extent, differences},
     file::{Action, Expected, OPERATOR, Step},
 };
-use crate::{
-    commands::{deploy, init},
-    context::{ANSWER_WAIT, Context, Remote},
-    package::Package,
-    values::file_error,
-};
-use althing_client::Endpoint;
+use althing_client::{Client, Endpoint, Options};
 use althing_node::{
-    Config, Node, Overrides,
-    outputs::programs::{Answer, Lines},
+    Config, InitOptions, Node, Overrides,
+    api::realm::{Lines, PROGRAM_LOGS, PROGRAM_QUERY, ProgramLogsInput, QueryAnswer, QueryInput},
 };
 use althing_operations::{
     Freshness,
-    sys::{CallOutput, Emitted},
+    api::{GRANT_ADD, PROGRAM_CALL},
+    sys::{AddInput, CallInput, CallOutput, Emitted},
 };
-use althing_protocol::{Error, Hash, Result, SecretKey};
+use althing_protocol::{Error, Hash, ProgramId, Result, SecretKey, file_error};
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
 /// Lines of the program's log that are shown of a step that went wrong.
 const LOG_LINES: usize = 20;
+/// An answer may take a compilation.
+const ANSWER_WAIT: Duration = Duration::from_secs(60);
+
+/// The package that a scenario wants to run.
+#[derive(Clone, Copy, Debug)]
+pub enum Deployment<'a> {
+    /// The package that was built.
+    Built,
+    /// An earlier version, in this file.
+    Earlier(&'a Path),
+    /// The package that was built, as a new version even if it runs already.
+    Upgrade,
+}
 
 /// How a scenario went.
 #[derive(Debug, Serialize)]
-pub(crate) struct Report {
+pub struct Report {
+    /// Its file.
     pub scenario: String,
+    /// Whether all went as expected.
     pub passed: bool,
     /// Those that were run: the first that goes wrong is the last.
     pub steps: Vec<Done>,
@@ -41,33 +51,40 @@ pub(crate) struct Report {
 
 /// A step that was run.
 #[derive(Debug, Serialize)]
-pub(crate) struct Done {
+pub struct Done {
+    /// Where it begins in the file.
     pub line: usize,
+    /// The step in words.
     pub does: String,
+    /// Whether all went as expected.
     pub passed: bool,
+    /// The fuel that the program used.
     pub fuel: Option<u64>,
+    /// A line for each thing that was not as expected.
     pub differences: Vec<String>,
     /// What the program logged last, when the step went wrong.
     pub log: Vec<String>,
 }
 
-/// Runs `scenario` with `package`, in a realm that is gone afterwards. It lies in the directory `out`,
-/// where compiled images stay for the next one.
+/// Runs `scenario` with `program`, in a realm that is gone afterwards. It lies in the directory `out`,
+/// where compiled images stay for the next one. `deploy` brings a package to run on the realm's node.
 ///
 /// # Errors
 /// What keeps the realm from running, or the package from being deployed; not what goes wrong in a
 /// step.
-pub(crate) async fn run(
-    context: &Context,
+pub async fn run(
     scenario: &Scenario,
-    package: &Package,
+    program: &ProgramId,
     out: &Path,
+    deploy: impl AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>,
 ) -> Result<Report> {
     let dir = tempfile::tempdir_in(out).map_err(|e| file_error(out, &e))?;
     let data = dir.path().join("data");
     // Nobody acts as the founder: the operator may do all that is wanted here.
     let founder = althing_client::generate()?.public();
-    let operator = init::init(&data, "scenario", founder, Vec::new())?.local.to_string();
+    let options =
+        InitOptions { dir: data.clone(), name: "scenario".into(), founder, settings: Vec::new() };
+    let operator = althing_node::init(&options)?.local.to_string();
     let (kept, cache) = (out.join("compiled"), data.join("realm/cache"));
     carry(&kept, &cache);
     // Whatever this user's environment says about other nodes.
@@ -77,7 +94,7 @@ pub(crate) async fn run(
     };
     let node = Node::start(Config::load(&data, &overrides)?).await?;
     let endpoint = Endpoint::discover(&data)?;
-    let ran = match Session::open(context, scenario, package, endpoint, operator).await {
+    let ran = match Session::open(scenario, program, endpoint, deploy, operator).await {
         Ok(session) => session.run(scenario).await,
         Err(error) => Err(error),
     };
@@ -98,56 +115,52 @@ fn carry(from: &Path, to: &Path) {
 }
 
 /// The connections to the node, and the names in the scenario.
-struct Session<'a> {
-    context: &'a Context,
-    package: &'a Package,
+struct Session<'a, D> {
+    program: &'a ProgramId,
+    endpoint: Endpoint,
+    deploy: D,
     /// By the name of their signer.
-    remotes: BTreeMap<String, Remote>,
+    clients: BTreeMap<String, Client>,
     /// `{NAME}` and the public key that it stands for.
     names: Vec<(String, String)>,
 }
 
-impl<'a> Session<'a> {
+impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
     async fn open(
-        context: &'a Context,
         scenario: &Scenario,
-        package: &'a Package,
+        program: &'a ProgramId,
         endpoint: Endpoint,
+        deploy: D,
         operator: String,
     ) -> Result<Self> {
-        let fresh = Freshness::default();
-        let own = Remote::connect(&endpoint, None, fresh, ANSWER_WAIT).await?;
+        let options = Options { answer_timeout: ANSWER_WAIT, ..Options::default() };
+        let own = Client::connect_with(&endpoint, None, options.clone()).await?;
         let mut names = vec![(format!("{{{OPERATOR}}}"), operator)];
-        let mut remotes = BTreeMap::new();
-        match &scenario.from {
-            Some(from) => {
-                let dir = scenario.path.parent().unwrap_or(Path::new(""));
-                let first =
-                    Package::read(&dir.join(from), None, Some(package.program.as_str()), None)?;
-                deploy::deploy_package(context, &own, &first, false).await?;
-            }
-            None => {
-                deploy::deploy_package(context, &own, package, false).await?;
-            }
-        }
+        let mut clients = BTreeMap::new();
+        let dir = scenario.path.parent().unwrap_or(Path::new(""));
+        let earlier = scenario.from.as_ref().map(|from| dir.join(from));
+        deploy(&endpoint, earlier.as_deref().map_or(Deployment::Built, Deployment::Earlier))
+            .await?;
         if scenario.steps.iter().any(|step| matches!(step.action, Action::Put { .. })) {
-            capsules::grant(&own, &package.program).await?;
+            capsules::grant(&own, program).await?;
         }
         for name in &scenario.signers {
             // The same in each run, so that what is said of a failure stays the same.
             let key = SecretKey::from_seed(Hash::of(name.as_bytes()).as_bytes());
             let public = key.public().to_string();
-            let grant = json!({
-                "subject": format!("key:{public}"), "program": package.program.as_str(),
-                "method": "*", "exclusive": false,
-            });
-            own.call("action:grant.add.v1", grant).await?;
-            let remote = Remote::connect(&endpoint, Some(key), fresh, ANSWER_WAIT).await?;
-            remotes.insert(name.clone(), remote);
+            let grant = AddInput {
+                subject: format!("key:{public}"),
+                program: program.to_string(),
+                method: "*".into(),
+                ..AddInput::default()
+            };
+            own.send(GRANT_ADD, &grant, Freshness::default()).await?;
+            let client = Client::connect_with(&endpoint, Some(key), options.clone()).await?;
+            clients.insert(name.clone(), client);
             names.push((format!("{{{name}}}"), public));
         }
-        remotes.insert(OPERATOR.to_owned(), own);
-        Ok(Self { context, package, remotes, names })
+        clients.insert(OPERATOR.to_owned(), own);
+        Ok(Self { program, endpoint, deploy, clients, names })
     }
 
     async fn run(&self, scenario: &Scenario) -> Result<Report> {
@@ -169,23 +182,32 @@ impl<'a> Session<'a> {
     }
 
     async fn step(&self, step: &Step) -> Result<Done> {
-        let own = self.remote(OPERATOR)?;
+        let own = self.client(OPERATOR)?;
+        let (program, fresh) = (self.program.to_string(), Freshness::default());
         let no_answer = |()| Got::default();
         let (does, result) = match &step.action {
             Action::Call { method, args, signer, capsules } => {
                 let by = if signer == OPERATOR { String::new() } else { format!(" as {signer}") };
-                let mut input = self.input(method, args);
-                if let Some(capsules) = capsules {
-                    input["capsules"] = json!(capsules);
-                }
-                let output = self.remote(signer)?.ask("action:program.call.v1", input).await;
+                let input = CallInput {
+                    program,
+                    method: method.clone(),
+                    args: Some(self.named(args)),
+                    args_base64: None,
+                    capsules: capsules.clone(),
+                };
+                let output = self.client(signer)?.send(PROGRAM_CALL, &input, fresh).await;
                 (format!("call {method}{by}"), output.map(Got::of_call))
             }
             Action::Query { method, args } => {
-                let output = own.ask("query:program.query.v1", self.input(method, args)).await;
+                let (args, args_base64) = (Some(self.named(args)), None);
+                let input = QueryInput { program, method: method.clone(), args, args_base64 };
+                let output = own.send(PROGRAM_QUERY, &input, fresh).await;
                 (format!("query {method}"), output.map(Got::of_query))
             }
-            Action::Upgrade => ("upgrade".to_owned(), self.upgrade().await.map(no_answer)),
+            Action::Upgrade => {
+                let upgraded = (self.deploy)(&self.endpoint, Deployment::Upgrade).await;
+                ("upgrade".to_owned(), upgraded.map(no_answer))
+            }
             Action::Put { path, text } => {
                 (format!("put {path}"), capsules::put(own, path, text).await.map(no_answer))
             }
@@ -200,26 +222,10 @@ impl<'a> Session<'a> {
         Ok(Done { line: step.line, does, passed, fuel, differences, log })
     }
 
-    fn remote(&self, signer: &str) -> Result<&Remote> {
-        self.remotes
+    fn client(&self, signer: &str) -> Result<&Client> {
+        self.clients
             .get(signer)
             .ok_or_else(|| Error::internal(format!("scenario: nobody connected as {signer}")))
-    }
-
-    fn input(&self, method: &str, args: &Value) -> Value {
-        json!({
-            "program": self.package.program.as_str(), "method": method, "args": self.named(args),
-        })
-    }
-
-    /// Puts what was built in place of what runs. Where that is the same, its bytes are made others.
-    async fn upgrade(&self) -> Result<()> {
-        let remote = self.remote(OPERATOR)?;
-        let done = deploy::deploy_package(self.context, remote, self.package, false).await?;
-        if done.state == deploy::State::Unchanged {
-            deploy::deploy_package(self.context, remote, &self.package.remarked(), false).await?;
-        }
-        Ok(())
     }
 
     /// What is wrong with `result`; nothing when it is as expected.
@@ -266,8 +272,10 @@ impl<'a> Session<'a> {
     }
 
     async fn log(&self) -> Result<Vec<String>> {
-        let input = json!({ "program": self.package.program.as_str(), "limit": 1_000 });
-        let Lines { lines } = self.remote(OPERATOR)?.ask("query:program.logs.v1", input).await?;
+        let input =
+            ProgramLogsInput { program: self.program.to_string(), after: 0, limit: Some(1_000) };
+        let Lines { lines } =
+            self.client(OPERATOR)?.send(PROGRAM_LOGS, &input, Freshness::default()).await?;
         let last = &lines[lines.len().saturating_sub(LOG_LINES)..];
         Ok(last.iter().map(|l| format!("{}: {}", l.level, l.text)).collect())
     }
@@ -287,7 +295,7 @@ impl Got {
         Self { output: output.unwrap_or(output_base64.into()), fuel: Some(fuel), events }
     }
 
-    fn of_query(Answer { output, output_base64, fuel, .. }: Answer) -> Self {
+    fn of_query(QueryAnswer { output, output_base64, fuel, .. }: QueryAnswer) -> Self {
         Self {
             output: output.unwrap_or(output_base64.into()),
             fuel: Some(fuel),

@@ -6,14 +6,11 @@ use super::{
     stage::{Came, DELIVERIES_MAX, NotBegun, Stage, halted},
 };
 use crate::{
-    output::preview,
-    package::Package,
-    scenario::{
-        Done, Report,
-        compare::{Extent, differences},
-    },
+    Done, Report,
+    compare::{Extent, differences},
 };
-use althing_protocol::{Error, Kind, Result, limits};
+use althing_operations::shown::preview;
+use althing_protocol::{Error, Hash, Kind, ProgramId, Result, limits, v1::Manifest};
 use althing_sandbox::{
     ActorLimits, Engine, EngineOptions, Image, LoadError, limits::THREAD_STACK_BYTES,
 };
@@ -27,7 +24,7 @@ const LOG_LINES: usize = 20;
 const WIDTH: usize = 60;
 
 /// A component that plays, and what it may use.
-pub(crate) struct Cast {
+pub struct Cast {
     pub(super) image: Image,
     pub(super) limits: ActorLimits,
 }
@@ -37,23 +34,21 @@ impl Cast {
     ///
     /// # Errors
     /// What a realm would refuse about it; `invalid` when it is no actor.
-    pub(crate) fn load(package: &Package) -> Result<Self> {
+    pub fn load(program: &ProgramId, manifest: &Manifest, component: &[u8]) -> Result<Self> {
         let cache = etcetera::choose_base_strategy().ok().map(|base| base.cache_dir());
         let cache_dir = cache.map(|dir| dir.join("althing").join("compiled"));
         let options = EngineOptions { cache_dir, ..EngineOptions::default() };
         let engine = Engine::new(&options).map_err(halted)?;
-        let image = engine.load(&package.hash, &package.image).map_err(|error| match error {
+        let image = engine.load(&Hash::of(component), component).map_err(|error| match error {
             LoadError::Refused(error) => error,
             LoadError::Halt(halt) => halted(halt),
         })?;
         if image.kind() != althing_sandbox::Kind::Actor {
             return Err(Error::invalid(format!(
-                "component {}: is a contract, not an actor; write its scenarios in TOML, and run them \
-                 with `althing test`",
-                package.program
+                "component {program}: is a contract, not an actor; write its scenarios in TOML, and run them \
+                 with `althing test`"
             )));
         }
-        let manifest = &package.manifest;
         let or = |value, default, max: u64| if value == 0 { default } else { max.min(value) };
         let limits = ActorLimits {
             fuel: or(manifest.fuel_max, limits::FUEL_DEFAULT, limits::FUEL_MAX),
@@ -68,11 +63,11 @@ impl Cast {
     }
 }
 
-/// Plays `scenario` with the component of `package`.
+/// Plays `scenario` with the component of `cast`.
 ///
 /// # Errors
 /// What keeps this machine from running the component; not what goes wrong in the scenario.
-pub(crate) fn run(scenario: &Scenario, cast: &Cast) -> Result<Report> {
+pub fn run(scenario: &Scenario, cast: &Cast) -> Result<Report> {
     // Guests need the stack that they have in a realm.
     thread::scope(|scope| {
         let play = || play(scenario, cast);

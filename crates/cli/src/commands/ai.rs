@@ -8,14 +8,16 @@ use crate::{
     values::Source,
 };
 use althing_ai::{
-    Classified, Embedding, Indexed, Labelled, PromptProvider, Providers,
+    Classified, Indexed, Labelled, PromptProvider, Providers,
+    api::{
+        AI_CLASSIFY_TEXT, AI_GENERATE_EMBEDDING, AI_PROVIDERS, ClassifyInput, EmbedInput,
+        IndexInput, VDFS_INDEX_ENTRIES,
+    },
     limits::{PROMPT_BYTES_MAX, SCHEMA_BYTES_MAX, TEXT_BYTES_MAX},
 };
+use althing_operations::Nothing;
 use althing_protocol::Error;
-use serde_json::json;
 
-const CLASSIFY: &str = "query:ai.classify_text.v1";
-const PROVIDERS: &str = "query:ai.providers.v1";
 /// A file in UTF-16, or with indentation, is larger than the text or JSON in it.
 const FILE_FACTOR: usize = 4;
 
@@ -74,19 +76,23 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let read = |text: &Source| text.read_text(FILE_FACTOR * TEXT_BYTES_MAX);
     match command {
         Command::Classify { text, labels } => {
-            let input = json!({ "text": read(&text)?, "labels": labels });
-            show_labels(context, &remote.ask(CLASSIFY, input).await?)
+            let input = ClassifyInput {
+                text: read(&text)?,
+                labels: Some(labels),
+                ..ClassifyInput::default()
+            };
+            show_labels(context, &remote.send(AI_CLASSIFY_TEXT, &input).await?)
         }
         Command::Ask(args) => ask(context, &remote, read(&args.text)?, args).await,
         Command::Embed { text } => {
-            let input = json!({ "text": read(&text)? });
-            let made: Embedding = remote.ask("query:ai.generate_embedding.v1", input).await?;
+            let input = EmbedInput { text: read(&text)? };
+            let made = remote.send(AI_GENERATE_EMBEDDING, &input).await?;
             note_truncation(context, made.truncated);
             context.out.show(&made, || format!("{:?}", made.embedding))
         }
         Command::Index { folder, values } => index(context, &remote, &folder, values).await,
         Command::Provider => {
-            let providers: Providers = remote.ask(PROVIDERS, json!({})).await?;
+            let providers = remote.send(AI_PROVIDERS, &Nothing {}).await?;
             context.out.show(&providers, || format!("a text goes to {}", place(&providers)))
         }
     }
@@ -100,7 +106,7 @@ fn note_truncation(context: &Context, is_truncated: bool) {
 
 fn show_labels(context: &Context, classified: &Classified) -> Outcome {
     let labelled: Labelled = serde_json::from_value(classified.result.clone())
-        .map_err(|error| Error::internal(format!("answer of {CLASSIFY}: {error}")))?;
+        .map_err(|error| Error::internal(format!("answer of {AI_CLASSIFY_TEXT}: {error}")))?;
     note_truncation(context, labelled.truncated);
     let rows = labelled.scores.iter();
     let rows = rows.map(|each| vec![each.label.clone(), format!("{:.2}", each.score)]);
@@ -121,15 +127,21 @@ async fn ask(context: &Context, remote: &Remote, text: String, args: Ask) -> Out
     let prompt = args.prompt.read_text(FILE_FACTOR * PROMPT_BYTES_MAX)?;
     let schema = args.schema.map(|schema| schema.read_json(FILE_FACTOR * SCHEMA_BYTES_MAX));
     let schema = schema.transpose()?;
-    let providers: Providers = remote.ask(PROVIDERS, json!({})).await?;
+    let providers = remote.send(AI_PROVIDERS, &Nothing {}).await?;
     let may_leave = providers.prompts.leaves;
     match may_leave && !args.yes {
         true => confirm(&format!("Send the text to {}?", place(&providers)), "--yes")?,
         false => context.out.note(&format!("asking {}", place(&providers))),
     }
     // If the person was told that the text stays, no other member may send it away.
-    let input = json!({ "text": text, "prompt": prompt, "schema": schema, "may_leave": may_leave });
-    let classified: Classified = remote.ask(CLASSIFY, input).await?;
+    let input = ClassifyInput {
+        text,
+        labels: None,
+        prompt: Some(prompt),
+        schema,
+        may_leave: Some(may_leave),
+    };
+    let classified = remote.send(AI_CLASSIFY_TEXT, &input).await?;
     context.out.show(&classified, || printable_lines(&format!("{:#}", classified.result)))
 }
 
@@ -137,8 +149,8 @@ async fn index(context: &Context, remote: &Remote, folder: &str, values: bool) -
     context.refuse_key("embeddings")?;
     let mut all = Indexed::default();
     loop {
-        let input = json!({ "path": folder, "values": values, "after": all.next });
-        let page: Indexed = remote.ask("action:vdfs.index_entries.v1", input).await?;
+        let input = IndexInput { path: folder.into(), values, after: all.next };
+        let page = remote.send(VDFS_INDEX_ENTRIES, &input).await?;
         for unread in &page.unread {
             let reason = unread.reason.strip_prefix(&format!("{}: ", unread.path));
             let note = format!("{}: not read: {}", unread.path, reason.unwrap_or(&unread.reason));

@@ -8,16 +8,13 @@ use crate::{
     output::{self, fields, printable, table},
     values,
 };
-use althing_node::outputs::alarms::{
-    AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmState, AlarmTrial,
-    DeliveryShown, DeliveryState, INSTALL,
+use althing_alarms::{
+    AlarmDetails, AlarmNotice, AlarmShown, AlarmState, DeliveryShown, DeliveryState, INSTALL,
+    api::{ALARM_LIST, ALARM_REMOVE, ALARM_SET, ALARM_SHOW, ALARM_TRY, Limit, NameInput, SetInput},
 };
+use althing_operations::Nothing;
 use althing_protocol::{Error, Kind, Result};
-use serde_json::{Value, json};
 use std::time::Duration;
-
-const SET: &str = "action:alarm.set.v1";
-const LIST: &str = "query:alarm.list.v1";
 
 /// Be told when a reading leaves its limits or stops, or when the house needs you
 #[derive(Debug, clap::Subcommand)]
@@ -111,19 +108,19 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 
 async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
     let Set { name, series, needs, above, below, silent, lasting, calm, webhooks, mqtt } = args;
-    let mut input = json!({
-        "name": name, "above": above, "below": below, "silent": silent, "calm_seconds": calm,
-        "webhooks": webhooks, "mqtt": mqtt,
-    });
-    // An older node takes neither `needs` nor a wait of null.
-    match &series {
-        Some(series) => input["series"] = json!(series),
-        None => input["needs"] = json!(needs),
-    }
-    if let Some(seconds) = lasting {
-        input["for_seconds"] = json!(seconds);
-    }
-    let alarm = set_with_program(context, remote, input).await?;
+    let input = SetInput {
+        name: name.clone(),
+        series: series.clone().unwrap_or_default(),
+        needs,
+        above: above.map(Limit::Text),
+        below: below.map(Limit::Text),
+        silent,
+        for_seconds: lasting,
+        calm_seconds: calm,
+        webhooks,
+        mqtt,
+    };
+    let alarm = set_with_program(context, remote, &input).await?;
     if let Some(series) = &series {
         note_stale(context, remote, series).await;
     }
@@ -148,24 +145,24 @@ async fn note_stale(context: &Context, remote: &Remote, series: &str) {
 async fn set_with_program(
     context: &Context,
     remote: &Remote,
-    input: Value,
+    input: &SetInput,
 ) -> Result<Answer<AlarmShown>> {
-    let refusal = match remote.ask(SET, input.clone()).await {
+    let refusal = match remote.answer(ALARM_SET, input).await {
         Err(error) if error.kind == Kind::Conflict => error,
         set => return set,
     };
-    let hindrance = remote.ask_if_offered::<AlarmList>(LIST).await?.and_then(|list| list.hindrance);
+    let hindrance = remote.send_if_offered(ALARM_LIST).await?.and_then(|list| list.hindrance);
     if hindrance.is_none_or(|hindrance| hindrance.command != INSTALL) {
         return Err(refusal);
     }
     packages::install_if_missing(context, remote, "alarm").await.map_err(|error| {
         Error::new(error.kind, format!("{}; that failed here: {}", refusal.message, error.message))
     })?;
-    remote.ask(SET, input).await
+    remote.answer(ALARM_SET, input).await
 }
 
 async fn list(context: &Context, remote: &Remote) -> Outcome {
-    let list: Answer<AlarmList> = remote.ask(LIST, json!({})).await?;
+    let list = remote.answer(ALARM_LIST, &Nothing {}).await?;
     context.out.show(&list, || {
         let row = |alarm: &AlarmShown| {
             vec![alarm.name.clone(), state(alarm), alarm.rule.clone(), receivers(alarm)]
@@ -185,8 +182,7 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
 }
 
 async fn show(context: &Context, remote: &Remote, name: &str) -> Outcome {
-    let details: Answer<AlarmDetails> =
-        remote.ask("query:alarm.show.v1", json!({ "name": name })).await?;
+    let details = remote.answer(ALARM_SHOW, &NameInput { name: name.into() }).await?;
     context.out.show(&details, || {
         let AlarmDetails { alarm, history, lost } = &*details;
         let calm = humantime::format_duration(Duration::from_secs(alarm.calm_seconds));
@@ -205,8 +201,7 @@ async fn show(context: &Context, remote: &Remote, name: &str) -> Outcome {
 }
 
 async fn send_trial(context: &Context, remote: &Remote, name: &str) -> Outcome {
-    let trial: Answer<AlarmTrial> =
-        remote.ask("action:alarm.try.v1", json!({ "name": name })).await?;
+    let trial = remote.answer(ALARM_TRY, &NameInput { name: name.into() }).await?;
     context.out.show(&trial, || match &trial.deliveries[..] {
         [] => format!("{name}: has no receiver; `althing alarm set` takes --webhook and --mqtt"),
         all => all.iter().map(delivery).collect::<Vec<_>>().join("\n"),
@@ -216,8 +211,7 @@ async fn send_trial(context: &Context, remote: &Remote, name: &str) -> Outcome {
 }
 
 async fn remove(context: &Context, remote: &Remote, name: &str) -> Outcome {
-    let removed: Answer<AlarmRemoved> =
-        remote.ask("action:alarm.remove.v1", json!({ "name": name })).await?;
+    let removed = remote.answer(ALARM_REMOVE, &NameInput { name: name.into() }).await?;
     context.out.show(&removed, || match removed.owes {
         true => format!("{name}: removed; it stays in the list until its last notices are sent"),
         false => format!("{name}: removed"),

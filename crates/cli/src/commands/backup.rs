@@ -1,20 +1,18 @@
 //! `althing backup`: takes a backup, lists the backups of a place, or reads them back.
 
 use crate::{
-    answer::Answer,
     context::Context,
     exit::{Outcome, Stop},
     output::{self, counted, fields, printable, short},
     values,
 };
 use althing_backup::{
-    Taken,
-    api::BACKUP_TAKE,
+    api::{BACKUP_STATUS, BACKUP_TAKE, TakeInput},
     archive::{Archive, Backup, Place, S3},
-    schedule::{FLAW, Flaw, Status},
+    schedule::{FLAW, Flaw},
 };
 use althing_node::{Config, Overrides, Settings};
-use althing_operations::task::spawn_blocking;
+use althing_operations::{Nothing, api::KV_PUT, sys::PutInput, task::spawn_blocking};
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::path::Path;
@@ -80,23 +78,23 @@ fn check_is_no_verb(place: &str) -> Result<()> {
 
 async fn take(context: &Context, args: Args) -> Outcome {
     context.refuse_key("backups")?;
-    let mut input = json!({ "no_capsules": args.no_capsules, "secrets": args.secrets });
+    let mut input =
+        TakeInput { to: None, s3: None, no_capsules: args.no_capsules, secrets: args.secrets };
     match args.place.as_deref() {
         Some(bucket) if is_bucket(bucket) => {
             // Without an endpoint here, the node takes its own settings.
             let s3 = settings(context).map(|settings| settings.backup.s3()).ok();
-            input["s3"] = json!(s3.filter(|s3| !s3.endpoint.is_empty()));
-            input["to"] = bucket.into();
+            input.s3 = s3.filter(|s3| !s3.endpoint.is_empty());
+            input.to = Some(bucket.into());
         }
         Some(path) => {
             let whole = std::path::absolute(path);
             let whole = whole.map_err(|error| values::file_error(Path::new(path), &error))?;
-            input["to"] = whole.to_string_lossy().into();
+            input.to = Some(whole.to_string_lossy().into());
         }
         None => {}
     }
-    let taken: Answer<Taken> =
-        context.patient_remote().await?.ask(BACKUP_TAKE.name(), input).await?;
+    let taken = context.patient_remote().await?.answer(BACKUP_TAKE, &input).await?;
     for warning in &taken.warnings {
         context.out.note(warning);
     }
@@ -174,7 +172,7 @@ async fn check(context: &Context, place: Place, id: Option<String>) -> Outcome {
 pub(super) async fn report_damage(context: &Context, place: &Place) {
     let report = async {
         let remote = context.remote().await?;
-        let status: Status = remote.ask("query:backup.status.v1", json!({})).await?;
+        let status = remote.send(BACKUP_STATUS, &Nothing {}).await?;
         let Some(last) = status.last else { return Ok(()) };
         let (archive, id) = (Archive::open(place)?, last.id.clone());
         // A file keeps no marks, and has only one backup.
@@ -183,8 +181,9 @@ pub(super) async fn report_damage(context: &Context, place: &Place) {
         if is_file || is_hit.unwrap_or_else(|error| error.kind == Kind::Invalid) {
             let reason = "a check has found damage in it; look after its disk".into();
             let flaw = Flaw { id: last.id, to: last.to, capsules: last.capsules, reason };
-            let input = json!({ "key": FLAW, "value": json!(flaw).to_string() });
-            remote.call("action:kv.put.v1", input).await?;
+            let (key, value) = (Some(FLAW.into()), Some(json!(flaw).to_string()));
+            let input = PutInput { key, value, ..PutInput::default() };
+            remote.send(KV_PUT, &input).await?;
         }
         Ok::<_, Error>(())
     };

@@ -1,8 +1,11 @@
 //! `althing board`: the board of this machine, and faults of a simulated one.
 
-use crate::{answer::Answer, context::Context, exit::Outcome, output::table};
-use althing_node::outputs::devices::{Device, Devices};
-use serde_json::json;
+use crate::{context::Context, exit::Outcome, output::table};
+use althing_node::{
+    api::drivers::{BOARD_FAULT, DEVICE_LIST, FaultInput},
+    outputs::devices::{Device, Devices},
+};
+use althing_operations::Nothing;
 
 /// Show the board of a machine, and let devices of a simulated board fail
 #[derive(Debug, clap::Args)]
@@ -41,14 +44,14 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
     let (device, fault) = match args.command {
         None | Some(Command::Show) => {
-            let devices: Answer<Devices> = remote.ask("query:device.list.v1", json!({})).await?;
+            let devices = remote.answer(DEVICE_LIST, &Nothing {}).await?;
             return context.out.show(&devices, || shown(&devices));
         }
         Some(Command::Fault { device, fault }) => (device, Some(fault)),
         Some(Command::Mend { device }) => (device, None),
     };
-    let input = json!({ "device": device, "fault": fault });
-    let output = remote.call("action:board.fault.v1", input).await?;
+    let input = FaultInput { device: device.clone(), fault: fault.clone() };
+    let output = remote.answer(BOARD_FAULT, &input).await?;
     context.out.show(&output, || match fault {
         Some(fault) => format!("{device}: {fault}, until `althing board mend {device}`"),
         None => format!("{device}: works again"),

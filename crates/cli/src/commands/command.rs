@@ -7,12 +7,16 @@ use crate::{
     output::{self, or_blank, printable, table},
     values,
 };
-use althing_node::outputs::spokes::{CommandShown, CommandState, Commands, Sent};
+use althing_node::{
+    api::spokes::{
+        BeepInput, COMMAND_BEEP, COMMAND_FAN, COMMAND_LED, COMMAND_LIST, COMMAND_SHOW, FanInput,
+        LedInput, ListInput, ShowInput,
+    },
+    outputs::spokes::{CommandShown, CommandState, Commands},
+};
 use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
-const LIST: &str = "query:command.list.v1";
 /// Between two questions for the result.
 const LOOK: Duration = Duration::from_millis(100);
 /// This long after the time of a command, a realm that works has a result for it.
@@ -61,7 +65,8 @@ enum Command {
         to: To,
         /// Like 60% or 0.6; off; or auto, which gives the fan back to the plugins
         #[arg(value_parser = speed)]
-        speed: Value,
+        // With the whole path, clap takes `None` for a value, and requires the argument.
+        speed: std::option::Option<f64>,
     },
     /// Set one LED
     Led {
@@ -88,35 +93,39 @@ struct To {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
-    let (to, kind, device, mut input) = match args.command {
+    let (to, device, sent) = match args.command {
         Command::List { node } => {
-            let listed: Answer<Commands> = remote.ask(LIST, json!({ "node": node })).await?;
+            let listed = remote.answer(COMMAND_LIST, &ListInput { node }).await?;
             return context.out.show(&listed, || list(&listed));
         }
-        Command::Beep { to, hz, length } => (
-            to,
-            "beep",
-            "buzzer".into(),
-            json!({ "frequency_hz": hz, "duration_ms": length.map(ms) }),
-        ),
-        Command::Fan { to, speed } => (to, "fan", "fan".into(), json!({ "speed": speed })),
+        Command::Beep { to, hz: frequency_hz, length } => {
+            let (node, within_ms) = to.checked(&remote).await?;
+            let duration_ms =
+                length.map(|length| length.as_millis().try_into().unwrap_or(u32::MAX));
+            let input = BeepInput { node, frequency_hz, duration_ms, within_ms };
+            (to, "buzzer".into(), remote.answer(COMMAND_BEEP, &input).await?)
+        }
+        Command::Fan { to, speed } => {
+            let (node, within_ms) = to.checked(&remote).await?;
+            let input = FanInput { node, speed, within_ms };
+            (to, "fan".into(), remote.answer(COMMAND_FAN, &input).await?)
+        }
         Command::Led { to, index, colour } => {
             let colour = match colour.to_lowercase().as_str() {
                 AUTO => None,
                 "off" => Some("#000000".into()),
                 _ => Some(colour),
             };
-            (to, "led", format!("led/{index}"), json!({ "index": index, "colour": colour }))
+            let (node, within_ms) = to.checked(&remote).await?;
+            let input = LedInput { node, index, colour, within_ms };
+            (to, format!("led/{index}"), remote.answer(COMMAND_LED, &input).await?)
         }
     };
-    check_machine(&remote, &to.node).await?;
-    (input["node"], input["within_ms"]) = (json!(to.node), json!(ms(to.within)));
-    let sent: Answer<Sent> = remote.ask(&format!("action:command.{kind}.v1"), input).await?;
     if to.no_wait {
         return context.out.show(&sent, || format!("command {} waits for {}", sent.id, to.node));
     }
-    let asked = json!({ "node": to.node, "device": device, "id": sent.id });
-    let shown = result(&remote, asked, to.within + GRACE).await?;
+    let asked = ShowInput { node: to.node, device, id: sent.id };
+    let shown = result(&remote, &asked, to.within + GRACE).await?;
     context.out.show(&shown, || {
         let parts = [shown.node.clone(), shown.says.clone(), state(&shown)];
         let parts: Vec<_> = parts.into_iter().filter(|part| !part.is_empty()).collect();
@@ -127,7 +136,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 
 /// A command for a mistyped name would only come back as late. A caller that may not list gets no such help.
 async fn check_machine(remote: &Remote, node: &str) -> Result<()> {
-    let Some(Commands { machines, .. }) = remote.ask_if_offered(LIST).await? else { return Ok(()) };
+    let Ok(Commands { machines, .. }) = remote.send(COMMAND_LIST, &ListInput::default()).await
+    else {
+        return Ok(());
+    };
     if machines.iter().any(|machine| machine.name == node) {
         return Ok(());
     }
@@ -139,11 +151,14 @@ async fn check_machine(remote: &Remote, node: &str) -> Result<()> {
     Err(Error::not_found(format!("machine {node:?}: takes no commands; {known}")))
 }
 
-async fn result(remote: &Remote, asked: Value, patience: Duration) -> Result<Answer<CommandShown>> {
+async fn result(
+    remote: &Remote,
+    asked: &ShowInput,
+    patience: Duration,
+) -> Result<Answer<CommandShown>> {
     let begun = Instant::now();
     loop {
-        let shown: Answer<CommandShown> =
-            remote.ask("query:command.show.v1", asked.clone()).await?;
+        let shown = remote.answer(COMMAND_SHOW, asked).await?;
         let passes = matches!(shown.state, CommandState::Waiting | CommandState::Taken);
         if !passes || shown.reason.is_some() || begun.elapsed() > patience {
             return Ok(shown);
@@ -176,22 +191,26 @@ fn state(shown: &CommandShown) -> String {
     shown.reason.as_ref().map_or(state.clone(), |reason| format!("{state}: {reason}"))
 }
 
-fn ms(duration: Duration) -> u64 {
-    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+impl To {
+    /// The machine and the patience, as each input has them.
+    async fn checked(&self, remote: &Remote) -> Result<(String, Option<u64>)> {
+        check_machine(remote, &self.node).await?;
+        Ok((self.node.clone(), Some(self.within.as_millis().try_into().unwrap_or(u64::MAX))))
+    }
 }
 
 /// A share from 0 to 1, or null for `auto`.
-fn speed(text: &str) -> Result<Value, String> {
+fn speed(text: &str) -> Result<Option<f64>, String> {
     let text = text.trim().to_lowercase();
     let number = |digits: &str| digits.trim().replace(',', ".").parse::<f64>().ok();
     let share = match (text.as_str(), text.strip_suffix('%')) {
-        (AUTO, _) => return Ok(Value::Null),
+        (AUTO, _) => return Ok(None),
         ("off", _) => Some(0.0),
         (_, Some(percent)) => number(percent).map(|percent| percent / 100.0),
         (share, None) => number(share),
     };
     let share = share.filter(|share| (0.0..=1.0).contains(share));
-    share.map(Value::from).ok_or_else(|| "write 0% to 100%, 0 to 1, off or auto".into())
+    share.map(Some).ok_or_else(|| "write 0% to 100%, 0 to 1, off or auto".into())
 }
 
 #[cfg(test)]
@@ -201,9 +220,9 @@ mod tests {
     #[test]
     fn speeds_as_people_write_them() {
         for text in ["60%", "60 %", "0.6", "0,6"] {
-            assert_eq!(speed(text), Ok(json!(0.6)), "{text}");
+            assert_eq!(speed(text), Ok(Some(0.6)), "{text}");
         }
-        assert_eq!((speed("Auto"), speed("off")), (Ok(Value::Null), Ok(json!(0.0))));
+        assert_eq!((speed("Auto"), speed("off")), (Ok(None), Ok(Some(0.0))));
         assert!(["60", "-1%", "nan", "", "fast"].iter().all(|text| speed(text).is_err()));
     }
 }

@@ -7,7 +7,10 @@ use crate::{
     output::{fields, size, table},
 };
 use althing_protocol::Result;
-use althing_vdfs::Entry;
+use althing_vdfs::{
+    Entry,
+    api::{EntryInput, VDFS_GET_ENTRY},
+};
 use serde_json::json;
 
 /// Look at an entry of the tree: a key or a capsule, with its metadata and sidecars
@@ -45,5 +48,5 @@ pub(crate) async fn run(context: &Context, Command::Show { path }: Command) -> O
 }
 
 pub(super) async fn find(remote: &Remote, entry: &str) -> Result<Entry> {
-    remote.ask("query:vdfs.get_entry.v1", json!({ "entry": entry })).await
+    remote.send(VDFS_GET_ENTRY, &EntryInput { entry: entry.into() }).await
 }

@@ -6,9 +6,11 @@ use crate::{
     output::{printable, time},
     values::{self, Source},
 };
-use althing_extensions::{EventLogged, EventPage, Published, api::EVENTS_SUBSCRIBE};
+use althing_extensions::{
+    EventPage, Published,
+    api::{EVENTS_PUBLISH, EVENTS_SUBSCRIBE, PublishInput, SubscribeInput},
+};
 use althing_protocol::{Kind, limits::VALUE_BYTES_MAX};
-use serde_json::json;
 use std::time::Duration;
 
 /// One call waits this long for an event. The client's own limit of time is longer.
@@ -53,9 +55,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
         Command::Publish { topic, payload } => {
             context.refuse_key("events")?;
-            let input = json!({ "topic": topic, "payload": payload.read_json(VALUE_BYTES_MAX)? });
-            let logged: EventLogged =
-                context.remote().await?.ask("action:events.publish.v1", input).await?;
+            let input = PublishInput { topic, payload: payload.read_json(VALUE_BYTES_MAX)? };
+            let logged = context.remote().await?.send(EVENTS_PUBLISH, &input).await?;
             context.out.show(&logged, || format!("published at entry {}", logged.index))
         }
         Command::Subscribe(args) => {
@@ -70,8 +71,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 
 /// The cursor is here, so the subscription goes on across restarts and elections.
 async fn subscribe(context: &Context, remote: &Remote, args: &Subscribe) -> Outcome {
-    let start: EventPage =
-        remote.ask(EVENTS_SUBSCRIBE.name(), json!({ "topic": args.topic })).await?;
+    let mut input = SubscribeInput { topic: args.topic.clone(), ..SubscribeInput::default() };
+    let start = remote.send(EVENTS_SUBSCRIBE, &input).await?;
     let (mut after, wait_ms) =
         (args.after.unwrap_or(start.next), if args.no_wait { 0 } else { WAIT_MS });
     if args.after.is_none() {
@@ -81,8 +82,8 @@ async fn subscribe(context: &Context, remote: &Remote, args: &Subscribe) -> Outc
         context.out.note(&format!("waiting for events after entry {after}"));
     }
     loop {
-        let input = json!({ "topic": args.topic, "after": after, "wait_ms": wait_ms });
-        let page: EventPage = match remote.ask(EVENTS_SUBSCRIBE.name(), input).await {
+        (input.after, input.wait_ms) = (Some(after), wait_ms);
+        let page = match remote.send(EVENTS_SUBSCRIBE, &input).await {
             Err(error)
                 if !args.no_wait && matches!(error.kind, Kind::Unavailable | Kind::Exhausted) =>
             {

@@ -6,9 +6,12 @@ use crate::{
     output::counted,
     values::Source,
 };
-use althing_capsules::operations::keys::Export;
+use althing_capsules::api::{
+    Export, ImportInput, KEYS_EXPORT, KEYS_IMPORT, KEYS_ROTATE, RotateInput,
+};
 use althing_client::write_secret;
-use althing_extensions::ExtensionList;
+use althing_extensions::api::{EXTENSION_LIST, EXTENSION_REKEY, ListInput};
+use althing_operations::Nothing;
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::path::{Path, PathBuf};
@@ -48,8 +51,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Export { file } => return export(context, &remote, &file).await,
         Command::Rotate => (rotate(&remote).await?, "rotated"),
         Command::Import { file } => {
-            let input = json!({ "export": read(&file)? });
-            (remote.change("action:keys.import.v1", input).await?, "imported and rotated")
+            let input = ImportInput { export: read(&file)?, sign: false };
+            (remote.transact(KEYS_IMPORT, &input).await?, "imported and rotated")
         }
     };
     let (mut document, failure) = (json!({ "index": index }), rekey(&remote).await);
@@ -63,7 +66,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 async fn rotate(remote: &Remote) -> Result<Option<u64>> {
-    remote.change("action:keys.rotate.v1", json!({})).await
+    remote.transact(KEYS_ROTATE, &RotateInput::default()).await
 }
 
 /// If the node signs a rotation, the node moves the grants of extensions. With `--key`, the client must ask for that.
@@ -72,8 +75,8 @@ async fn rekey(remote: &Remote) -> Option<String> {
     if !remote.signs() {
         return None;
     }
-    let error = remote.call("action:extension.rekey.v1", json!({})).await.err()?;
-    let list = remote.ask::<ExtensionList>("query:extension.list.v1", json!({})).await;
+    let error = remote.send(EXTENSION_REKEY, &Nothing {}).await.err()?;
+    let list = remote.send(EXTENSION_LIST, &ListInput::default()).await;
     let is_needless = list.is_ok_and(|list| !list.extensions.iter().any(|each| each.needs_rekey));
     // An older node does not know the operation, and has no extensions.
     (error.kind != Kind::NotFound && !is_needless).then(|| {
@@ -104,7 +107,7 @@ async fn export(context: &Context, remote: &Remote, file: &Path) -> Outcome {
     if file == "-" {
         return Err(Error::invalid("keys: are never printed; name a file for them").into());
     }
-    let export: Export = remote.ask("action:keys.export.v1", json!({})).await?;
+    let export = remote.send(KEYS_EXPORT, &Nothing {}).await?;
     write_secret(file, &format!("{:#}\n", json!(export)))?;
     context.out.show(&json!({ "file": file.to_string_lossy(), "keys": export.keys.len() }), || {
         format!(

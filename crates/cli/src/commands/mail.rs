@@ -2,21 +2,25 @@
 
 use super::grant;
 use crate::{
-    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{number, printable, table, time},
     values::{self, Source},
 };
 use althing_mail::{
-    Account, AccountList, CERTIFICATES_BYTES_MAX, Fetched, State, WRITER_METHODS, folder_of,
+    Account, CERTIFICATES_BYTES_MAX, Fetched, State, WRITER_METHODS,
+    api::{
+        self, ConnectInput, DisconnectInput, FetchInput, MAIL_ACCOUNTS, MAIL_CONNECT,
+        MAIL_DISCONNECT, MAIL_FETCH,
+    },
+    folder_of,
 };
-use althing_node::outputs::admin::{Grant, Grants};
+use althing_node::{api::realm::GRANT_LIST, outputs::admin::Grant};
+use althing_operations::{Nothing, api::GRANT_REVOKE, sys::RevokeInput};
 use althing_protocol::{Error, Kind, NODE_ROLE, Result, SYS};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::{Duration, Instant};
 
-const ACCOUNTS: &str = "query:mail.accounts.v1";
 /// `connect` waits this long for the first answer of the server.
 const CONNECT_WAIT: Duration = Duration::from_secs(40);
 const LOOK: Duration = Duration::from_millis(200);
@@ -97,19 +101,18 @@ struct Mailbox {
 }
 
 impl Mailbox {
-    fn path(&self) -> Result<String> {
-        folder_of(&self.account, self.to.as_deref())
-    }
-
-    fn input(&self) -> Result<Value> {
-        let Self { account, address, folders, since, mark_read, .. } = self;
+    fn source(&self) -> Result<api::Source> {
         let read = |file| Source::File(file).read_text(2 * CERTIFICATES_BYTES_MAX + 2);
-        let ca = self.ca.clone().map(read).transpose()?;
-        let credential = self.credential.as_ref().unwrap_or(account);
-        let source = json!({"address": address, "credential": credential, "folders": folders,
-            "path": self.path()?, "since": since, "mark_read": mark_read, "ca": ca,
-            "timeout_s": seconds(self.silence)});
-        Ok(json!({"account": account, "source": source}))
+        Ok(api::Source {
+            ca: self.ca.clone().map(read).transpose()?,
+            address: self.address.clone(),
+            credential: self.credential.as_ref().unwrap_or(&self.account).clone(),
+            folders: self.folders.clone(),
+            path: folder_of(&self.account, self.to.as_deref())?,
+            since: self.since.clone(),
+            mark_read: self.mark_read,
+            timeout_s: seconds(self.silence),
+        })
     }
 }
 
@@ -127,20 +130,20 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     match args.command.unwrap_or(Command::List) {
         Command::List => {
-            let list: Answer<AccountList> = remote.ask(ACCOUNTS, json!({})).await?;
+            let list = remote.answer(MAIL_ACCOUNTS, &Nothing {}).await?;
             context.out.show(&list, || in_words(&list.accounts))
         }
         Command::Connect { mailbox, every, lease } => {
-            let mut input = mailbox.input()?;
-            (input["poll_s"], input["lease_s"]) =
-                (json!(every.map(seconds)), json!(lease.map(seconds)));
-            connect(context, &remote, &mailbox, input).await
+            let (source, account) = (mailbox.source()?, mailbox.account);
+            let (poll_s, lease_s) = (every.map(seconds), lease.map(seconds));
+            let input = ConnectInput { account, source, poll_s, lease_s, sign: false };
+            connect(context, &remote, &input).await
         }
         Command::Fetch { mailbox, wait } => fetch(context, &remote, &mailbox, wait).await,
         Command::Disconnect { account } => {
             let before = find(&remote, &account).await?;
-            let index =
-                remote.change("action:mail.disconnect.v1", json!({"account": account})).await?;
+            let input = DisconnectInput { account: account.clone(), sign: false };
+            let index = remote.transact(MAIL_DISCONNECT, &input).await?;
             close_folder(context, &remote, before).await?;
             let done =
                 format!("account {account}: disconnected; its messages and its credential stay");
@@ -149,9 +152,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
 }
 
-async fn connect(context: &Context, remote: &Remote, mailbox: &Mailbox, input: Value) -> Outcome {
-    let (name, before) = (&mailbox.account, find(remote, &mailbox.account).await?);
-    let index = set(context, remote, &mailbox.path()?, input).await?;
+async fn connect(context: &Context, remote: &Remote, input: &ConnectInput) -> Outcome {
+    let (name, before) = (&input.account, find(remote, &input.account).await?);
+    let index = set(context, remote, input).await?;
     close_folder(context, remote, before).await?;
     let begun = Instant::now();
     while let Some(account) = find(remote, name).await? {
@@ -178,28 +181,32 @@ async fn fetch(
     mailbox: &Mailbox,
     wait: Option<Duration>,
 ) -> Outcome {
-    let (mut input, path, mut all) = (mailbox.input()?, mailbox.path()?, Fetched::default());
-    input["wait_s"] = wait.map_or(0, seconds).into();
+    let (account, source, wait_s) =
+        (mailbox.account.clone(), mailbox.source()?, wait.map_or(0, seconds));
+    let mut input = FetchInput { account, source, limit: None, wait_s };
+    let mut all = Fetched::default();
     loop {
-        let Fetched { stored, known, too_large, more } =
-            remote.ask("action:mail.fetch.v1", input.clone()).await?;
+        let Fetched { stored, known, too_large, more } = remote.send(MAIL_FETCH, &input).await?;
         all.stored.extend(stored);
         (all.known, all.too_large) = (all.known + known, all.too_large + too_large);
         if !more {
             break;
         }
-        input["wait_s"] = 0.into();
+        input.wait_s = 0;
     }
     context.out.show(&json!(all), || {
         let [stored, known, too_large] =
             [all.stored.len() as u64, all.known, all.too_large].map(number);
-        format!("{}: {stored} new, {known} known, {too_large} too large", printable(&path))
+        format!(
+            "{}: {stored} new, {known} known, {too_large} too large",
+            printable(&input.source.path)
+        )
     })
 }
 
 /// The accounts, if the caller may see them.
 async fn accounts(remote: &Remote) -> Result<Option<Vec<Account>>> {
-    Ok(remote.ask_if_offered::<AccountList>(ACCOUNTS).await?.map(|list| list.accounts))
+    Ok(remote.send_if_offered(MAIL_ACCOUNTS).await?.map(|list| list.accounts))
 }
 
 async fn find(remote: &Remote, name: &str) -> Result<Option<Account>> {
@@ -208,7 +215,7 @@ async fn find(remote: &Remote, name: &str) -> Result<Option<Account>> {
 
 /// The id of the grant that lets the nodes write mails at `path`.
 async fn grant_at(remote: &Remote, path: &str) -> Result<Option<u64>> {
-    let list = remote.ask_if_offered::<Grants>("query:grant.list.v1").await?;
+    let list = remote.send_if_offered(GRANT_LIST).await?;
     let is_it = |grant: &Grant| json!(grant) == json!(Grant { id: grant.id, ..writer(path) });
     Ok(list.and_then(|list| list.grants.into_iter().find(is_it)).map(|grant| grant.id))
 }
@@ -220,11 +227,12 @@ fn writer(path: &str) -> Grant {
 
 /// Stores the account, and lets the nodes write at `path`. If the caller may not grant, the account's state names
 /// the command.
-async fn set(context: &Context, remote: &Remote, path: &str, input: Value) -> Result<Option<u64>> {
+async fn set(context: &Context, remote: &Remote, input: &ConnectInput) -> Result<Option<u64>> {
+    let path = &input.source.path;
     // The grant comes first, because a node begins to fetch at once.
     let is_new =
         grant_at(remote, path).await?.is_none() && grant::add(remote, &writer(path)).await.is_ok();
-    let set = remote.change("action:mail.connect.v1", input).await;
+    let set = remote.transact(MAIL_CONNECT, input).await;
     match &set {
         Ok(_) if is_new => {
             context.out.note(&format!("role:{NODE_ROLE} may now read and write below {path}"))
@@ -237,7 +245,7 @@ async fn set(context: &Context, remote: &Remote, path: &str, input: Value) -> Re
 
 async fn revoke(remote: &Remote, path: &str) -> Result<()> {
     match grant_at(remote, path).await? {
-        Some(id) => remote.call("action:grant.revoke.v1", json!({ "id": id })).await.map(drop),
+        Some(id) => remote.send(GRANT_REVOKE, &RevokeInput { id }).await.map(drop),
         None => Ok(()),
     }
 }

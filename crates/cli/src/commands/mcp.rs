@@ -1,14 +1,13 @@
 //! `althing mcp`: operations as tools for assistants.
 
 use crate::{
-    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::table,
 };
 use althing_mcp::{
     Server,
-    api::{MCP_PICK, MCP_TOOLS, Tool, Tools},
+    api::{MCP_PICK, MCP_TOOLS, PickInput, Tool, Tools, ToolsInput},
 };
 use althing_protocol::{Error, Result};
 use futures::future::BoxFuture;
@@ -63,13 +62,13 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     match args.command {
         None => Ok(serve(context).await?),
         Some(Command::Tools { all }) => {
-            let listed: Answer<Tools> =
-                context.remote().await?.ask(MCP_TOOLS.name(), json!({ "all": all })).await?;
+            let listed =
+                context.remote().await?.answer(MCP_TOOLS, &ToolsInput { name: None, all }).await?;
             context.out.show(&listed, || shown(&listed))
         }
         Some(Command::Pick(Pick { tools, default, none, read_only })) => {
-            let input = json!({ "tools": (!default).then_some(tools), "read_only": read_only });
-            let index = context.remote().await?.change(MCP_PICK.name(), input).await?;
+            let input = PickInput { tools: (!default).then_some(tools), read_only, sign: false };
+            let index = context.remote().await?.transact(MCP_PICK, &input).await?;
             context.out.show(&json!({ "index": index }), || match none {
                 true => "tools: none is offered now".to_owned(),
                 false => "tools: picked; `althing mcp tools` shows them".to_owned(),

@@ -9,11 +9,15 @@ use crate::{
 use althing_client::{Bytes, Endpoint, Upload};
 use althing_ocr::{
     Models, Origin,
+    api::{
+        InstallModelInput, ListModelsInput, MODELS_INSTALL, MODELS_LIST, MODELS_REMOVE,
+        RemoveModelInput,
+    },
     model::{self, ALL, LICENCE, LICENCE_URL, Model},
 };
 use althing_protocol::Result;
 use futures::stream;
-use serde_json::{Value, json};
+use serde_json::json;
 
 const PIECE_BYTES: usize = 1 << 20;
 
@@ -53,7 +57,7 @@ pub(crate) enum Command {
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
-    let all: Models = remote.ask("query:models.list.v1", json!({})).await?;
+    let all = remote.send(MODELS_LIST, &ListModelsInput {}).await?;
     if all.lack.is_some() && matches!(command, Command::Install { .. }) {
         provide_program(context, &remote).await?;
     }
@@ -72,8 +76,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         }
         Command::Remove { name } if !has(&name) => (name, None, "not installed"),
         Command::Remove { name } => {
-            let index = remote.change("action:models.remove.v1", json!({ "name": name })).await?;
-            (name, index, "removed")
+            let input = RemoveModelInput { name: name.clone(), sign: false };
+            (name, remote.transact(MODELS_REMOVE, &input).await?, "removed")
         }
     };
     let title = model::named(&name)?.title;
@@ -98,7 +102,7 @@ async fn provide_program(context: &Context, remote: &Remote) -> Result<()> {
     let is_here =
         context.globals.url.is_none() && Endpoint::discover(&context.find_data()?).is_ok();
     let built = if is_here { models_program::find_or_build().await.err() } else { None };
-    let all: Models = remote.ask("query:models.list.v1", json!({})).await?;
+    let all = remote.send(MODELS_LIST, &ListModelsInput {}).await?;
     if let Some(lack) = all.lack {
         let lack = built.map_or(lack, |error| error.message);
         context.out.note(&format!("no model can run yet: {lack}"));
@@ -124,18 +128,21 @@ async fn install(
     for (path, bytes) in fetched {
         uploads.push(upload(remote, &path, &bytes).await?);
     }
-    remote
-        .change("action:models.install.v1", json!({ "name": model.name, "uploads": uploads }))
-        .await
+    let input = InstallModelInput { name: model.name.into(), uploads, sign: false };
+    remote.transact(MODELS_INSTALL, &input).await
 }
 
 /// Sends `bytes` for `path`. Gives the upload as operations take it.
-pub(super) async fn upload(remote: &Remote, path: &str, bytes: &[u8]) -> Result<Value> {
+pub(super) async fn upload(
+    remote: &Remote,
+    path: &str,
+    bytes: &[u8],
+) -> Result<althing_capsules::Upload> {
     let upload = Upload::new(path, false);
     let rest = |offset: u64| {
         let pieces = bytes.get(offset as usize..).unwrap_or_default().chunks(PIECE_BYTES);
         stream::iter(pieces.map(|piece| Ok(Bytes::copy_from_slice(piece))))
     };
     let size = remote.client.append(&upload, 0, rest).await?;
-    Ok(json!({ "name": upload.name, "size": size }))
+    Ok(althing_capsules::Upload { name: upload.name, size })
 }

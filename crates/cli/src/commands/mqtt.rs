@@ -7,13 +7,19 @@ use crate::{
     output::{fields, table, time},
     values::{self, Source},
 };
-use althing_mqtt::{CERTIFICATES_BYTES_MAX, Input, NODE, State, Status};
-use althing_node::outputs::house::House;
+use althing_mqtt::{
+    CERTIFICATES_BYTES_MAX, Input, NODE, State, Status,
+    api::{
+        AddInput, MQTT_ADD, MQTT_OFF, MQTT_REMOVE, MQTT_SET, MQTT_SHOW, OffInput, RemoveInput,
+        SetInput,
+    },
+};
+use althing_node::api::HOUSE_SHOW;
+use althing_operations::Nothing;
 use althing_protocol::Result;
 use serde_json::json;
 use std::time::{Duration, Instant};
 
-const SHOW: &str = "query:mqtt.show.v1";
 /// `set` waits this long for the first answer of the broker.
 const CONNECT_WAIT: Duration = Duration::from_secs(15);
 const LOOK: Duration = Duration::from_millis(200);
@@ -94,26 +100,27 @@ struct Add {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
-    let (operation, input, done) = match args.command {
-        None => return show(context, &remote, remote.ask(SHOW, json!({})).await?).await,
+    let (changed, done) = match args.command {
+        None => return show(context, &remote, remote.answer(MQTT_SHOW, &Nothing {}).await?).await,
         Some(Command::Set(args)) => return set(context, &remote, args).await,
-        Some(Command::Off) => {
-            ("action:mqtt.off.v1", json!({}), "broker: none is set now".to_owned())
-        }
+        Some(Command::Off) => (
+            remote.transact(MQTT_OFF, &OffInput::default()).await,
+            "broker: none is set now".to_owned(),
+        ),
         Some(Command::Add(Add { name, topic, field, unit, every })) => {
             let done = format!(
                 "input {name}: added; `althing readings list {NODE}` shows its next message"
             );
             let interval_s = every.map(seconds);
-            let input = json!({"name": name, "topic": topic, "field": field, "unit": unit, "interval_s": interval_s});
-            ("action:mqtt.add.v1", input, done)
+            let input = AddInput { name, topic, field, unit, interval_s, sign: false };
+            (remote.transact(MQTT_ADD, &input).await, done)
         }
         Some(Command::Remove { name }) => {
-            ("action:mqtt.remove.v1", json!({ "name": name }), format!("input {name}: removed"))
+            let done = format!("input {name}: removed");
+            (remote.transact(MQTT_REMOVE, &RemoveInput { name, sign: false }).await, done)
         }
     };
-    let index = remote.change(operation, input).await?;
-    context.out.show(&json!({ "index": index }), || done)
+    context.out.show(&json!({ "index": changed? }), || done)
 }
 
 fn seconds(duration: Duration) -> u32 {
@@ -123,9 +130,9 @@ fn seconds(duration: Duration) -> u32 {
 async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
     let Set { address, user, credential, ca, topic, discovery, lease } = args;
     let ca = ca.map(|file| Source::File(file).read_text(2 * CERTIFICATES_BYTES_MAX)).transpose()?;
-    let input = json!({"address": address, "user": user, "credential": credential, "ca": ca,
-        "topic": topic, "discovery": discovery, "lease_s": lease.map(seconds)});
-    let index = remote.change("action:mqtt.set.v1", input).await?;
+    let lease_s = lease.map(seconds);
+    let input = SetInput { address, user, credential, ca, topic, discovery, lease_s, sign: false };
+    let index = remote.transact(MQTT_SET, &input).await?;
     // The broker is set in any case, also for a caller who may not see its state.
     match settled(remote).await {
         Ok(status) => show(context, remote, status).await,
@@ -136,7 +143,7 @@ async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
 async fn settled(remote: &Remote) -> Result<Answer<Status>> {
     let begun = Instant::now();
     loop {
-        let status: Answer<Status> = remote.ask(SHOW, json!({})).await?;
+        let status = remote.answer(MQTT_SHOW, &Nothing {}).await?;
         if status.state != State::Connecting || begun.elapsed() > CONNECT_WAIT {
             return Ok(status);
         }
@@ -145,7 +152,7 @@ async fn settled(remote: &Remote) -> Result<Answer<Status>> {
 }
 
 async fn show(context: &Context, remote: &Remote, status: Answer<Status>) -> Outcome {
-    let house: Option<House> = remote.ask_if_offered("query:house.show.v1").await?;
+    let house = remote.send_if_offered(HOUSE_SHOW).await?;
     let holder = status.member.map(|id| {
         let mut machines = house.into_iter().flat_map(|house| house.machines);
         machines.find(|one| one.id == id).map_or_else(|| format!("member {id}"), |one| one.name)

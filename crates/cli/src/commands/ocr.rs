@@ -3,9 +3,12 @@
 use super::models::upload;
 use crate::{context::Context, exit::Outcome, output::printable, values::Source};
 use althing_capsules::path::SCRATCH;
-use althing_ocr::{OcrOutput, OcrPages, limits::FILE_BYTES_MAX};
+use althing_ocr::{
+    OcrPages,
+    api::{AI_OCR, OcrInput},
+    limits::FILE_BYTES_MAX,
+};
 use althing_protocol::Error;
-use serde_json::json;
 
 /// Print the text of a picture or PDF
 #[derive(Debug, clap::Args)]
@@ -27,19 +30,19 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.patient_remote().await?;
-    let mut input = json!({ "pages": args.pages });
+    let mut input = OcrInput { pages: args.pages, ..OcrInput::default() };
     if args.capsule {
-        input["path"] = args.file.as_str().into();
+        input.path = Some(args.file.clone());
     } else {
         let source = if args.file == "-" { Source::Stdin } else { Source::File(args.file.clone()) };
-        input["upload"] = upload(&remote, SCRATCH, &source.read(FILE_BYTES_MAX)?).await?;
+        input.upload = Some(upload(&remote, SCRATCH, &source.read(FILE_BYTES_MAX)?).await?);
     }
     // The node has no name for an upload.
     let named = |error: Error| match error.message.strip_prefix("file") {
         Some(rest) if !args.capsule => Error { message: format!("{}{rest}", args.file), ..error },
         _ => error,
     };
-    let output: OcrOutput = remote.ask("query:ai.ocr.v1", input).await.map_err(named)?;
+    let output = remote.send(AI_OCR, &input).await.map_err(named)?;
     if output.lines.is_empty() {
         context.out.note("found no text");
     }

@@ -16,12 +16,11 @@ use crate::{
 };
 use althing_capsules::{
     Labels, Layout,
+    api::{Forecast, Forecasts, PLACEMENT_TEST, PlacementTestInput},
     limits::PAGE_ITEMS_MAX,
-    operations::placement::{Forecast, Forecasts},
 };
 use althing_protocol::{Error, Hash, ProgramId, Result, v1::Manifest};
 use althing_sandbox::Kind;
-use serde_json::json;
 use std::{collections::BTreeMap, path::PathBuf};
 
 /// Capsules that get a row of their own. The summary counts all.
@@ -95,11 +94,14 @@ async fn forecasts(remote: &Remote, package: &Package, test: &Test) -> Result<Fo
     let mut all = Forecasts { capsules: Vec::new(), next: None };
     loop {
         let left = test.limit as usize - all.capsules.len();
-        let input = json!({
-            "image": package.hash.to_string(), "prefix": folder(&test.prefix), "args": args,
-            "after": all.next, "limit": left.min(PAGE_ITEMS_MAX),
-        });
-        let page: Forecasts = remote.ask("query:placement.test.v1", input).await?;
+        let input = PlacementTestInput {
+            image: package.hash.to_string(),
+            prefix: folder(&test.prefix),
+            args: args.clone(),
+            after: all.next,
+            limit: Some(left.min(PAGE_ITEMS_MAX)),
+        };
+        let page = remote.send(PLACEMENT_TEST, &input).await?;
         all.capsules.extend(page.capsules);
         all.next = page.next;
         if all.next.is_none() || all.capsules.len() >= test.limit as usize {

@@ -9,11 +9,12 @@ use crate::{
     plugins::{self, ENDINGS, Folder, INTERPRETER, Shipped},
     values::file_error,
 };
-use althing_node::Plugin;
-use althing_node::outputs::{
-    devices::{Devices, PluginShown},
-    readings::Readings,
+use althing_node::{
+    Plugin,
+    api::drivers::DEVICE_LIST,
+    outputs::devices::{Devices, PluginShown},
 };
+use althing_operations::{Nothing, api::KV_DELETE, sys::DeleteInput};
 use althing_protocol::{Error, Result};
 use serde_json::json;
 use std::{
@@ -86,7 +87,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 async fn list(context: &Context) -> Outcome {
-    let devices: Devices = context.remote().await?.ask("query:device.list.v1", json!({})).await?;
+    let devices = context.remote().await?.send(DEVICE_LIST, &Nothing {}).await?;
     let is_here = |name: &str| devices.plugins.iter().any(|plugin| plugin.name == name);
     let others: Vec<_> =
         plugins::all().iter().map(Shipped::name).filter(|name| !is_here(name)).collect();
@@ -180,7 +181,7 @@ async fn install(context: &Context, args: Install) -> Outcome {
 }
 
 async fn log(context: &Context, name: &str) -> Outcome {
-    let devices: Devices = context.remote().await?.ask("query:device.list.v1", json!({})).await?;
+    let devices = context.remote().await?.send(DEVICE_LIST, &Nothing {}).await?;
     let plugin = devices.plugins.iter().find(|plugin| plugin.name == name);
     let plugin = plugin.ok_or_else(|| {
         Error::not_found(format!("plugin {name}: is not on this machine; see `althing plugins`"))
@@ -205,7 +206,7 @@ async fn remove(context: &Context, names: &[String]) -> Outcome {
     let mut gone = names.to_vec();
     if let Some(remote) = &remote {
         // Sections that name the file with `plugin` end too.
-        let devices: Result<Devices> = remote.ask("query:device.list.v1", json!({})).await;
+        let devices = remote.send(DEVICE_LIST, &Nothing {}).await;
         let is_gone = |plugin: &PluginShown| {
             let file = plugin.file.as_ref().and_then(|file| file.rsplit_once('.'));
             file.is_some_and(|(stem, _)| names.iter().any(|name| name == stem))
@@ -227,7 +228,7 @@ async fn remove(context: &Context, names: &[String]) -> Outcome {
 async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
     let begun = Instant::now();
     loop {
-        let devices: Devices = remote.ask("query:device.list.v1", json!({})).await?;
+        let devices = remote.send(DEVICE_LIST, &Nothing {}).await?;
         let is_gone = |plugin: &PluginShown| !names.contains(&plugin.name);
         if !devices.plugins.iter().all(is_gone) {
             // The node lets a poll end, and writes their readings until then.
@@ -240,12 +241,10 @@ async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
             continue;
         }
         let node = devices.node;
-        let readings: Readings =
-            remote.ask("query:readings.list.v1", json!({ "prefix": node })).await?;
-        for reading in &readings.readings {
+        for reading in &super::readings::read(remote, Some(&node)).await?.readings {
             if reading.node == node && names.contains(&reading.plugin) {
-                let key = format!("/readings/{}", reading.series);
-                remote.call("action:kv.delete.v1", json!({ "key": key })).await?;
+                let key = Some(format!("/readings/{}", reading.series));
+                remote.send(KV_DELETE, &DeleteInput { key, ..DeleteInput::default() }).await?;
             }
         }
         return Ok(());

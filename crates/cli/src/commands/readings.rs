@@ -7,8 +7,9 @@ use crate::{
     output::{self, table},
 };
 use althing_node::outputs::readings::{self, QualityShown, Reading, Readings};
-use althing_operations::known_fields;
+use althing_operations::{Nothing, Op, known_fields};
 use althing_protocol::{Error, Result};
+use althing_readings::api::{ListInput, READINGS_KEEP, READINGS_KEEP_QUERY, READINGS_LIST};
 use serde::Deserialize;
 use serde_json::json;
 use std::{collections::BTreeMap, time::Duration};
@@ -102,7 +103,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 pub(super) async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Answer<Readings>> {
-    remote.ask("query:readings.list.v1", json!({ "prefix": prefix })).await
+    remote.answer(READINGS_LIST, &ListInput { prefix: prefix.map(Into::into) }).await
 }
 
 async fn list(context: &Context, remote: &Remote, args: List) -> Outcome {
@@ -179,7 +180,7 @@ struct Chosen(#[serde(deserialize_with = "known_fields")] readings::Keep);
 
 async fn keep(context: &Context, remote: &Remote, args: Keep) -> Outcome {
     let Answer { output: Chosen(before), mut json } =
-        remote.ask("query:readings.keep.v1", json!({})).await?;
+        remote.answer(Op::new(READINGS_KEEP_QUERY.name()), &Nothing {}).await?;
     let keep = readings::Keep {
         raw_days: args.raw.map_or(before.raw_days, |Days(days)| days),
         minute_days: args.minutes.map_or(before.minute_days, |Days(days)| days),
@@ -190,7 +191,7 @@ async fn keep(context: &Context, remote: &Remote, args: Keep) -> Outcome {
         for (name, days) in json!(keep).as_object().into_iter().flatten() {
             json[name] = days.clone();
         }
-        remote.call("action:readings.keep.v1", json.clone()).await?;
+        remote.call(READINGS_KEEP.name(), json.clone()).await?;
     }
     context.out.show(&json, || {
         let days = |days: Option<u32>| match days {

@@ -5,8 +5,7 @@ use crate::{
     exit::Outcome,
     output::{number, printable, table},
 };
-use althing_vdfs::similar::Similar;
-use serde_json::json;
+use althing_ai::api::{SearchInput, VDFS_SEARCH_SIMILAR};
 
 /// Find files by meaning, after `althing ai index` has read them
 #[derive(Debug, clap::Args)]
@@ -33,9 +32,10 @@ pub(crate) struct Args {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let Args { words, like, folder, limit } = args;
     let text = like.is_none().then(|| words.join(" "));
-    let input = json!({ "path": folder, "text": text, "like": like, "limit": limit });
+    let input =
+        SearchInput { path: folder.clone(), text, embedding: None, like, limit: Some(limit) };
     let remote = context.patient_remote().await?;
-    let similar: Similar = remote.ask("query:vdfs.search_similar.v1", input).await?;
+    let similar = remote.send(VDFS_SEARCH_SIMILAR, &input).await?;
     let remedy = format!("run `althing ai index {}`", printable(&folder));
     if similar.outdated > 0 {
         let count = number(similar.outdated);

@@ -10,11 +10,17 @@ use crate::{
     output::{printable, printable_lines, size, table, time},
     values::{self, Source},
 };
-use althing_capsules::{attached::PART, operations::bytes::Piece};
+use althing_capsules::attached::PART;
 use althing_client::Upload;
 use althing_operations::text::decode_base64;
 use althing_protocol::{Error, Result};
-use althing_vdfs::{Sidecar, Sidecars};
+use althing_vdfs::{
+    Sidecar,
+    api::{
+        EntryInput, SidecarReadInput, SidecarWriteInput, VDFS_LIST_SIDECARS, VDFS_READ_SIDECAR,
+        VDFS_WRITE_SIDECAR,
+    },
+};
 use serde_json::json;
 use std::io::{IsTerminal as _, stdout};
 
@@ -73,8 +79,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 pub(super) async fn all(remote: &Remote, entry: &str) -> Result<Vec<Sidecar>> {
-    let input = json!({ "entry": entry });
-    Ok(remote.ask::<Sidecars>("query:vdfs.list_sidecars.v1", input).await?.sidecars)
+    Ok(remote.send(VDFS_LIST_SIDECARS, &EntryInput { entry: entry.into() }).await?.sidecars)
 }
 
 pub(super) fn listed(sidecars: &[Sidecar]) -> String {
@@ -108,9 +113,9 @@ async fn get(context: &Context, remote: &Remote, named: &Named, writer: Option<S
     let Sidecar { name, writer, .. } = find(remote, named, writer).await?;
     let (mut next, mut hash) = (Some(0), None);
     while let Some(offset) = next {
-        let input =
-            json!({ "entry": named.path, "name": name, "writer": writer, "offset": offset });
-        let piece: Piece = remote.ask("query:vdfs.read_sidecar.v1", input).await?;
+        let (entry, writer) = (named.path.clone(), Some(writer.clone()));
+        let input = SidecarReadInput { entry, name: name.clone(), writer, offset, length: None };
+        let piece = remote.send(VDFS_READ_SIDECAR, &input).await?;
         if *hash.get_or_insert_with(|| piece.hash.clone()) != piece.hash {
             return Err(Error::conflict(format!(
                 "sidecar {name:?}: has changed meanwhile; read it again"
@@ -145,9 +150,9 @@ async fn put(context: &Context, remote: &Remote, named: &Named, value: Source) -
         Source::File(file) => send_file(client, &mut upload, file.as_ref()).await?,
         Source::Stdin => send_file(client, &mut upload, "-".as_ref()).await?,
     };
-    let input = json!({
-        "entry": path, "name": named.name, "upload": { "name": upload.name, "size": bytes },
-    });
-    let output = remote.call("action:vdfs.write_sidecar.v1", input).await?;
+    let (name, upload) =
+        (named.name.clone(), Some(althing_capsules::Upload { name: upload.name, size: bytes }));
+    let input = SidecarWriteInput { entry: path, name, upload, ..SidecarWriteInput::default() };
+    let output = remote.answer(VDFS_WRITE_SIDECAR, &input).await?;
     context.out.show(&output, || format!("wrote {}, {}", printable(&named.name), size(bytes)))
 }

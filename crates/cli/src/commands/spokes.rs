@@ -1,13 +1,15 @@
 //! `althing spokes`.
 
 use crate::{
-    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{self, fields, printable, table},
 };
-use althing_node::outputs::spokes::{Link, LinkState, SpokeList, SpokeShown};
-use serde_json::json;
+use althing_node::{
+    api::spokes::SPOKE_LIST,
+    outputs::spokes::{Link, LinkState, SpokeList, SpokeShown},
+};
+use althing_operations::Nothing;
 
 /// List the spokes of a hub, or say how a spoke reaches its hub
 #[derive(Debug, clap::Args)]
@@ -15,7 +17,7 @@ pub(crate) struct Args {}
 
 pub(crate) async fn run(context: &Context, _: Args) -> Outcome {
     let remote = context.remote().await?;
-    let standing: Answer<SpokeList> = remote.ask("query:spoke.list.v1", json!({})).await?;
+    let standing = remote.answer(SPOKE_LIST, &Nothing {}).await?;
     context.out.show(&standing, || shown(&standing))
 }
 

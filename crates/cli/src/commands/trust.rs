@@ -5,7 +5,10 @@ use crate::{
     exit::Outcome,
     output::table,
 };
-use althing_capsules::operations::trust::Trusted;
+use althing_capsules::api::{
+    TRUST_ADD, TRUST_LIST, TRUST_REMOVE, TrustAddInput, TrustRemoveInput, Trusted,
+};
+use althing_operations::Nothing;
 use althing_protocol::{Error, PublicKey, Result};
 use serde_json::json;
 
@@ -42,8 +45,9 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Add { publisher, name } => {
             let key = context.public_key(&publisher)?.to_string();
             let name = name.or((!publisher.eq_ignore_ascii_case(&key)).then_some(publisher));
-            let input = json!({ "key": key, "name": name.unwrap_or_default() });
-            let index = remote.change("action:trust.add.v1", input).await?;
+            let input =
+                TrustAddInput { key: key.clone(), name: name.unwrap_or_default(), sign: false };
+            let index = remote.transact(TRUST_ADD, &input).await?;
             context.out.show(&json!({ "key": key, "index": index }), || {
                 format!("publisher {key}: trusted")
             })
@@ -56,7 +60,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         }
         Command::Remove { publisher } => {
             let key = key_of(&remote, &publisher).await?;
-            let index = remote.change("action:trust.remove.v1", json!({ "key": key })).await?;
+            let input = TrustRemoveInput { key: key.clone(), sign: false };
+            let index = remote.transact(TRUST_REMOVE, &input).await?;
             context.out.show(&json!({ "key": key, "index": index }), || {
                 format!("publisher {key}: removed; policies with its signature no longer run")
             })
@@ -65,7 +70,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 async fn list(remote: &Remote) -> Result<Trusted> {
-    remote.ask("query:trust.list.v1", json!({})).await
+    remote.send(TRUST_LIST, &Nothing {}).await
 }
 
 async fn key_of(remote: &Remote, publisher: &str) -> Result<String> {

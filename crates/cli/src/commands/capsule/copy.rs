@@ -11,10 +11,10 @@ use crate::{
     exit::Outcome,
     output::printable,
 };
+use althing_capsules::api::{CAPSULE_COPY, CAPSULE_MOVE, Concluded, CopyInput};
+use althing_operations::Op;
 use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
 
-const MOVE: &str = "action:capsule.move.v1";
 /// Paths that a refusal names.
 const NAMED_MAX: usize = 5;
 
@@ -36,22 +36,23 @@ pub(crate) struct MoveArgs {
 }
 
 pub(super) async fn copy(context: &Context, args: &Args) -> Outcome {
-    run(context, args, ("action:capsule.copy.v1", "copied"), true).await
+    run(context, args, (CAPSULE_COPY, "copied"), true).await
 }
 
 pub(super) async fn rename(context: &Context, args: &MoveArgs) -> Outcome {
-    run(context, &args.paths, (MOVE, "moved"), args.replace).await
+    run(context, &args.paths, (CAPSULE_MOVE, "moved"), args.replace).await
 }
 
 async fn run(
     context: &Context,
     args: &Args,
-    (operation, verb): (&str, &str),
+    (operation, verb): (Op<CopyInput, Concluded>, &str),
     replaces: bool,
 ) -> Outcome {
     // If the new path has another policy, the node may store all bytes anew.
     let remote = context.patient_remote().await?;
     let selected = select(&remote, &args.from).await?;
+    let is_move = operation.name() == CAPSULE_MOVE.name();
     let note;
     let jobs = match &selected {
         Selected::One(item) => {
@@ -60,20 +61,18 @@ async fn run(
             if !replaces && stat(&remote, &to).await.is_ok_and(|it| it.capsule.path != item.path) {
                 return Err(in_the_way(&[&to]).into());
             }
-            note = slips::of_transfer(&remote, &item.path, &to, operation == MOVE).await?;
+            note = slips::of_transfer(&remote, &item.path, &to, is_move).await?;
             vec![(item, to)]
         }
         Selected::Folder(from, items) => {
             let to = folder(&placed(&args.from, &args.to));
             let jobs = plan(items, from, &to)?;
-            note = slips::of_transfer(&remote, from, &to, operation == MOVE).await?;
+            note = slips::of_transfer(&remote, from, &to, is_move).await?;
             if !replaces {
                 check_are_free(&remote, &to, &jobs).await?;
             }
             // Scripts move folders without a terminal, and a move back undoes this one. So nothing is asked.
-            if operation == MOVE
-                && let Ok(users) = left_behind(context, &remote, from, &to).await
-            {
+            if is_move && let Ok(users) = left_behind(context, &remote, from, &to).await {
                 for user in users {
                     context.out.note(&format!("does not follow the folder: {}", user.trim_start()));
                 }
@@ -84,12 +83,10 @@ async fn run(
     note.iter().for_each(|note| context.out.note(note));
     let batch = Batch::new(context.out, Some(jobs.iter().map(|(item, _)| item.size).sum()));
     let all = batch.run(verb, jobs, async |(item, to), _| {
-        let mut input = json!({ "from": item.path, "to": to });
         // The condition also guards a plain value, a capsule that the caller cannot see, and one that comes meanwhile.
-        if !replaces && !is_mark(&to) {
-            input["if_revision"] = 0.into();
-        }
-        let index = remote.change(operation, input).await;
+        let if_revision = (!replaces && !is_mark(&to)).then_some(0);
+        let input = CopyInput { from: item.path.clone(), to, if_revision, sign: false };
+        let index = remote.transact(operation, &input).await;
         Ok(Done { bytes: item.size, index: index.map_err(|error| naming(&item.path, error))? })
     });
     all.await

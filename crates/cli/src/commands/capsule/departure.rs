@@ -5,9 +5,11 @@ use crate::{
     context::{Context, Remote},
     output::counted,
 };
-use althing_capsules::{Drained, Health, Presence};
+use althing_capsules::{
+    Drained, Health, Presence,
+    api::{CAPSULE_DRAIN, DrainInput},
+};
 use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -27,7 +29,7 @@ pub(crate) async fn hand_over(
     let (mut last, mut since) = (None, Instant::now());
     loop {
         let Drained { dependent, health } =
-            match remote.ask("action:capsule.drain.v1", json!({ "member": member })).await {
+            match remote.send(CAPSULE_DRAIN, &DrainInput { member }).await {
                 Ok(drained) => drained,
                 // An older node and an observer cannot drain. The caller learns of a missing grant in the next step.
                 Err(Error { kind: Kind::NotFound | Kind::Conflict | Kind::Denied, .. }) => {

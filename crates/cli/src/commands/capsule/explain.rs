@@ -8,15 +8,13 @@ use crate::{
 };
 use althing_capsules::{
     Decision, Facts, Labels, Layout, NodeFacts,
-    operations::placement::{Again, Explanation, Keeper, Run},
+    api::{Again, CAPSULE_EXPLAIN, ExplainInput, Explanation, Keeper, Run},
 };
-use serde_json::json;
 use std::collections::BTreeMap;
 
 pub(super) async fn run(context: &Context, path: &str) -> Outcome {
     let remote = context.patient_remote().await?;
-    let explained: Explanation =
-        remote.ask("query:capsule.explain.v1", json!({ "path": path })).await?;
+    let explained = remote.send(CAPSULE_EXPLAIN, &ExplainInput { path: path.into() }).await?;
     let machines = Machines::of(context, &remote).await;
     let shown = context.out.show(&explained, || {
         let mut parts = vec![fields(&overview(&explained, &machines))];

@@ -7,10 +7,10 @@ use crate::{
     output::{counted, fields, number, printable, size, table},
     values,
 };
-use althing_capsules::{Affected, Health, Presence, State};
+use althing_capsules::{Affected, Health, Presence, State, api::CAPSULE_HEALTH};
+use althing_operations::Nothing;
 use althing_protocol::{Error, Kind, Result};
 use indicatif::ProgressBar;
-use serde_json::json;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -55,7 +55,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 }
 
 async fn ask(remote: &Remote) -> Result<Health> {
-    remote.ask("query:capsule.health.v1", json!({})).await
+    remote.send(CAPSULE_HEALTH, &Nothing {}).await
 }
 
 async fn wait(context: &Context, remote: &Remote, within: Option<Duration>) -> Result<Health> {

@@ -9,11 +9,10 @@ use crate::{
 };
 use althing_capsules::{
     Capsule,
+    api::{CAPSULE_LIST, CapsulePage, ListInput, Stat},
     limits::PAGE_ITEMS_MAX,
-    operations::capsule::{CapsulePage, Stat},
 };
 use althing_protocol::{Kind, Result};
-use serde_json::json;
 
 /// List the capsules and folders in a folder
 #[derive(Debug, clap::Args)]
@@ -72,11 +71,13 @@ async fn pages(remote: &Remote, args: &Args) -> Result<CapsulePage> {
         CapsulePage { capsules: Vec::new(), folders: Vec::new(), next: args.after.clone() };
     let mut left = args.limit;
     loop {
-        let input = json!({
-            "prefix": select::folder(&args.folder), "recursive": args.recursive, "after": all.next,
-            "limit": left.min(PAGE_ITEMS_MAX),
-        });
-        let page: CapsulePage = remote.ask("query:capsule.list.v1", input).await?;
+        let input = ListInput {
+            prefix: select::folder(&args.folder),
+            recursive: args.recursive,
+            after: all.next,
+            limit: Some(left.min(PAGE_ITEMS_MAX)),
+        };
+        let page = remote.send(CAPSULE_LIST, &input).await?;
         left = left.saturating_sub(page.capsules.len() + page.folders.len());
         all.capsules.extend(page.capsules);
         all.folders.extend(page.folders);

@@ -11,7 +11,11 @@ use crate::{
     output::printable,
     values::file_error,
 };
-use althing_capsules::{Attributes, path};
+use althing_capsules::{
+    Attributes,
+    api::{CAPSULE_PUT, PutInput},
+    path,
+};
 use althing_client::{Bytes, Upload};
 use althing_protocol::{Error, Result};
 use serde_json::json;
@@ -105,11 +109,11 @@ async fn put(
             Some(file) => source::send(&remote.client, &mut upload, file, progress).await?,
             None => source::send_part(&remote.client, &upload, 0, Bytes::new()).await?,
         };
-        let input = json!({
-            "path": upload.path, "upload": upload.name, "size": bytes,
-            "content_type": attributes.content_type, "metadata": attributes.metadata,
-        });
-        Ok(Done { bytes, index: remote.change("action:capsule.put.v1", input).await? })
+        let Attributes { content_type, metadata, .. } = attributes.clone();
+        let (path, upload) = (upload.path, upload.name);
+        let input =
+            PutInput { path, upload, size: bytes, content_type, metadata, ..PutInput::default() };
+        Ok(Done { bytes, index: remote.transact(CAPSULE_PUT, &input).await? })
     };
     put.await.map_err(|error| naming(&job.path, error))
 }

@@ -11,13 +11,14 @@ use crate::{
     exit::{Outcome, Stop},
     output::{counted, printable},
 };
-use althing_capsules::{Rule, path::rooted};
+use althing_capsules::{
+    api::{CAPSULE_REMOVE, EmptyInput, POLICY_GET, PolicyGetInput, RemoveInput},
+    path::rooted,
+};
 use althing_operations::text::shell_word;
 use althing_protocol::{Error, Kind, Result, is_prefix};
 use clap::builder::NonEmptyStringValueParser;
 use serde_json::json;
-
-const REMOVE: &str = "action:capsule.remove.v1";
 
 /// Move a capsule or a folder to the trash
 #[derive(Debug, clap::Args)]
@@ -41,9 +42,14 @@ pub(crate) struct Args {
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let (remote, path) = (context.remote().await?, rooted(&args.path));
-    let versions = json!({ "path": path, "exact": !args.recursive, "snapshots": true });
+    let versions = EmptyInput {
+        path: path.clone(),
+        exact: !args.recursive,
+        snapshots: true,
+        ..EmptyInput::default()
+    };
     // The count also refuses a caller that is no owner, before anything is removed.
-    let has_versions = args.for_good && trash::count(&remote, versions.clone()).await?.capsules > 0;
+    let has_versions = args.for_good && trash::count(&remote, &versions).await?.capsules > 0;
     match remove(context, &remote, &path, args).await {
         Err(Stop::Failed(error))
             if error.kind == Kind::NotFound && has_versions && !args.dry_run =>
@@ -60,7 +66,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     match args {
         Args { dry_run: true, .. } => Ok(()),
         Args { for_good: true, .. } => {
-            context.out.say(trash::destroyed(&trash::destroy(&remote, versions).await?))
+            context.out.say(trash::destroyed(&trash::destroy(&remote, &versions).await?))
         }
         _ => context.out.say(fate(&remote, &path).await),
     }
@@ -69,7 +75,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 /// Says whether the removed files can come back.
 async fn fate(remote: &Remote, path: &str) -> String {
     let undelete = format!("`althing capsule undelete {}`", printable(&shell_word(path)));
-    let rule = remote.ask::<Rule>("query:policy.get.v1", json!({ "path": path })).await;
+    let rule = remote.send(POLICY_GET, &PolicyGetInput { path: path.into() }).await;
     match rule.and_then(|rule| rule.policy.trash_time()) {
         Ok(time) if time.is_zero() => {
             "The policy of this folder switches the trash off.".to_owned()
@@ -104,14 +110,16 @@ async fn remove(context: &Context, remote: &Remote, path: &str, args: &Args) -> 
     }
     let batch = Batch::new(context.out, Some(items.iter().map(|item| item.size).sum()));
     let all = batch.run("removed", items, async |item, _| {
-        let index = remote.change(REMOVE, json!({ "path": item.path })).await?;
+        let input = RemoveInput { path: item.path, ..RemoveInput::default() };
+        let index = remote.transact(CAPSULE_REMOVE, &input).await?;
         Ok(Done { bytes: item.size, index })
     });
     all.await
 }
 
 async fn remove_one(remote: &Remote, path: &str) -> Result<Option<u64>> {
-    let removed = remote.change(REMOVE, json!({ "path": path })).await;
+    let input = RemoveInput { path: path.into(), ..RemoveInput::default() };
+    let removed = remote.transact(CAPSULE_REMOVE, &input).await;
     if removed.as_ref().is_err_and(|error| error.kind == Kind::NotFound)
         && let Ok(Selected::Folder(..)) = select(remote, path).await
     {

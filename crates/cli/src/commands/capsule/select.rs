@@ -3,12 +3,11 @@
 use crate::context::Remote;
 use althing_capsules::{
     Capsule,
+    api::{CAPSULE_LIST, CAPSULE_STAT, ListInput, Stat, StatInput},
     limits::PAGE_ITEMS_MAX,
-    operations::capsule::{CapsulePage, Stat},
     path::rooted,
 };
 use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
 
 /// The facts about a capsule that the work on a folder needs. A folder may have millions of capsules.
 pub(crate) struct Item {
@@ -61,25 +60,26 @@ pub(crate) async fn select(remote: &Remote, path: &str) -> Result<Selected> {
 }
 
 pub(crate) async fn stat(remote: &Remote, path: &str) -> Result<Stat> {
-    remote.ask("query:capsule.stat.v1", json!({ "path": path })).await
+    remote.send(CAPSULE_STAT, &StatInput { path: path.into() }).await
 }
 
 /// All capsules whose paths begin with `prefix`.
 pub(crate) async fn starting_with(remote: &Remote, prefix: &str) -> Result<Vec<Item>> {
-    let mut input = json!({ "prefix": prefix, "recursive": true, "limit": PAGE_ITEMS_MAX });
+    let limit = Some(PAGE_ITEMS_MAX);
+    let mut input = ListInput { prefix: prefix.into(), recursive: true, after: None, limit };
     let mut items = Vec::new();
     loop {
-        let page: CapsulePage = remote.ask("query:capsule.list.v1", input.clone()).await?;
+        let page = remote.send(CAPSULE_LIST, &input).await?;
         items.extend(page.capsules.into_iter().map(Item::from));
         let Some(next) = page.next else { return Ok(items) };
-        input["after"] = next.into();
+        input.after = Some(next);
     }
 }
 
 /// Whether capsules lie below `path`. None if the node does not say.
 pub(crate) async fn is_folder(remote: &Remote, path: &str) -> Option<bool> {
-    let input = json!({ "prefix": folder(path), "recursive": true, "limit": 1 });
-    let page: CapsulePage = remote.ask("query:capsule.list.v1", input).await.ok()?;
+    let input = ListInput { prefix: folder(path), recursive: true, after: None, limit: Some(1) };
+    let page = remote.send(CAPSULE_LIST, &input).await.ok()?;
     Some(!page.capsules.is_empty())
 }
 

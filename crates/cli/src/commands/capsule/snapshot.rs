@@ -7,7 +7,11 @@ use crate::{
     output::{printable, table, time},
     values,
 };
-use althing_capsules::operations::snapshot::{FolderSnapshot, FolderSnapshots, SnapshotSchedule};
+use althing_capsules::api::{
+    FOLDER_REMOVE_SNAPSHOT, FOLDER_SCHEDULE_SNAPSHOTS, FOLDER_SNAPSHOT, FOLDER_SNAPSHOTS,
+    FolderSnapshot, SnapshotListInput, SnapshotRemoveInput, SnapshotSchedule,
+    SnapshotScheduleInput, SnapshotTakeInput,
+};
 use serde_json::json;
 use std::time::{Duration, SystemTime};
 
@@ -62,35 +66,43 @@ pub(crate) enum Command {
 
 pub(super) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
-    let (action, mut input, done) = match command {
+    let (document, done) = match command {
         Command::List { path } => return list(context, &remote, &path).await,
         Command::Take { folder, name } => {
             let name = name.unwrap_or_else(|| {
                 humantime::format_rfc3339_seconds(SystemTime::now()).to_string()
             });
             let done = format!("took the snapshot {name} of {folder}");
-            ("action:folder.snapshot.v1", json!({ "folder": folder, "name": name }), done)
+            let input = SnapshotTakeInput { folder, name: Some(name), sign: false };
+            let index = remote.transact(FOLDER_SNAPSHOT, &input).await?;
+            (json!({ "folder": input.folder, "name": input.name, "index": index }), done)
         }
         Command::Schedule { folder, every, keep, off } => {
             let done = format!("{} the schedule of {folder}", if off { "ended" } else { "set" });
-            let input = json!({ "folder": folder, "every_seconds": every.map(|it| it.as_secs()), "keep": keep });
-            ("action:folder.schedule_snapshots.v1", input, done)
+            let every_seconds = every.map(|it| it.as_secs());
+            let input =
+                SnapshotScheduleInput { folder: folder.clone(), every_seconds, keep, sign: false };
+            let index = remote.transact(FOLDER_SCHEDULE_SNAPSHOTS, &input).await?;
+            (
+                json!({ "folder": folder, "every_seconds": every_seconds, "keep": keep, "index": index }),
+                done,
+            )
         }
         Command::Rm { folder, name, yes } => {
             if !yes {
                 confirm(&format!("Remove the snapshot {name:?} of {folder:?} for good?"), "--yes")?;
             }
             let done = format!("removed the snapshot {name} of {folder}");
-            ("action:folder.remove_snapshot.v1", json!({ "folder": folder, "name": name }), done)
+            let input = SnapshotRemoveInput { folder, name, sign: false };
+            let index = remote.transact(FOLDER_REMOVE_SNAPSHOT, &input).await?;
+            (json!({ "folder": input.folder, "name": input.name, "index": index }), done)
         }
     };
-    input["index"] = remote.change(action, input.clone()).await?.into();
-    context.out.show(&input, || printable(&done).into_owned())
+    context.out.show(&document, || printable(&done).into_owned())
 }
 
 async fn list(context: &Context, remote: &Remote, path: &str) -> Outcome {
-    let all: FolderSnapshots =
-        remote.ask("query:folder.snapshots.v1", json!({ "path": path })).await?;
+    let all = remote.send(FOLDER_SNAPSHOTS, &SnapshotListInput { path: path.into() }).await?;
     context.out.show(&all, || {
         let row = |it: &FolderSnapshot| vec![it.folder.clone(), it.name.clone(), time(it.time_us)];
         let line = |SnapshotSchedule { folder, every_seconds, keep }: &SnapshotSchedule| {

@@ -6,16 +6,19 @@ use crate::{
     exit::{Outcome, Stop},
     output::{counted, number, printable, size, table},
 };
-use althing_capsules::{Checked, Collected, Report, operations::store::Answers};
+use althing_capsules::{
+    Checked, Collected, Report,
+    api::{Answers, CAPSULE_GC, CAPSULE_STATUS, CAPSULE_VERIFY, VerifyInput},
+};
+use althing_operations::{Nothing, Op};
 use althing_protocol::{Error, Result};
+use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
 use std::{collections::BTreeSet, time::Duration};
 
 pub(super) async fn status(context: &Context) -> Outcome {
     let remote = context.remote().await?;
-    let survey =
-        Survey::<Report>::of(context, &remote, "query:capsule.status.v1", json!({})).await?;
+    let survey = Survey::of(context, &remote, CAPSULE_STATUS, &Nothing {}).await?;
     if let Some(Report { paths, bytes, trash_versions, trash_bytes, .. }) = survey.answered().next()
     {
         context.out.say(format!("{}, {}", counted(*paths, "capsule"), size(*bytes)))?;
@@ -70,8 +73,8 @@ fn needs(report: &Report) -> Vec<String> {
 }
 
 pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
-    let (remote, input) = (context.patient_remote().await?, json!({ "prefix": path }));
-    let survey = Survey::<Checked>::of(context, &remote, "action:capsule.verify.v1", input).await?;
+    let (remote, input) = (context.patient_remote().await?, VerifyInput { prefix: path.into() });
+    let survey = Survey::of(context, &remote, CAPSULE_VERIFY, &input).await?;
     let row = |checked: &Checked| {
         vec![
             number(checked.chunks),
@@ -99,8 +102,7 @@ pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
 
 pub(super) async fn collect(context: &Context) -> Outcome {
     let remote = context.patient_remote().await?;
-    let survey =
-        Survey::<Collected>::of(context, &remote, "action:capsule.gc.v1", json!({})).await?;
+    let survey = Survey::of(context, &remote, CAPSULE_GC, &Nothing {}).await?;
     let cell = |bytes, chunks| format!("{} in {}", size(bytes), counted(chunks, "chunk"));
     let row = |done: &Collected| {
         vec![cell(done.freed_bytes, done.freed_chunks), cell(done.kept_bytes, done.kept_chunks)]
@@ -136,10 +138,15 @@ struct Survey<T> {
 }
 
 impl<T: Serialize + DeserializeOwned> Survey<T> {
-    async fn of(context: &Context, remote: &Remote, operation: &str, input: Value) -> Result<Self> {
+    async fn of<I: Serialize + JsonSchema>(
+        context: &Context,
+        remote: &Remote,
+        op: Op<I, Answers<T>>,
+        input: &I,
+    ) -> Result<Self> {
         let spinner = context.out.bar("{spinner} waiting for the machines");
         spinner.enable_steady_tick(Duration::from_millis(200));
-        let answers: Answers<T> = remote.ask(operation, input).await?;
+        let answers = remote.send(op, input).await?;
         let ids = answers.members.iter().map(|answer| answer.member).collect();
         let machines = machines(context, remote, ids).await;
         Ok(Self { answers, machines })

@@ -9,18 +9,23 @@ use crate::{
     values,
 };
 use althing_capsules::{
+    api::{
+        EmptyInput, TRASH_EMPTY, TRASH_LIST, TRASH_UNDELETE, TrashListInput, TrashPage, TrashStep,
+        TrashedVersion, UndeleteInput,
+    },
     limits::PAGE_ITEMS_MAX,
-    operations::trash::{TrashPage, TrashStep, TrashedVersion},
     path::{RESERVED, rooted},
 };
+use althing_operations::Op;
 use althing_protocol::{Error, Kind, Result};
 use clap::builder::NonEmptyStringValueParser;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::json;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// Paths that an undelete names.
 const NAMED_MAX: usize = 20;
-const EMPTY: &str = "action:trash.empty.v1";
 
 /// Bring a file or a folder back from the trash, or from a snapshot
 #[derive(Debug, clap::Args)]
@@ -62,7 +67,8 @@ pub(crate) struct Empty {
 }
 
 pub(super) async fn list(context: &Context, args: &list::Args) -> Outcome {
-    let input = json!({ "path": args.folder, "snapshot": args.snapshot });
+    let (path, snapshot) = (args.folder.clone(), args.snapshot.clone());
+    let input = TrashListInput { path, snapshot, ..TrashListInput::default() };
     let all = pages(&context.remote().await?, input, args.limit).await?;
     context.out.show(&all, || {
         let row = |it: &TrashedVersion| {
@@ -93,7 +99,8 @@ pub(super) async fn list(context: &Context, args: &list::Args) -> Outcome {
 
 pub(super) async fn versions(context: &Context, path: &str) -> Outcome {
     let remote = context.remote().await?;
-    let old = pages(&remote, json!({ "path": path, "exact": true }), usize::MAX).await?.versions;
+    let input = TrashListInput { path: path.into(), exact: true, ..TrashListInput::default() };
+    let old = pages(&remote, input, usize::MAX).await?.versions;
     let present = match select::stat(&remote, path).await {
         Err(error) if error.kind == Kind::NotFound || path.ends_with('/') => None,
         stat => Some(stat?.capsule),
@@ -121,26 +128,32 @@ fn name(id: &str) -> String {
 }
 
 /// The pages up to `limit`, as one.
-async fn pages(remote: &Remote, mut input: Value, limit: usize) -> Result<TrashPage> {
+async fn pages(remote: &Remote, mut input: TrashListInput, limit: usize) -> Result<TrashPage> {
     let mut versions = Vec::new();
     loop {
-        input["limit"] = (limit - versions.len()).min(PAGE_ITEMS_MAX).into();
-        let page: TrashPage = remote.ask("query:trash.list.v1", input.clone()).await?;
+        input.limit = Some((limit - versions.len()).min(PAGE_ITEMS_MAX));
+        let page = remote.send(TRASH_LIST, &input).await?;
         versions.extend(page.versions.into_cleared());
         if page.next.is_none() || versions.len() >= limit {
             return Ok(TrashPage { versions: versions.into_iter().collect(), next: page.next });
         }
-        input["after"] = page.next.into();
+        input.after = page.next;
     }
 }
 
 pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
     let (path, now) = (rooted(&args.path), UNIX_EPOCH.elapsed().unwrap_or_default());
-    let input = json!({
-        "path": path, "replace": args.replace, "version": args.id, "snapshot": args.snapshot,
-        "since_us": args.since.map(|span| now.saturating_sub(span).as_micros() as u64),
-    });
-    let done = steps(&context.patient_remote().await?, "action:trash.undelete.v1", input).await?;
+    let remote = context.patient_remote().await?;
+    let step = |after| UndeleteInput {
+        path: path.clone(),
+        replace: args.replace,
+        version: args.id.clone(),
+        since_us: args.since.map(|span| now.saturating_sub(span).as_micros() as u64),
+        snapshot: args.snapshot.clone(),
+        after,
+        sign: remote.signs(),
+    };
+    let done = steps(&remote, TRASH_UNDELETE, step).await?;
     let skipped = format!(
         "{} with newer content stayed; to undo overwrites too, add --replace",
         counted(done.skipped, "path")
@@ -170,26 +183,27 @@ fn named(paths: &[String], count: u64) -> String {
 }
 
 pub(super) async fn empty(context: &Context, args: &Empty) -> Outcome {
-    let (remote, input) = (context.patient_remote().await?, json!({ "path": args.path }));
-    let mut done = count(&remote, input.clone()).await?;
+    let remote = context.patient_remote().await?;
+    let input = EmptyInput { path: args.path.clone(), ..EmptyInput::default() };
+    let mut done = count(&remote, &input).await?;
     if done.capsules > 0 || done.bytes > 0 {
         if !args.yes {
             let (count, size) = (counted(done.capsules, "version"), size(done.bytes));
             confirm(&format!("Destroy {count} ({size}) under {:?} for good?", args.path), "--yes")?;
         }
-        done = destroy(&remote, input).await?;
+        done = destroy(&remote, &input).await?;
     }
     context.out.show(&done, || destroyed(&done))
 }
 
 /// The versions that [`destroy`] would take.
-pub(super) async fn count(remote: &Remote, mut input: Value) -> Result<TrashStep> {
-    input["dry_run"] = true.into();
-    destroy(remote, input).await
+pub(super) async fn count(remote: &Remote, input: &EmptyInput) -> Result<TrashStep> {
+    destroy(remote, &EmptyInput { dry_run: true, ..input.clone() }).await
 }
 
-pub(super) async fn destroy(remote: &Remote, input: Value) -> Result<TrashStep> {
-    steps(remote, EMPTY, input).await.map_err(|error| match error.kind {
+pub(super) async fn destroy(remote: &Remote, input: &EmptyInput) -> Result<TrashStep> {
+    let step = |after| EmptyInput { after, sign: remote.signs(), ..input.clone() };
+    steps(remote, TRASH_EMPTY, step).await.map_err(|error| match error.kind {
         // The node's own refusal would advise the grant that makes the caller an owner.
         Kind::Denied if error.message.contains(RESERVED) => {
             Error::denied("trash: only an owner of the realm destroys files for good; ask an owner")
@@ -216,15 +230,18 @@ pub(super) fn destroyed(done: &TrashStep) -> String {
 }
 
 /// Calls an action until it has no work left, and sums up its steps.
-async fn steps(remote: &Remote, action: &str, mut input: Value) -> Result<TrashStep> {
-    input["sign"] = remote.signs().into();
-    let mut sum = TrashStep::default();
+async fn steps<I: Serialize + JsonSchema>(
+    remote: &Remote,
+    action: Op<I, TrashStep>,
+    input_after: impl Fn(Option<String>) -> I,
+) -> Result<TrashStep> {
+    let (mut sum, mut input) = (TrashStep::default(), input_after(None));
     loop {
         let partly = |error: Error| match sum.capsules {
             0 => error,
             done => error.at(format_args!("after {}", counted(done, "capsule"))),
         };
-        let step: TrashStep = remote.ask(action, input.clone()).await.map_err(partly)?;
+        let step = remote.send(action, &input).await.map_err(partly)?;
         let index = remote.conclude(step.change).await.map_err(partly)?;
         sum.change.index = index.or(sum.change.index);
         sum.capsules += step.capsules;
@@ -233,6 +250,6 @@ async fn steps(remote: &Remote, action: &str, mut input: Value) -> Result<TrashS
         sum.paths.extend(step.paths);
         sum.taken.extend(step.taken);
         let Some(next) = step.next else { return Ok(sum) };
-        input["after"] = next.into();
+        input = input_after(Some(next));
     }
 }

@@ -5,14 +5,16 @@ use crate::{
     context::{Context, Remote},
     output::printable,
 };
-use althing_node::outputs::admin::{Grant, Grants, Roles};
-use althing_operations::text::shell_word;
+use althing_node::{
+    api::realm::{GRANT_LIST, ROLE_LIST},
+    outputs::admin::{Grant, Grants, Roles},
+};
+use althing_operations::{Nothing, text::shell_word};
 use althing_protocol::{
     Result,
     grant::{NOBODY, OPENED},
     is_prefix,
 };
-use serde_json::json;
 use std::collections::BTreeSet;
 
 /// A line for each grant that reaches files in the folder `from`, and not in `to`. Both end with a slash.
@@ -22,8 +24,8 @@ pub(crate) async fn left_behind(
     from: &str,
     to: &str,
 ) -> Result<Vec<String>> {
-    let Grants { grants } = remote.ask("query:grant.list.v1", json!({})).await?;
-    let Roles { members } = remote.ask("query:role.list.v1", json!({})).await?;
+    let Grants { grants } = remote.send(GRANT_LIST, &Nothing {}).await?;
+    let Roles { members } = remote.send(ROLE_LIST, &Nothing {}).await?;
     let (names, mut lines) = (Names::of(context, remote).await, BTreeSet::new());
     for grant in grants.iter().filter(|grant| grant.method != OPENED) {
         let path = match prefix(grant).strip_prefix(from) {

@@ -7,7 +7,9 @@ use crate::{
     values::duration,
 };
 use althing_outbound::credentials::{
-    Credential, CredentialKind, OauthClient, check_receivers, key,
+    Credential, CredentialKind, OauthClient,
+    api::{CREDENTIALS_CONNECT, ConnectInput},
+    check_receivers, key,
 };
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
@@ -76,10 +78,18 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     })?;
     let visit = listener.visit(&login.state, wait).await?;
     let connected = async {
-        let input = json!({ "name": name, "receivers": receivers, "user": user.or(old.user),
-            "client": client, "client_secret": client_secret.as_deref().map(str::trim), "code": visit.code()?,
-            "verifier": login.verifier, "redirect_uri": listener.address });
-        remote.change("action:credentials.connect.v1", input).await
+        let input = ConnectInput {
+            name: name.clone(),
+            receivers,
+            user: user.or(old.user),
+            client,
+            client_secret: client_secret.map(|secret| secret.trim().into()),
+            code: visit.code()?.into(),
+            verifier: login.verifier.clone(),
+            redirect_uri: listener.address,
+            sign: false,
+        };
+        remote.transact(CREDENTIALS_CONNECT, &input).await
     };
     let connected = connected.await;
     let page = match &connected {

@@ -11,7 +11,11 @@ use crate::{
     output::{printable, table},
 };
 use althing_outbound::credentials::{
-    Credential, CredentialKind, CredentialList, CredentialSecret, CredentialState,
+    Credential, CredentialKind, CredentialList, CredentialState,
+    api::{
+        CREDENTIALS_DELETE, CREDENTIALS_GET, CREDENTIALS_LIST, CREDENTIALS_STORE, DeleteInput,
+        GetInput, ListInput, StoreInput,
+    },
 };
 use althing_protocol::{Error, Result};
 use serde_json::json;
@@ -81,15 +85,13 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             context.out.show(&list, || table(&["NAME", "KIND", "FOR", "STATE"], rows, none))
         }
         Command::Get { name } => {
-            let (remote, input) = (context.remote().await?, json!({ "name": name }));
-            let got: Answer<CredentialSecret> =
-                remote.ask("query:credentials.get.v1", input).await?;
+            let got = context.remote().await?.answer(CREDENTIALS_GET, &GetInput { name }).await?;
             context.out.show(&got, || got.secret.clone())
         }
         Command::Delete { name } => {
-            let (remote, input) = (context.remote().await?, json!({ "name": name }));
-            let index = remote.change("action:credentials.delete.v1", input).await?;
-            show_done(context, &name, index, "deleted")
+            let (remote, input) = (context.remote().await?, DeleteInput { name, sign: false });
+            let index = remote.transact(CREDENTIALS_DELETE, &input).await?;
+            show_done(context, &input.name, index, "deleted")
         }
     }
 }
@@ -111,13 +113,13 @@ async fn store(context: &Context, args: Store) -> Outcome {
     if is_password && secret.trim() != secret {
         context.out.note("the password begins or ends with a space, which is stored too");
     }
-    let input = json!({ "name": name, "secret": secret, "receivers": receivers, "user": user,
-        "api_key": api_key, "header": header });
-    show_done(context, &name, remote.change("action:credentials.store.v1", input).await?, "stored")
+    let input =
+        StoreInput { name, secret, receivers, user, api_key, header, ..StoreInput::default() };
+    show_done(context, &input.name, remote.transact(CREDENTIALS_STORE, &input).await?, "stored")
 }
 
 async fn list(remote: &Remote) -> Result<Answer<CredentialList>> {
-    remote.ask("query:credentials.list.v1", json!({})).await
+    remote.answer(CREDENTIALS_LIST, &ListInput::default()).await
 }
 
 fn show_done(context: &Context, name: &str, index: Option<u64>, done: &str) -> Outcome {

@@ -10,10 +10,13 @@ use crate::{
     context::Context,
     exit::{Outcome, Stop},
 };
-use althing_extensions::{Extension, Permit};
+use althing_extensions::{
+    Extension, Permit,
+    api::{EXTENSION_GRANT, EXTENSION_REKEY, EXTENSION_REVOKE, GrantsInput},
+};
+use althing_operations::Nothing;
 use althing_protocol::{Error, Result};
 use clap::builder::NonEmptyStringValueParser;
-use serde_json::json;
 
 /// Give an extension a grant, or answer its requests
 #[derive(Debug, clap::Args)]
@@ -77,16 +80,15 @@ pub(super) async fn grant(context: &Context, args: &Grant) -> Outcome {
             }
         },
     };
-    let input = json!({ "name": name, "grants": permits });
-    let extension: Extension = remote.ask("action:extension.grant.v1", input).await?;
+    let input = GrantsInput { name: name.clone(), grants: permits };
+    let extension = remote.send(EXTENSION_GRANT, &input).await?;
     context.out.show(&extension, || grants(&extension))
 }
 
 pub(super) async fn revoke(context: &Context, args: &Revoke) -> Outcome {
     let permit = permit(args.method.as_deref().unwrap_or("*/*"), args.prefix.as_deref())?;
-    let input = json!({ "name": args.name, "grants": [permit] });
-    let extension: Extension =
-        connect(context).await?.ask("action:extension.revoke.v1", input).await?;
+    let input = GrantsInput { name: args.name.clone(), grants: vec![permit] };
+    let extension = connect(context).await?.send(EXTENSION_REVOKE, &input).await?;
     context.out.show(&extension, || grants(&extension))
 }
 
@@ -96,6 +98,6 @@ fn permit(method: &str, prefix: Option<&str>) -> Result<Permit> {
 }
 
 pub(super) async fn rekey(context: &Context) -> Outcome {
-    let output = connect(context).await?.call("action:extension.rekey.v1", json!({})).await?;
+    let output = connect(context).await?.answer(EXTENSION_REKEY, &Nothing {}).await?;
     context.out.show(&output, || "extensions: only their newest keys have grants".to_owned())
 }

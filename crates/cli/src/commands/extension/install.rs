@@ -8,8 +8,17 @@ use crate::{
     output::{printable, size, table},
     package::extension::Package,
 };
-use althing_extensions::{Extension, FOLDER, Manifest, Request};
-use althing_ocr::Models;
+use althing_extensions::{
+    Extension, FOLDER, Manifest, Request,
+    api::{
+        ActivateInput, EXTENSION_ACTIVATE, EXTENSION_DISCARD, EXTENSION_STAGE, NameInput,
+        Signature, StageInput,
+    },
+};
+use althing_ocr::{
+    Models,
+    api::{ListModelsInput, MODELS_LIST},
+};
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::{collections::BTreeMap, path::PathBuf};
@@ -60,14 +69,14 @@ fn setting(text: &str) -> Result<(String, String), &'static str> {
 
 impl Choices {
     /// The changes, as operations take them.
-    pub(super) fn settings(&self) -> BTreeMap<&String, Option<&String>> {
-        let unset = self.unset.iter().map(|key| (key, None));
-        unset.chain(self.set.iter().map(|(key, value)| (key, Some(value)))).collect()
+    pub(super) fn settings(&self) -> BTreeMap<String, Option<String>> {
+        let unset = self.unset.iter().map(|key| (key.clone(), None));
+        unset.chain(self.set.iter().cloned().map(|(key, value)| (key, Some(value)))).collect()
     }
 
     /// The node checks this too, but only after the owner has answered all questions.
     fn check(&self, manifest: &Manifest) -> Result<()> {
-        match self.settings().keys().find(|key| !manifest.settings.contains_key(**key)) {
+        match self.settings().keys().find(|key| !manifest.settings.contains_key(*key)) {
             Some(key) => Err(Error::invalid(format!(
                 "setting {key:?}: is not in the manifest, which has {:?}",
                 manifest.settings.keys()
@@ -120,15 +129,17 @@ pub(super) async fn bring(
     choices.check(manifest)?;
     let upload = upload(remote, FOLDER, image).await?;
     context.out.note(&format!("{}: the node compiles {}", manifest.name, size(image.len() as u64)));
-    let input = json!({ "manifest": manifest, "upload": upload, "signature": signature });
-    let staged = remote.ask("action:extension.stage.v1", input).await?;
+    let signature =
+        signature.clone().map(|it| Signature { publisher: it.publisher, signature: it.signature });
+    let input = StageInput { manifest: manifest.clone(), upload, signature };
+    let staged = remote.send(EXTENSION_STAGE, &input).await?;
     let decided = decide(context, remote, staged, choices).await;
     // A version that failed must not go on asking for its owner. After a conflict, another version may be staged.
     if decided
         .as_ref()
         .is_err_and(|error| !matches!(error.kind, Kind::Unavailable | Kind::Conflict))
         && let Err(error) =
-            remote.call("action:extension.discard.v1", json!({ "name": manifest.name })).await
+            remote.send(EXTENSION_DISCARD, &NameInput { name: input.manifest.name }).await
     {
         context.out.note(&format!("the version stays staged: {}", error.message));
     }
@@ -151,13 +162,12 @@ pub(super) async fn decide(
         }
         return Ok(extension);
     };
-    let input = json!({
-        "name": extension.name, "accept": staged.id, "grants": grants, "settings": settings,
-    });
-    let activated = remote.ask("action:extension.activate.v1", input).await?;
+    let (name, accept) = (extension.name.clone(), Some(staged.id.clone()));
+    let input = ActivateInput { name, accept, grants, settings };
+    let activated = remote.send(EXTENSION_ACTIVATE, &input).await?;
     let mut wanted = staged.requests.iter().flat_map(|request| &request.grants);
     if wanted.any(|permit| permit.program == "node" && permit.method == "ocr")
-        && let Ok(Models { models, .. }) = remote.ask("query:models.list.v1", json!({})).await
+        && let Ok(Models { models, .. }) = remote.send(MODELS_LIST, &ListModelsInput {}).await
         && !models.iter().any(|model| model.name == althing_ocr::model::OCR.name && model.installed)
     {
         context

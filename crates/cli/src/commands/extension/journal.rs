@@ -5,9 +5,11 @@ use crate::{
     exit::Outcome,
     output::{printable, table, time},
 };
-use althing_extensions::{Audit, Called, LogLine, Logs};
+use althing_extensions::{
+    Called, LogLine, Logs,
+    api::{EXTENSION_AUDIT, EXTENSION_LOGS, InstanceInput},
+};
 use althing_protocol::{Kind, Result};
-use serde_json::json;
 use std::time::Duration;
 
 const ASK_EVERY: Duration = Duration::from_millis(300);
@@ -45,8 +47,8 @@ pub(crate) struct LogsArgs {
 }
 
 pub(super) async fn audit(context: &Context, args: &AuditArgs) -> Outcome {
-    let input = json!({ "name": args.name, "member": args.member });
-    let mut audit: Audit = context.remote().await?.ask("query:extension.audit.v1", input).await?;
+    let input = InstanceInput { name: args.name.clone(), member: args.member };
+    let mut audit = context.remote().await?.send(EXTENSION_AUDIT, &input).await?;
     audit.calls.drain(..audit.calls.len().saturating_sub(args.lines));
     let row = |call: Called| {
         vec![
@@ -103,10 +105,8 @@ impl<'a> Tail<'a> {
 
     /// The lines since the last call. Their times cannot tell, because the next node has another clock.
     pub(super) async fn news(&mut self) -> Result<Vec<LogLine>> {
-        let Logs { mut lines } = self
-            .remote
-            .ask("query:extension.logs.v1", json!({ "name": self.name, "member": self.member }))
-            .await?;
+        let input = InstanceInput { name: self.name.into(), member: self.member };
+        let Logs { mut lines } = self.remote.send(EXTENSION_LOGS, &input).await?;
         let seen = lines.iter().rposition(|line| Some(line) == self.last.as_ref());
         self.last = lines.last().cloned();
         Ok(lines.split_off(seen.map_or(0, |at| at + 1)))

@@ -2,7 +2,11 @@
 
 use super::{connect, find, named, status};
 use crate::{commands::confirm, context::Context, exit::Outcome, output::counted};
-use althing_extensions::{Extension, State, VersionShown};
+use althing_extensions::{
+    Extension, State, VersionShown,
+    api::{EXTENSION_DISCARD, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput, RollbackInput},
+};
+use althing_operations::Op;
 use althing_protocol::{Error, Result};
 use serde_json::json;
 
@@ -49,8 +53,8 @@ pub(super) async fn rollback(context: &Context, args: &Rollback) -> Outcome {
         let document = json!({ "name": name, "dry_run": true, "from": before.active, "to": to });
         return context.out.show(&document, || format!("{name}: would go back to {}", named(to)));
     }
-    let input = json!({ "name": name, "to": to.id });
-    let extension: Extension = remote.ask("action:extension.rollback.v1", input).await?;
+    let input = RollbackInput { name: name.clone(), to: Some(to.id.clone()) };
+    let extension = remote.send(EXTENSION_ROLLBACK, &input).await?;
     context.out.show(&extension, || status(&extension))
 }
 
@@ -77,9 +81,12 @@ fn target<'a>(extension: &'a Extension, to: Option<&str>) -> Result<&'a VersionS
     }
 }
 
-pub(super) async fn switch(context: &Context, operation: &str, name: &str) -> Outcome {
-    let extension: Extension =
-        connect(context).await?.ask(operation, json!({ "name": name })).await?;
+pub(super) async fn switch(
+    context: &Context,
+    op: Op<NameInput, Extension>,
+    name: String,
+) -> Outcome {
+    let extension = connect(context).await?.send(op, &NameInput { name }).await?;
     context.out.show(&extension, || status(&extension))
 }
 
@@ -103,7 +110,7 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
         let also = "Its open jobs are cancelled, and its own credentials are deleted.";
         confirm(&format!("{also} Delete extension {name} with {parts}?"), "--yes")?;
     }
-    remote.call("action:extension.remove.v1", json!({ "name": name })).await?;
+    remote.send(EXTENSION_REMOVE, &NameInput { name: name.into() }).await?;
     context.out.show(&document, || format!("{name}: deleted, with {parts}"))
 }
 
@@ -111,7 +118,7 @@ pub(super) async fn discard(context: &Context, name: &str) -> Outcome {
     let remote = connect(context).await?;
     let staged = find(&remote, name).await?.staged;
     if staged.is_some() {
-        remote.call("action:extension.discard.v1", json!({ "name": name })).await?;
+        remote.send(EXTENSION_DISCARD, &NameInput { name: name.into() }).await?;
     }
     context.out.show(&json!({ "name": name, "discarded": staged }), || match &staged {
         Some(staged) => format!("{name}: {} is discarded", named(staged)),

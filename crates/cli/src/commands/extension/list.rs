@@ -8,17 +8,15 @@ use crate::{
     shipped,
 };
 use althing_extensions::{
-    Extension, ExtensionList, Granted, InstanceShown, Lag, Limits, Placement, RequestShown,
-    VersionShown,
+    Extension, Granted, InstanceShown, Lag, Limits, Placement, RequestShown, VersionShown,
+    api::{EXTENSION_LIST, ListInput},
 };
-use serde_json::json;
 
 /// Characters of an author's text in a table.
 const CELL_CHARS_MAX: usize = 80;
 
 pub(super) async fn all(context: &Context) -> Outcome {
-    let list: ExtensionList =
-        context.remote().await?.ask("query:extension.list.v1", json!({})).await?;
+    let list = context.remote().await?.send(EXTENSION_LIST, &ListInput::default()).await?;
     let row = |extension: &Extension| {
         let version = extension.active.as_ref().or(extension.staged.as_ref())?;
         let granted = version.requests.iter().filter(|request| request.granted).count();

@@ -15,9 +15,11 @@ use crate::{
     exit::{Outcome, Stop},
     output::{printable, printable_lines},
 };
-use althing_extensions::{Extension, ExtensionList, State, VersionShown};
+use althing_extensions::{
+    Extension, State, VersionShown,
+    api::{EXTENSION_DISABLE, EXTENSION_ENABLE, EXTENSION_LIST, ListInput},
+};
 use althing_protocol::{Error, Result};
-use serde_json::json;
 
 /// Install and manage extensions, which react to files and call operations
 #[derive(Debug, clap::Subcommand)]
@@ -72,10 +74,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::List { name: Some(name) } => list::one(context, &name).await,
         Command::Reload(args) => reload::run(context, &args).await,
         Command::Rollback(args) => life::rollback(context, &args).await,
-        Command::Disable(it) => {
-            life::switch(context, "action:extension.disable.v1", &it.name).await
-        }
-        Command::Enable(it) => life::switch(context, "action:extension.enable.v1", &it.name).await,
+        Command::Disable(it) => life::switch(context, EXTENSION_DISABLE, it.name).await,
+        Command::Enable(it) => life::switch(context, EXTENSION_ENABLE, it.name).await,
         Command::Remove(args) => life::remove(context, &args).await,
         Command::Discard(it) => life::discard(context, &it.name).await,
         Command::Grant(args) => grants::grant(context, &args).await,
@@ -98,8 +98,7 @@ async fn connect(context: &Context) -> Result<Remote> {
 }
 
 async fn find(remote: &Remote, name: &str) -> Result<Extension> {
-    let mut list: ExtensionList =
-        remote.ask("query:extension.list.v1", json!({ "name": name })).await?;
+    let mut list = remote.send(EXTENSION_LIST, &ListInput { name: Some(name.into()) }).await?;
     list.extensions.pop().ok_or_else(|| Error::internal("list of extensions: is empty"))
 }
 

@@ -16,11 +16,10 @@ use crate::{
     output::printable_lines,
     package::extension::Package,
 };
-use althing_extensions::Extension;
+use althing_extensions::api::{EXTENSION_RELOAD, ReloadInput};
 use althing_ingest::{Touched, Watch};
 use althing_packaging::Project;
 use althing_protocol::{Error, ProgramId, Result};
-use serde_json::json;
 use std::path::{Path, PathBuf};
 
 /// Outside `src`, only files with these endings start a build. The command's own output may go to a file there.
@@ -68,8 +67,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
             .out
             .note("a name reloads the installed version; to build anew, give the project's path");
     }
-    let input = json!({ "name": name, "settings": choices.settings() });
-    let extension: Extension = remote.ask("action:extension.reload.v1", input).await?;
+    let input = ReloadInput { name: name.into(), settings: choices.settings() };
+    let extension = remote.send(EXTENSION_RELOAD, &input).await?;
     context.out.show(&extension, || status(&extension))
 }
 

@@ -61,7 +61,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let path = package_path(name.as_str());
     let sent = upload(&remote, &path, &bytes).await?;
     let input = json!({
-        "path": path, "upload": sent["name"], "size": sent["size"],
+        "path": path, "upload": sent.name, "size": sent.size,
         "content_type": "application/wasm", "metadata": metadata,
     });
     let index = remote.change("action:capsule.put.v1", input).await?;

@@ -2,11 +2,13 @@
 
 use super::{Proposal, rule};
 use crate::{commands::capsule::send_part, context::Remote, values::Source};
-use althing_capsules::path::{IMAGES, rooted};
+use althing_capsules::{
+    api::PolicySetInput,
+    path::{IMAGES, rooted},
+};
 use althing_client::Upload;
 use althing_protocol::{Error, Kind, Result};
 use althing_transforms::{Policy, Transform, limits::IMAGE_BYTES_MAX};
-use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::Path};
 
 const POLICY_BYTES_MAX: usize = 4 << 20;
@@ -22,7 +24,7 @@ impl Proposal {
     }
 
     /// Sends the images of `policy`, and gives the input for setting or testing it.
-    pub(super) async fn upload(&self, remote: &Remote, policy: &Policy) -> Result<Value> {
+    pub(super) async fn upload(&self, remote: &Remote, policy: &Policy) -> Result<PolicySetInput> {
         // All files are read first, so that a missing one leaves no upload behind on the node.
         let mut modules = BTreeMap::new();
         for transform in &policy.transform {
@@ -33,11 +35,10 @@ impl Proposal {
         for (image, module) in modules {
             let upload = Upload::new(IMAGES, false);
             send_part(&remote.client, &upload, 0, module.into()).await?;
-            uploads.insert(image, upload.name);
+            uploads.insert(image.clone(), upload.name);
         }
-        Ok(
-            json!({ "prefix": self.prefix, "policy": policy, "uploads": uploads, "sign": remote.signs() }),
-        )
+        let (prefix, policy) = (self.prefix.clone(), policy.clone());
+        Ok(PolicySetInput { prefix, policy, uploads, sign: remote.signs() })
     }
 
     /// The module of `transform`; none if the node finds the module itself.

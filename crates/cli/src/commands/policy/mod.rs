@@ -13,8 +13,12 @@ use crate::{
 };
 use althing_capsules::{
     Rule,
-    operations::policy::{Policies, Sample, Trial},
+    api::{
+        POLICY_GET, POLICY_LIST, POLICY_REMOVE, POLICY_SET, POLICY_TEST, PolicyGetInput,
+        PolicyRemoveInput, Sample,
+    },
 };
+use althing_operations::Nothing;
 use althing_protocol::Result;
 use althing_transforms::{Policy, Trigger};
 use clap::builder::NonEmptyStringValueParser;
@@ -74,22 +78,22 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         }
         Command::List => list(context).await,
         Command::Rm { prefix } => {
-            let (remote, input) = (context.remote().await?, json!({ "prefix": prefix }));
-            let index = remote.change("action:policy.remove.v1", input).await?;
+            let input = PolicyRemoveInput { prefix: prefix.clone(), sign: false };
+            let index = context.remote().await?.transact(POLICY_REMOVE, &input).await?;
             context.out.show(&json!({ "index": index }), || format!("policy of {prefix}: removed"))
         }
     }
 }
 
 async fn rule(remote: &Remote, path: &str) -> Result<Rule> {
-    remote.ask("query:policy.get.v1", json!({ "path": path })).await
+    remote.send(POLICY_GET, &PolicyGetInput { path: path.into() }).await
 }
 
 async fn set(context: &Context, proposal: &Proposal) -> Outcome {
     let policy = proposal.read()?;
     let remote = context.patient_remote().await?;
     let input = proposal.upload(&remote, &policy).await?;
-    let index = remote.change("action:policy.set.v1", input).await?;
+    let index = remote.transact(POLICY_SET, &input).await?;
     if select::is_folder(&remote, &proposal.prefix).await == Some(false) {
         context
             .out
@@ -112,7 +116,7 @@ async fn test(context: &Context, proposal: &Proposal) -> Outcome {
     let policy = proposal.read()?;
     let remote = context.patient_remote().await?;
     let input = proposal.upload(&remote, &policy).await?;
-    let trial: Trial = remote.ask("action:policy.test.v1", input).await?;
+    let trial = remote.send(POLICY_TEST, &input).await?;
     let shown = context.out.show(&trial, || {
         let row = |sample: &Sample| {
             let read = |bytes: Option<u64>| bytes.map_or_else(|| "fails".to_owned(), size);
@@ -136,7 +140,7 @@ async fn test(context: &Context, proposal: &Proposal) -> Outcome {
 }
 
 async fn list(context: &Context) -> Outcome {
-    let all: Policies = context.remote().await?.ask("query:policy.list.v1", json!({})).await?;
+    let all = context.remote().await?.send(POLICY_LIST, &Nothing {}).await?;
     context.out.show(&all, || {
         let row = |Rule { prefix, policy, .. }: &Rule| {
             vec![

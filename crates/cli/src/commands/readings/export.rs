@@ -8,6 +8,7 @@ use crate::{
 };
 use althing_node::outputs::readings::HistoryOutput;
 use althing_protocol::{Error, Result};
+use althing_readings::api::{HistoryInput, READINGS_HISTORY};
 use serde_json::json;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -94,10 +95,9 @@ async fn history(
     from_us: u64,
     span_us: u64,
 ) -> Result<HistoryOutput> {
-    let to_us = from_us.saturating_add(span_us);
-    let input =
-        json!({ "series": series, "from_us": from_us, "to_us": to_us, "points": PAGE_VALUES });
-    remote.ask("query:readings.history.v1", input).await
+    let (from_us, to_us) = (Some(from_us), Some(from_us.saturating_add(span_us)));
+    let input = HistoryInput { series: series.into(), from_us, to_us, points: Some(PAGE_VALUES) };
+    remote.send(READINGS_HISTORY, &input).await
 }
 
 /// Tells a series without values in this time from one that there never was.

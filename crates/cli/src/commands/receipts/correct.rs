@@ -3,6 +3,7 @@
 use super::{currency, day, entry, list, stored::Summary};
 use crate::{context::Context, exit::Outcome};
 use althing_protocol::Error;
+use althing_vdfs::api::{UpdateInput, VDFS_UPDATE_METADATA};
 use serde_json::{Map, Value, json};
 use std::time::{Duration, Instant};
 
@@ -110,11 +111,14 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         let remedy = "give a value, like --total 12.50";
         return Err(Error::invalid(format!("receipt {path:?}: nothing to change; {remedy}")).into());
     }
-    let input = json!({
-        "entry": path, "namespace": CORRECTION, "fields": fields, "replace": args.undo,
-        "if_revision": before.revision,
-    });
-    remote.call("action:vdfs.update_metadata.v1", input).await?;
+    let input = UpdateInput {
+        entry: path.clone(),
+        namespace: CORRECTION.into(),
+        fields,
+        replace: args.undo,
+        if_revision: Some(before.revision),
+    };
+    remote.send(VDFS_UPDATE_METADATA, &input).await?;
     let begun = Instant::now();
     while begun.elapsed() < PATIENCE {
         let mut now = entry(&remote, path).await?;

@@ -1,8 +1,6 @@
 //! The query: receipts as a table and as CSV.
 
-use super::{
-    SUMMARY, cell, check_range, currency, day, is_within, search, show, stored::Summary, unread,
-};
+use super::{cell, check_range, currency, day, is_within, search, show, stored::Summary, unread};
 use crate::{
     answer::Answer,
     commands::readings::csv,
@@ -77,7 +75,7 @@ impl Filter {
 async fn find(remote: &Remote, filter: &Filter) -> Result<Vec<Answer<Summary>>> {
     check_range(filter.from.as_deref(), filter.to.as_deref())?;
     let summary = |entry: Entry| Summary::of(&entry).filter(|receipt| filter.takes(receipt));
-    let mut receipts = search(remote, json!({SUMMARY: filter.equal_fields()}), summary).await?;
+    let mut receipts = search(remote, filter.equal_fields(), summary).await?;
     receipts.sort_by(|a, b| a.date.cmp(&b.date));
     Ok(receipts)
 }

@@ -16,11 +16,16 @@ use crate::{
     context::{Context, Remote},
     exit::Outcome,
 };
-use althing_capsules::operations::bytes::Piece;
-use althing_operations::text::decode_base64;
+use althing_operations::{Op, text::decode_base64};
 use althing_protocol::{Error, Result};
-use althing_vdfs::{Entry, EntryPage, limits::PAGE_ITEMS_MAX};
-use serde_json::{Value, json};
+use althing_vdfs::{
+    Entry,
+    api::{EntryInput, Piece, SearchInput, VDFS_GET_ENTRY, VDFS_SEARCH},
+    limits::PAGE_ITEMS_MAX,
+};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::{Map, Value};
 
 const FOLDER: &str = "/receipts/";
 /// The namespace of the extension's summaries.
@@ -70,36 +75,41 @@ async fn entry(remote: &Remote, file: &str) -> Result<Entry> {
             "receipt {file:?}: is not below {FOLDER}; move it there"
         )));
     }
-    remote.ask("query:vdfs.get_entry.v1", json!({"entry": format!("{FOLDER}{name}")})).await
+    remote.send(VDFS_GET_ENTRY, &EntryInput { entry: format!("{FOLDER}{name}") }).await
 }
 
-/// The results of `pick` for the entries of the folder that have this `metadata`.
+/// The results of `pick` for the entries of the folder whose summary has these fields.
 async fn search<T>(
     remote: &Remote,
-    metadata: Value,
+    summary: Map<String, Value>,
     pick: impl Fn(Entry) -> Option<T>,
 ) -> Result<Vec<T>> {
-    let mut input = json!({"path": FOLDER, "metadata": metadata, "limit": PAGE_ITEMS_MAX});
+    let (metadata, limit) = ([(SUMMARY.into(), summary)].into(), Some(PAGE_ITEMS_MAX));
+    let mut input = SearchInput { path: FOLDER.into(), metadata, limit, ..SearchInput::default() };
     let mut picked = Vec::new();
     loop {
-        let page: EntryPage = remote.ask("query:vdfs.search.v1", input.clone()).await?;
+        let page = remote.send(VDFS_SEARCH, &input).await?;
         picked.extend(page.entries.into_iter().filter_map(&pick));
         let Some(next) = page.next else { return Ok(picked) };
-        input["after"] = next.into();
+        input.after = Some(next);
     }
 }
 
 /// All pieces of a capsule or a sidecar.
-async fn read(remote: &Remote, operation: &str, mut input: Value) -> Result<Vec<u8>> {
-    let (mut bytes, mut hash) = (Vec::new(), None);
+async fn read<I: Serialize + JsonSchema>(
+    remote: &Remote,
+    op: Op<I, Piece>,
+    input_at: impl Fn(u64) -> I,
+) -> Result<Vec<u8>> {
+    let (mut bytes, mut hash, mut offset) = (Vec::new(), None, 0);
     loop {
-        let piece: Piece = remote.ask(operation, input.clone()).await?;
+        let piece = remote.send(op, &input_at(offset)).await?;
         if *hash.get_or_insert_with(|| piece.hash.clone()) != piece.hash {
             return Err(Error::conflict("receipts: changed during the read; try again"));
         }
         bytes.extend(decode_base64("data", &piece.data_base64)?);
         let Some(next) = piece.next else { return Ok(bytes) };
-        input["offset"] = next.into();
+        offset = next;
     }
 }
 

@@ -12,6 +12,7 @@ use crate::{
     output::{fields, printable, table},
 };
 use althing_protocol::Error;
+use althing_vdfs::api::{SidecarReadInput, VDFS_READ_SIDECAR};
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]
@@ -32,8 +33,14 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         return Err(Error::not_found(message).into());
     }
     let name = if args.text { "ocr.txt" } else { "receipt.json" };
-    let input = json!({"entry": entry.path, "name": name, "writer": "extension:receipts"});
-    let bytes = read(&remote, "query:vdfs.read_sidecar.v1", input).await?;
+    let input = |offset| SidecarReadInput {
+        entry: entry.path.clone(),
+        name: name.into(),
+        writer: Some("extension:receipts".into()),
+        offset,
+        length: None,
+    };
+    let bytes = read(&remote, VDFS_READ_SIDECAR, input).await?;
     if args.text {
         let text = String::from_utf8_lossy(&bytes);
         let lines = || text.lines().map(printable).collect::<Vec<_>>().join("\n");

@@ -10,6 +10,7 @@ use crate::{
     exit::Outcome,
     output::{counted, table},
 };
+use althing_capsules::api::{CAPSULE_READ, ReadInput};
 use althing_protocol::{Error, Kind};
 use serde_json::json;
 
@@ -37,7 +38,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let (from, to) = (args.from.as_deref(), args.to.as_deref());
     check_range(from, to)?;
     let remote = context.remote().await?;
-    let report = match read(&remote, "query:capsule.read.v1", json!({"path": REPORT})).await {
+    let input = |offset| ReadInput { path: REPORT.into(), offset, length: None };
+    let report = match read(&remote, CAPSULE_READ, input).await {
         Err(error) if error.kind == Kind::NotFound => {
             let reason = unread::reason(&remote).await;
             return Err(Error::not_found(format!("totals: are not written yet; {reason}")).into());

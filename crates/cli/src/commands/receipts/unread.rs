@@ -5,10 +5,12 @@ use crate::{
     context::{Context, Remote},
     output::counted,
 };
-use althing_extensions::{Extension, ExtensionList, State};
+use althing_extensions::{
+    Extension, State,
+    api::{EXTENSION_LIST, ListInput},
+};
 use althing_protocol::{Kind, Result};
-use althing_vdfs::Unread;
-use serde_json::json;
+use althing_vdfs::api::{UnreadInput, VDFS_COUNT_UNREAD};
 
 /// The endings that the extension passes over; see `packages/extensions/receipts/src/worker.rs`.
 const OTHER_ENDINGS: [&str; 9] =
@@ -20,8 +22,9 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     if context.out.json() {
         return Ok(());
     }
-    let input = json!({"path": FOLDER, "namespace": SUMMARY, "except": OTHER_ENDINGS});
-    let unread = match remote.ask::<Unread>("query:vdfs.count_unread.v1", input).await {
+    let except = OTHER_ENDINGS.map(String::from).into();
+    let input = UnreadInput { path: FOLDER.into(), namespace: SUMMARY.into(), except };
+    let unread = match remote.send(VDFS_COUNT_UNREAD, &input).await {
         // A key may have a grant for the totals alone, and an older node cannot count.
         Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => 0,
         found => found?.count,
@@ -35,7 +38,7 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
 
 /// The reason why results are missing, with the remedy.
 pub(super) async fn reason(remote: &Remote) -> &'static str {
-    let Ok(list) = remote.ask::<ExtensionList>("query:extension.list.v1", json!({})).await else {
+    let Ok(list) = remote.send(EXTENSION_LIST, &ListInput::default()).await else {
         return SEE_STATE;
     };
     let Some(extension) = list.extensions.iter().find(|found| found.name == "receipts") else {

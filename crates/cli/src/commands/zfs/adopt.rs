@@ -11,9 +11,8 @@ use crate::{
     context::{Context, Remote},
     exit::Outcome,
 };
-use althing_capsules::Rule;
+use althing_capsules::api::{CAPSULE_MOVE, CopyInput, POLICY_GET, PolicyGetInput};
 use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
 use std::collections::BTreeSet;
 
 /// Move the capsules of a folder into a dataset, without copying their bytes
@@ -86,8 +85,8 @@ async fn ask_about_users(context: &Context, remote: &Remote, from: &str, to: &st
 
 /// Moves one capsule, unless its new path is taken.
 async fn take(remote: &Remote, from: &str, to: &str) -> Result<Option<u64>> {
-    let input = json!({ "from": from, "to": to, "if_revision": 0 });
-    let moved = remote.change("action:capsule.move.v1", input).await;
+    let input = CopyInput { from: from.into(), to: to.into(), if_revision: Some(0), sign: false };
+    let moved = remote.transact(CAPSULE_MOVE, &input).await;
     let is_conflict = moved.as_ref().is_err_and(|error| error.kind == Kind::Conflict);
     if is_conflict && stat(remote, to).await.is_ok() {
         return Err(Error::conflict(format!(
@@ -100,7 +99,7 @@ async fn take(remote: &Remote, from: &str, to: &str) -> Result<Option<u64>> {
 /// Under another policy, a node may store the bytes anew, and readers may see bytes that a transform hid.
 async fn check_policies(remote: &Remote, from: &str, to: &str) -> Result<()> {
     let rule =
-        async |path| remote.ask::<Rule>("query:policy.get.v1", json!({ "path": path })).await;
+        async |path: &str| remote.send(POLICY_GET, &PolicyGetInput { path: path.into() }).await;
     if rule(from).await?.policy == rule(to).await?.policy {
         return Ok(());
     }

@@ -2,20 +2,22 @@
 
 use super::{PROGRAM, ROOT};
 use crate::{
-    commands::{confirm, packages},
+    commands::{confirm, grant, packages},
     context::{Context, Remote},
     exit::Outcome,
     output::preview,
     pages::Pages,
     shipped,
 };
-use althing_node::outputs::{
-    kv::Item,
-    programs::{Program, Programs},
-    semantics::SemanticsShown,
+use althing_node::{
+    api::realm::{KV_GET, KvGetInput, PROGRAM_LIST, SEMANTICS_SHOW},
+    outputs::{
+        admin::Grant,
+        programs::{Program, Programs},
+    },
 };
-use althing_protocol::{Error, Kind, Result, capsules::MOUNTS};
-use serde_json::json;
+use althing_operations::{Nothing, api::KV_PUT, sys::PutInput};
+use althing_protocol::{Error, Kind, Result, SYS, capsules::MOUNTS};
 
 /// The number of the semantics that brings holds and mounts.
 const SEMANTICS_MIN: u32 = 2;
@@ -49,27 +51,24 @@ pub(super) async fn provide(context: &Context, remote: &Remote, yes: bool) -> Ou
     if !is_active {
         packages::install_if_missing(context, remote, PROGRAM).await?;
     }
-    let grant = json!({
-        "subject": format!("program:{PROGRAM}"), "program": "sys", "method": "get",
-        "prefix": ROOT.trim_end_matches('/'),
-    });
-    remote.call("action:grant.add.v1", grant).await?;
+    let draft = grant::draft(&format!("program:{PROGRAM}"), SYS, "get");
+    grant::add(remote, &Grant { prefix: Some(ROOT.trim_end_matches('/').into()), ..draft }).await?;
     // The build takes a while, and the mount would hide the capsules that came meanwhile.
     check_root_is_free(remote).await?;
-    let mount = json!({ "key": format!("{MOUNTS}{PROGRAM}"), "value": PROGRAM });
-    remote.call("action:kv.put.v1", mount).await?;
+    let (key, value) = (Some(format!("{MOUNTS}{PROGRAM}")), Some(PROGRAM.into()));
+    remote.send(KV_PUT, &PutInput { key, value, ..PutInput::default() }).await?;
     context.out.note(&format!("the program {PROGRAM} keeps the files below {ROOT} from now on"));
     Ok(())
 }
 
 /// The value of the mount's key, and the program.
 async fn look(remote: &Remote) -> Result<(Option<Vec<u8>>, Option<Program>)> {
-    let key = json!({ "key": format!("{MOUNTS}{PROGRAM}") });
-    let mounted = match remote.ask::<Item>("query:kv.get.v1", key).await {
+    let input = KvGetInput { key: Some(format!("{MOUNTS}{PROGRAM}")), key_base64: None };
+    let mounted = match remote.send(KV_GET, &input).await {
         Err(error) if error.kind == Kind::NotFound => None,
         item => Some(item?.value_bytes()?),
     };
-    let Programs { programs } = remote.ask("query:program.list.v1", json!({})).await?;
+    let Programs { programs } = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     Ok((mounted, programs.into_iter().find(|row| row.program == PROGRAM)))
 }
 
@@ -89,7 +88,7 @@ fn check_is_shipped(program: &Program) -> Result<()> {
 }
 
 async fn check_semantics(remote: &Remote) -> Result<()> {
-    let shown = remote.ask_if_offered::<SemanticsShown>("query:semantics.show.v1").await?;
+    let shown = remote.send_if_offered(SEMANTICS_SHOW).await?;
     if shown.is_some_and(|shown| shown.semantics >= SEMANTICS_MIN) {
         return Ok(());
     }

@@ -8,6 +8,8 @@ use crate::{
     exit::Outcome,
     output::{counted, number, printable, size, table, time},
 };
+use althing_node::api::realm::{PROGRAM_QUERY, QueryInput};
+use althing_operations::{api::PROGRAM_CALL, sys::CallInput};
 use althing_protocol::{Kind, Result};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -209,7 +211,9 @@ async fn free(context: &Context, remote: &Remote, mut left: Freeing) -> Result<(
 }
 
 async fn call<T: DeserializeOwned>(remote: &Remote, method: &str, args: Value) -> Result<T> {
-    ask(remote, "action:program.call.v1", method, &args).await
+    let (program, method) = (PROGRAM.into(), method.into());
+    let input = CallInput { program, method, args: Some(args), ..CallInput::default() };
+    answer::read(PROGRAM_CALL.name(), remote.send(PROGRAM_CALL, &input).await?.output.into())
 }
 
 /// The items of all pages of a query.
@@ -220,19 +224,12 @@ async fn all<T: DeserializeOwned>(
 ) -> Result<Vec<T>> {
     let mut items = Vec::new();
     loop {
-        let page: Page<T> = ask(remote, "query:program.query.v1", method, &args).await?;
+        let (program, method) = (PROGRAM.into(), method.into());
+        let input = QueryInput { program, method, args: Some(args.clone()), args_base64: None };
+        let output = remote.send(PROGRAM_QUERY, &input).await?.output;
+        let page: Page<T> = answer::read(PROGRAM_QUERY.name(), output.into())?;
         items.extend(page.items);
         let Some(next) = page.next else { return Ok(items) };
         args["after"] = next.into();
     }
-}
-
-async fn ask<T: DeserializeOwned>(
-    remote: &Remote,
-    operation: &str,
-    method: &str,
-    args: &Value,
-) -> Result<T> {
-    let input = json!({ "program": PROGRAM, "method": method, "args": args });
-    answer::read(operation, remote.call(operation, input).await?["output"].take())
 }

@@ -211,7 +211,7 @@ async fn undelete(
 }
 
 /// The versions to destroy.
-#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EmptyInput {
     /// A file or a folder; `/` for the whole trash.

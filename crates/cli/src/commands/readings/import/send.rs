@@ -3,8 +3,10 @@
 use crate::context::Context;
 use althing_node::outputs::readings::Imported;
 use althing_protocol::{Error, Result};
-use althing_readings::csv_file::{Series, Value, hours};
-use serde_json::json;
+use althing_readings::{
+    api::{ImportInput, READINGS_IMPORT},
+    csv_file::{Series, Value, hours},
+};
 
 /// Values of a request, unless a single hour has more.
 const VALUES_USUAL: usize = 10_000;
@@ -21,14 +23,15 @@ pub(super) async fn all(context: &Context, series: &[Series]) -> Result<Imported
         let interval_us = series.interval_us();
         for (part, are_means) in requests.chain(parts(points).into_iter().map(|part| (part, false)))
         {
-            let ranges: Vec<_> = part.iter().map(|value| value.range).collect();
-            let input = json!({
-                "series": series.name, "unit": series.unit, "interval_us": interval_us,
-                "times_us": part.iter().map(|value| value.time_us).collect::<Vec<_>>(),
-                "values": part.iter().map(|value| value.mean).collect::<Vec<_>>(),
-                "ranges": are_means.then_some(ranges),
-            });
-            let imported = remote.ask::<Imported>("action:readings.import.v1", input).await;
+            let input = ImportInput {
+                series: series.name.clone(),
+                unit: series.unit.clone(),
+                interval_us,
+                times_us: part.iter().map(|value| value.time_us).collect(),
+                values: part.iter().map(|value| value.mean).collect(),
+                ranges: are_means.then(|| part.iter().map(|value| value.range).collect()),
+            };
+            let imported = remote.send(READINGS_IMPORT, &input).await;
             let imported = imported.map_err(|error| cut_short(error, sum))?;
             sum = Imported { added: sum.added + imported.added, known: sum.known + imported.known };
             bar.inc(part.len() as u64);

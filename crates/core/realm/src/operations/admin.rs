@@ -2,7 +2,7 @@
 
 use super::{Nothing, blocking, need_sys, on_sys};
 use crate::{Realm, RestoredSnapshot, Status, api, halt::internal};
-use althing_operations::{Context, Operation, session, text};
+use althing_operations::{Context, Operation, session, text, with};
 use althing_protocol::{Result, limits};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,30 +10,27 @@ use serde_json::json;
 use std::{path::PathBuf, sync::Arc};
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let of = || Arc::clone(realm);
-    let (for_grants, for_roles, for_sessions, for_status, for_snapshot, for_genesis) =
-        (of(), of(), of(), of(), of(), of());
     vec![
         Operation::query(
             api::GRANT_LIST,
             "Lists all grants.",
             on_sys("grants"),
             |_: &Nothing| need_sys("grants"),
-            move |context, _| grants(Arc::clone(&for_grants), context),
+            with(realm, grants),
         ),
         Operation::query(
             api::ROLE_LIST,
             "Lists all roles and the keys that hold them.",
             on_sys("grants"),
             |_: &Nothing| need_sys("grants"),
-            move |context, _| roles(Arc::clone(&for_roles), context),
+            with(realm, roles),
         ),
         Operation::query(
             session::LIST,
             "Lists the open sessions of an author, and the sequence number that opens the next one.",
             on_sys("sessions"),
             |_: &session::ListInput| need_sys("sessions"),
-            move |context, input| sessions(Arc::clone(&for_sessions), context, input),
+            with(realm, sessions),
         )
         .example(json!({})),
         Operation::query(
@@ -41,21 +38,21 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Shows the state of the realm on this node.",
             on_sys("status"),
             |_: &Nothing| need_sys("status"),
-            move |_, _| status(Arc::clone(&for_status)),
+            with(realm, status),
         ),
         Operation::query(
             "query:genesis.show.v1",
             "Shows the genesis of the realm. The hash chains of the log begin with its hash.",
             on_sys("status"),
             |_: &Nothing| need_sys("status"),
-            move |_, _| std::future::ready(Ok(genesis(&for_genesis))),
+            with(realm, genesis),
         ),
         Operation::local_action(
             api::SNAPSHOT_SAVE,
             "Writes the state to a file on this node.",
             on_sys("snapshot"),
             |_: &SaveInput| need_sys("snapshot"),
-            move |_, input| save(Arc::clone(&for_snapshot), input),
+            with(realm, save),
         )
         .example(json!({"name": "before-upgrade"})),
     ]
@@ -108,7 +105,7 @@ impl Grant {
     }
 }
 
-async fn grants(realm: Arc<Realm>, context: Context) -> Result<Grants> {
+async fn grants(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Grants> {
     let view = realm.view(context.read).await?;
     blocking(move || {
         let grants = realm.core.machine.grant_list(&view).map_err(internal)?;
@@ -134,7 +131,7 @@ pub struct Member {
     pub key: String,
 }
 
-async fn roles(realm: Arc<Realm>, context: Context) -> Result<Roles> {
+async fn roles(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Roles> {
     let view = realm.view(context.read).await?;
     blocking(move || {
         let members = realm.core.machine.role_list(&view).map_err(internal)?;
@@ -170,7 +167,7 @@ async fn sessions(
     .await
 }
 
-async fn status(realm: Arc<Realm>) -> Result<Status> {
+async fn status(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Status> {
     blocking(move || realm.status()).await
 }
 
@@ -183,9 +180,9 @@ pub struct GenesisShown {
     pub genesis_base64: String,
 }
 
-fn genesis(realm: &Realm) -> GenesisShown {
+async fn genesis(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<GenesisShown> {
     let genesis_base64 = text::encode_base64(&realm.core.store.genesis());
-    GenesisShown { realm: realm.id().to_string(), genesis_base64 }
+    Ok(GenesisShown { realm: realm.id().to_string(), genesis_base64 })
 }
 
 /// A snapshot's name.
@@ -207,7 +204,7 @@ pub struct Saved {
     pub snapshot: RestoredSnapshot,
 }
 
-async fn save(realm: Arc<Realm>, input: SaveInput) -> Result<Saved> {
+async fn save(realm: Arc<Realm>, _: Context, input: SaveInput) -> Result<Saved> {
     let index = realm.core.store.view().applied().index;
     let name = input.name.unwrap_or_else(|| format!("at-{index}"));
     // The caller gives a name, never a path.

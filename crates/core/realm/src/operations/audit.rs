@@ -2,7 +2,7 @@
 
 use super::{admin::Grant, need_sys, on_sys, page_limit};
 use crate::{Realm, api, audit::Search};
-use althing_operations::{Context, Operation, text};
+use althing_operations::{Context, Operation, text, with};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,14 +13,13 @@ use std::sync::Arc;
 const PAGE_RECORDS_MAX: usize = 1_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let realm = Arc::clone(realm);
     vec![
         Operation::query(
             api::AUDIT_LIST,
             "Lists the instructions of the log, each with its author, its time and the grants that allowed it.",
             on_sys("log_read"),
             |_: &AuditInput| need_sys("log_read"),
-            move |context, input| list(Arc::clone(&realm), context, input),
+            with(realm, list),
         )
         .example(json!({"path": "/notes", "backwards": true, "limit": 10})),
     ]

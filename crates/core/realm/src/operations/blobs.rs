@@ -3,13 +3,12 @@
 use super::{blocking, need_sys, on_sys};
 use crate::Realm;
 use althing_blobs::{BlobError, Blobs, Chunk};
-use althing_operations::{Operation, blob, text};
+use althing_operations::{Context, Operation, blob, text, with};
 use althing_protocol::{Hash, Result};
 use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let (for_put, for_stat) = (Arc::clone(realm), Arc::clone(realm));
     let hash = Hash::of(b"hi").to_string();
     vec![
         Operation::local_action(
@@ -17,7 +16,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Uploads one chunk of a blob; send the chunks in order, also to resume an upload.",
             on_sys("blob_put"),
             |_: &blob::PutInput| need_sys("blob_put"),
-            move |_, input| put(Arc::clone(&for_put), input),
+            with(realm, put),
         )
         .example(json!({"hash": hash, "size": 2, "offset": 0, "chunk_base64": "aGk=", "chunk_hash": hash})),
         Operation::query(
@@ -25,13 +24,13 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Shows how much of a blob this node has.",
             on_sys("blob_stat"),
             |_: &blob::StatInput| need_sys("blob_stat"),
-            move |_, input| stat(Arc::clone(&for_stat), input),
+            with(realm, stat),
         )
         .example(json!({"hash": "00".repeat(32)})),
     ]
 }
 
-async fn put(realm: Arc<Realm>, input: blob::PutInput) -> Result<blob::Progress> {
+async fn put(realm: Arc<Realm>, _: Context, input: blob::PutInput) -> Result<blob::Progress> {
     realm.core.check_disk()?;
     blocking(move || receive(realm.blobs(), &input)).await
 }
@@ -45,7 +44,7 @@ pub(crate) fn receive(blobs: &Blobs, input: &blob::PutInput) -> Result<blob::Pro
     progress(blobs.receive(&hash, input.size, chunk))
 }
 
-async fn stat(realm: Arc<Realm>, input: blob::StatInput) -> Result<blob::Progress> {
+async fn stat(realm: Arc<Realm>, _: Context, input: blob::StatInput) -> Result<blob::Progress> {
     let hash = text::hash("hash", &input.hash)?;
     blocking(move || progress(realm.blobs().stat(&hash))).await
 }

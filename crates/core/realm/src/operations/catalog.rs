@@ -3,7 +3,7 @@
 use super::{Nothing, blocking, need_sys, on_sys};
 use crate::{Realm, api, halt::internal};
 use althing_machine::capsules::holdings;
-use althing_operations::{Context, Operation};
+use althing_operations::{Context, Operation, with};
 use althing_protocol::{Error, Result, v1};
 use althing_state::View;
 use data_encoding::HEXLOWER;
@@ -13,21 +13,20 @@ use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let (for_list, for_show) = (Arc::clone(realm), Arc::clone(realm));
     vec![
         Operation::query(
             api::PROGRAM_LIST,
             "Lists the programs of the realm and their images.",
             on_sys("programs"),
             |_: &Nothing| need_sys("programs"),
-            move |context, _| list(Arc::clone(&for_list), context),
+            with(realm, list),
         ),
         Operation::query(
             api::PROGRAM_SHOW,
             "Shows a program: its images, its owner and, on request, the number of its keys.",
             on_sys("programs"),
             |_: &ShowInput| need_sys("programs"),
-            move |context, input| show(Arc::clone(&for_show), context, input),
+            with(realm, show),
         )
         .example(json!({"program": "counter"})),
     ]
@@ -149,7 +148,7 @@ fn program(view: &View, info: v1::ProgramInfo) -> Result<Program> {
     })
 }
 
-async fn list(realm: Arc<Realm>, context: Context) -> Result<Programs> {
+async fn list(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Programs> {
     let view = realm.view(context.read).await?;
     blocking(move || {
         let programs = realm.core.machine.programs(&view).map_err(internal)?;

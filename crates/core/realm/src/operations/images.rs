@@ -2,7 +2,7 @@
 
 use super::{blocking, need_sys, on_sys};
 use crate::{Realm, api, images::ImageStatus};
-use althing_operations::{Operation, text};
+use althing_operations::{Context, Operation, text, with};
 use althing_protocol::{Hash, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,7 +10,6 @@ use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let (for_prepare, for_status) = (Arc::clone(realm), Arc::clone(realm));
     let example = json!({"image": Hash([0xab; 32]).to_string()});
     vec![
         Operation::local_action(
@@ -18,7 +17,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Compiles an uploaded image on this node, in the background; returns at once.",
             on_sys("stage"),
             |_: &ImageInput| need_sys("stage"),
-            move |_, input| prepare(Arc::clone(&for_prepare), input),
+            with(realm, prepare),
         )
         .example(example.clone()),
         Operation::query(
@@ -26,7 +25,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Shows the state of an image on this node: absent, present, compiling, ready or refused.",
             on_sys("programs"),
             |_: &ImageInput| need_sys("programs"),
-            move |_, input| status(Arc::clone(&for_status), input),
+            with(realm, status),
         )
         .example(example),
     ]
@@ -40,12 +39,12 @@ pub struct ImageInput {
     pub image: String,
 }
 
-async fn prepare(realm: Arc<Realm>, input: ImageInput) -> Result<ImageStatus> {
+async fn prepare(realm: Arc<Realm>, _: Context, input: ImageInput) -> Result<ImageStatus> {
     let hash = text::hash("image", &input.image)?;
     blocking(move || realm.core.images.prepare(&hash)).await
 }
 
-async fn status(realm: Arc<Realm>, input: ImageInput) -> Result<ImageStatus> {
+async fn status(realm: Arc<Realm>, _: Context, input: ImageInput) -> Result<ImageStatus> {
     let hash = text::hash("image", &input.image)?;
     blocking(move || Ok(realm.core.images.status(&hash))).await
 }

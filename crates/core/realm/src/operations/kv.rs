@@ -8,7 +8,7 @@ use crate::{
     halt::internal,
 };
 use althing_machine::sys::decode_pair;
-use althing_operations::{Context, GrantNeeded, Need, Operation, text};
+use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
 use althing_protocol::{Error, Result, SYS, limits};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -16,14 +16,13 @@ use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let (for_get, for_list) = (Arc::clone(realm), Arc::clone(realm));
     vec![
         Operation::query(
             api::KV_GET,
             "Reads a key.",
             GrantNeeded::new(SYS, "get").at("key"),
             |input: &GetInput| Ok(Need::new(SYS, "get").at(input.bytes()?)),
-            move |context, input| get(Arc::clone(&for_get), context, input),
+            with(realm, get),
         )
         .example(json!({"key": "/notes/first"})),
         Operation::query(
@@ -31,7 +30,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Lists keys under a prefix, in order, a page at a time.",
             GrantNeeded::new(SYS, "list").at("prefix"),
             |input: &ListInput| Ok(Need::new(SYS, "list").at(input.prefix_bytes()?)),
-            move |context, input| list(Arc::clone(&for_list), context, input),
+            with(realm, list),
         )
         .example(json!({"prefix": "/notes/", "limit": 10})),
     ]

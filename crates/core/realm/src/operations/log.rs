@@ -4,7 +4,7 @@ use super::{Nothing, need_sys, on_sys, page_limit};
 use crate::{
     LogEntry, Realm, ShownEntry, ShownExplanation, Verified, api, show::is_upkeep, show_entry,
 };
-use althing_operations::Operation;
+use althing_operations::{Context, Operation, with};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -19,15 +19,13 @@ const WINDOW: u64 = 250;
 const LOOKED_MAX: u64 = 10_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let of = || Arc::clone(realm);
-    let (for_list, for_verify, for_explain) = (of(), of(), of());
     vec![
         Operation::query(
             api::LOG_LIST,
             "Lists entries of the log with their outcomes.",
             on_sys("log_read"),
             |_: &ListInput| need_sys("log_read"),
-            move |_, input| list(Arc::clone(&for_list), input),
+            with(realm, list),
         )
         .example(json!({"from": 1, "limit": 10})),
         Operation::query(
@@ -35,14 +33,14 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Recomputes the chains of the log, its signatures and the state hash, and compares.",
             on_sys("log_read"),
             |_: &Nothing| need_sys("log_read"),
-            move |_, _| verify(Arc::clone(&for_verify)),
+            with(realm, verify),
         ),
         Operation::query(
             api::LOG_EXPLAIN,
             "Runs an entry again on a copy of the state, and says what it did step by step.",
             on_sys("log_explain"),
             |_: &ExplainInput| need_sys("log_explain"),
-            move |_, input| explain(Arc::clone(&for_explain), input),
+            with(realm, explain),
         )
         .example(json!({"index": 42})),
     ]
@@ -78,7 +76,7 @@ pub struct Page<E = ShownEntry> {
     pub from: u64,
 }
 
-async fn list(realm: Arc<Realm>, input: ListInput) -> Result<Page> {
+async fn list(realm: Arc<Realm>, _: Context, input: ListInput) -> Result<Page> {
     let limit = page_limit(input.limit, 1_000)?;
     let first_kept = realm.first_kept()?;
     let last = *realm.applied().borrow();
@@ -131,7 +129,7 @@ async fn backwards(
     Ok((found, from))
 }
 
-async fn verify(realm: Arc<Realm>) -> Result<Verified> {
+async fn verify(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Verified> {
     realm.verify(|_, _| {}).await
 }
 
@@ -146,6 +144,6 @@ pub struct ExplainInput {
     pub snapshot: Option<String>,
 }
 
-async fn explain(realm: Arc<Realm>, input: ExplainInput) -> Result<ShownExplanation> {
+async fn explain(realm: Arc<Realm>, _: Context, input: ExplainInput) -> Result<ShownExplanation> {
     realm.explain(input.index, input.snapshot).await
 }

@@ -6,7 +6,7 @@ use crate::{
     cluster::{InLog, Live, LiveMember, SILENT_MS_MAX},
     halt::internal,
 };
-use althing_operations::{Context, Operation};
+use althing_operations::{Context, Operation, with};
 use althing_protocol::{Kind, PublicKey, Result, v1};
 use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
@@ -15,14 +15,13 @@ use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let (for_members, for_leader) = (Arc::clone(realm), Arc::clone(realm));
     vec![
         Operation::query(
             api::MEMBER_LIST,
             "Lists the members of the realm, how they are, and the invitations that are open.",
             on_sys("members"),
             |_: &ListInput| need_sys("members"),
-            move |context, input| list(Arc::clone(&for_members), context, input),
+            with(realm, list),
         )
         .example(json!({})),
         Operation::local_action(
@@ -30,7 +29,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Has the member that leads hand over to another voter.",
             on_sys("transfer_leader"),
             |_: &TransferInput| need_sys("transfer_leader"),
-            move |_, input| transfer(Arc::clone(&for_leader), input),
+            with(realm, transfer),
         )
         .example(json!({})),
     ]
@@ -212,7 +211,7 @@ pub(super) async fn view(realm: &Realm, read: Freshness) -> Result<(View, Option
     }
 }
 
-async fn transfer(realm: Arc<Realm>, input: TransferInput) -> Result<Transferred> {
+async fn transfer(realm: Arc<Realm>, _: Context, input: TransferInput) -> Result<Transferred> {
     let leader = realm.transfer_leader(input.to).await?;
     blocking(move || {
         let members = realm.members()?;

@@ -2,7 +2,7 @@
 
 use super::{actors, blocking, catalog, need_sys, on_sys, page_limit};
 use crate::{LoggedLine, Realm, api, halt::internal};
-use althing_operations::{Context, GrantNeeded, Need, Operation, text};
+use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
 use althing_protocol::{
     Error, Hash, Result,
     v1::{ImageInfo, image_info::Kind},
@@ -14,15 +14,13 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let for_describe = Arc::clone(realm);
-    let (for_query, for_logs) = (Arc::clone(realm), Arc::clone(realm));
     vec![
         Operation::query(
             api::PROGRAM_DESCRIBE,
             "Describes what a program takes: calls and queries of a contract, or messages of actors.",
             on_sys("programs"),
             |_: &DescribeInput| need_sys("programs"),
-            move |context, input| describe(Arc::clone(&for_describe), context, input),
+            with(realm, describe),
         )
         .example(json!({"program": "counter"})),
         Operation::query(
@@ -30,7 +28,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Runs a query of a program, which changes nothing.",
             GrantNeeded::new("{program}", "{method}"),
             |input: &QueryInput| Ok(Need::new(&input.program, &input.method)),
-            move |context, input| query(Arc::clone(&for_query), context, input),
+            with(realm, query),
         )
         .example(json!({"program": "counter", "method": "value", "args": {}})),
         Operation::query(
@@ -38,7 +36,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Reads what a program logged on this node since it started.",
             GrantNeeded::new("{program}", "logs"),
             |input: &LogsInput| Ok(Need::new(&input.program, "logs")),
-            move |_, input| logs(Arc::clone(&for_logs), input),
+            with(realm, logs),
         )
         .example(json!({"program": "counter"})),
     ]
@@ -178,7 +176,7 @@ pub struct Lines {
     pub lines: Vec<LoggedLine>,
 }
 
-async fn logs(realm: Arc<Realm>, input: LogsInput) -> Result<Lines> {
+async fn logs(realm: Arc<Realm>, _: Context, input: LogsInput) -> Result<Lines> {
     let limit = page_limit(input.limit, 1_000)?;
     Ok(Lines { lines: realm.core.logs.read(&input.program, input.after, limit) })
 }

@@ -1,11 +1,12 @@
 //! `query:actor.history.v1` and `query:actor.replay.v1`.
 
-use super::{PAGE_MAX, need, on_actor, outcome, page_limit, read};
+use super::{PAGE_MAX, need, on_actor, outcome, page_limit, reading};
 use crate::{Realm, api};
 use althing_machine::Machine;
 use althing_operations::{
     Context, Operation,
     actor::{ShownStep, canonical, json as json_of},
+    with,
 };
 use althing_protocol::{Result, limits};
 use althing_state::{Order, View};
@@ -15,18 +16,25 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-pub(super) fn history_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
-    Operation::query(
-        api::ACTOR_HISTORY,
-        "Lists the steps of an actor, a page at a time.",
-        on_actor("history"),
-        |input: &HistoryInput| need("history", &input.actor),
-        move |context, input| {
-            read(Arc::clone(&realm), context, move |machine, view| history(machine, view, &input))
-        },
-    )
-    .example(json!({"actor": "bank/alice", "after": 100}))
+pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            api::ACTOR_HISTORY,
+            "Lists the steps of an actor, a page at a time.",
+            on_actor("history"),
+            |input: &HistoryInput| need("history", &input.actor),
+            reading(realm, history),
+        )
+        .example(json!({"actor": "bank/alice", "after": 100})),
+        Operation::query(
+            api::ACTOR_REPLAY,
+            "Runs steps of an actor's history again, a page at a time, and compares every hash.",
+            on_actor("replay"),
+            |input: &ReplayInput| need("replay", &input.actor),
+            with(realm, replay),
+        )
+        .example(json!({"actor": "bank/alice"})),
+    ]
 }
 
 /// A page of a history.
@@ -59,7 +67,7 @@ pub struct HistoryPage {
     pub index: u64,
 }
 
-fn history(machine: &Machine, view: &View, input: &HistoryInput) -> Result<HistoryPage> {
+fn history(machine: &Machine, view: &View, input: HistoryInput) -> Result<HistoryPage> {
     let limit = page_limit(input.limit, PAGE_MAX)?;
     let info = machine.actor(view, &input.actor).map_err(outcome)?;
     let order = if input.descending { Order::Descending } else { Order::Ascending };
@@ -72,18 +80,6 @@ fn history(machine: &Machine, view: &View, input: &HistoryInput) -> Result<Histo
         chain: HEXLOWER.encode(&info.chain),
         index: view.applied().index,
     })
-}
-
-pub(super) fn replay_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
-    Operation::query(
-        api::ACTOR_REPLAY,
-        "Runs steps of an actor's history again, a page at a time, and compares every hash.",
-        on_actor("replay"),
-        |input: &ReplayInput| need("replay", &input.actor),
-        move |context, input| replay(Arc::clone(&realm), context, input),
-    )
-    .example(json!({"actor": "bank/alice"}))
 }
 
 /// Steps to run again.

@@ -10,27 +10,19 @@ pub(super) use programs::description;
 use super::{blocking, page_limit};
 use crate::{Realm, access::ReadCheck, halt::internal};
 use althing_machine::{Fault, Machine};
-use althing_operations::{Context, GrantNeeded, Need, Operation};
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_protocol::{ACTOR, ActorId, Error, Result};
 use althing_state::View;
+use futures::future::BoxFuture;
 use std::sync::Arc;
 
 /// Items of one page.
 const PAGE_MAX: usize = 1_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    vec![
-        states::state_query(realm),
-        states::list_query(realm),
-        history::history_query(realm),
-        history::replay_query(realm),
-        waiting::letters_query(realm),
-        waiting::timers_query(realm),
-        waiting::subscriptions_query(realm),
-        programs::upgrade_query(realm),
-        programs::describe_query(realm),
-        programs::logs_query(realm),
-    ]
+    let files =
+        [states::operations, history::operations, waiting::operations, programs::operations];
+    files.into_iter().flat_map(|operations| operations(realm)).collect()
 }
 
 fn on_actor(method: &str) -> GrantNeeded {
@@ -49,24 +41,26 @@ pub(super) fn outcome(fault: Fault) -> Error {
     }
 }
 
-/// Reads a view as fresh as the caller wants it, off the reactor.
-async fn read<T: Send + 'static>(
-    realm: Arc<Realm>,
-    context: Context,
-    read: impl FnOnce(&Machine, &View) -> Result<T> + Send + 'static,
-) -> Result<T> {
-    let view = realm.view(context.read).await?;
-    blocking(move || read(&realm.core.machine, &view)).await
+/// Gives `read` a view as fresh as the caller wants it, off the reactor.
+fn reading<I: Send + 'static, O: Send + 'static>(
+    realm: &Arc<Realm>,
+    read: fn(&Machine, &View, I) -> Result<O>,
+) -> impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + use<I, O> {
+    with(realm, move |realm, context: Context, input: I| async move {
+        let view = realm.view(context.read).await?;
+        blocking(move || read(&realm.core.machine, &view, input)).await
+    })
 }
 
-/// As [`read`], for a list whose items each take `method` at their actor.
-async fn read_list<T: Send + 'static>(
-    realm: Arc<Realm>,
-    context: Context,
-    method: &str,
-    read: impl FnOnce(&Machine, &View, &ReadCheck) -> Result<T> + Send + 'static,
-) -> Result<T> {
-    let view = realm.view(context.read).await?;
-    let check = ReadCheck::of(&realm, &context, Need::new(ACTOR, method))?;
-    blocking(move || read(&realm.core.machine, &view, &check)).await
+/// As [`reading`], for a list whose items each take `method` at their actor.
+fn listing<I: Send + 'static, O: Send + 'static>(
+    realm: &Arc<Realm>,
+    method: &'static str,
+    read: fn(&Machine, &View, &ReadCheck, I) -> Result<O>,
+) -> impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + use<I, O> {
+    with(realm, move |realm, context: Context, input: I| async move {
+        let view = realm.view(context.read).await?;
+        let check = ReadCheck::of(&realm, &context, Need::new(ACTOR, method))?;
+        blocking(move || read(&realm.core.machine, &view, &check, input)).await
+    })
 }

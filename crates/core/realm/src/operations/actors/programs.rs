@@ -3,12 +3,14 @@
 
 use super::{
     super::{catalog, need_sys, on_sys},
-    PAGE_MAX, blocking, internal, need, on_actor, outcome, page_limit, read,
+    PAGE_MAX, blocking, internal, need, on_actor, outcome, page_limit, reading,
 };
 use crate::{Realm, api, operations::programs::Lines};
+use althing_machine::Machine;
 use althing_operations::{
     Context, GrantNeeded, Need, Operation,
     actor::{ShownUpgrade, json as json_of},
+    with,
 };
 use althing_protocol::{ProgramId, Result};
 use althing_state::View;
@@ -17,23 +19,34 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-pub(super) fn upgrade_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
+pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
+    vec![
     Operation::query(
         api::ACTOR_UPGRADE,
         "Shows how many actors a program has, and how far their upgrade is.",
         on_sys("programs"),
         |_: &ProgramInput| need_sys("programs"),
-        move |context, input| {
-            read(Arc::clone(&realm), context, move |machine, view| {
-                let info = machine.program(view, &input.program).map_err(internal)?;
-                info.ok_or_else(|| catalog::unknown(&input.program))?;
-                let program = machine.actor_program(view, &input.program).map_err(internal)?;
-                Ok(UpgradeOutput { upgrade: program.into(), index: view.applied().index })
-            })
-        },
+        reading(realm, upgrade),
     )
-    .example(json!({"program": "ledger"}))
+    .example(json!({"program": "ledger"})),
+    Operation::query(
+        api::ACTOR_DESCRIBE,
+        "Describes the messages and states of a program's actors, as the active version defines them.",
+        GrantNeeded::new("{program}", "describe"),
+        |input: &ProgramInput| {
+            Ok(Need::new(ProgramId::new(input.program.as_str())?.as_str(), "describe"))
+        },
+        with(realm, describe),
+    )
+    .example(json!({"program": "ledger"})),
+    Operation::query(
+        api::ACTOR_LOGS,
+        "Reads what an actor logged on this node, as far as the node keeps the lines of its program.",
+        on_actor("logs"),
+        |input: &LogsInput| need("logs", &input.actor),
+        with(realm, logs),
+    )
+    .example(json!({"actor": "bank/alice"}))]
 }
 
 /// Names a program.
@@ -54,18 +67,11 @@ pub struct UpgradeOutput {
     pub index: u64,
 }
 
-pub(super) fn describe_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
-    Operation::query(
-        api::ACTOR_DESCRIBE,
-        "Describes the messages and states of a program's actors, as the active version defines them.",
-        GrantNeeded::new("{program}", "describe"),
-        |input: &ProgramInput| {
-            Ok(Need::new(ProgramId::new(input.program.as_str())?.as_str(), "describe"))
-        },
-        move |context, input| describe(Arc::clone(&realm), context, input),
-    )
-    .example(json!({"program": "ledger"}))
+fn upgrade(machine: &Machine, view: &View, input: ProgramInput) -> Result<UpgradeOutput> {
+    let info = machine.program(view, &input.program).map_err(internal)?;
+    info.ok_or_else(|| catalog::unknown(&input.program))?;
+    let program = machine.actor_program(view, &input.program).map_err(internal)?;
+    Ok(UpgradeOutput { upgrade: program.into(), index: view.applied().index })
 }
 
 /// The description that a program gives of itself.
@@ -98,18 +104,6 @@ pub(in crate::operations) async fn description(
         Ok(described.map_err(outcome)?.map(|text| json_of(&text).unwrap_or_default()))
     };
     core.queries.run(run).await
-}
-
-pub(super) fn logs_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
-    Operation::query(
-        api::ACTOR_LOGS,
-        "Reads what an actor logged on this node, as far as the node keeps the lines of its program.",
-        on_actor("logs"),
-        |input: &LogsInput| need("logs", &input.actor),
-        move |context, input| logs(Arc::clone(&realm), context, input),
-    )
-    .example(json!({"actor": "bank/alice"}))
 }
 
 /// Lines of an actor's log.

@@ -1,6 +1,6 @@
 //! `query:actor.state.v1` and `query:actor.list.v1`.
 
-use super::{PAGE_MAX, need, on_actor, outcome, page_limit, read, read_list};
+use super::{PAGE_MAX, listing, need, on_actor, outcome, page_limit, reading};
 use crate::{
     Realm,
     access::{ReadCheck, Visible},
@@ -19,18 +19,28 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-pub(super) fn state_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
-    Operation::query(
-        api::ACTOR_STATE,
-        "Reads the current state of an actor, or the state after one of its steps.",
-        on_actor("state"),
-        |input: &StateInput| need("state", &input.actor),
-        move |context, input| {
-            read(Arc::clone(&realm), context, move |machine, view| state(machine, view, &input))
-        },
-    )
-    .example(json!({"actor": "bank/alice"}))
+pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            api::ACTOR_STATE,
+            "Reads the current state of an actor, or the state after one of its steps.",
+            on_actor("state"),
+            |input: &StateInput| need("state", &input.actor),
+            reading(realm, state),
+        )
+        .example(json!({"actor": "bank/alice"})),
+        Operation::query(
+            api::ACTOR_LIST,
+            "Lists actors by id, a page at a time.",
+            GrantNeeded::new(ACTOR, "list").at("under"),
+            |input: &ListInput| match &input.under {
+                Some(under) => need("list", under),
+                None => Ok(Need::new(ACTOR, "list")),
+            },
+            listing(realm, "list", list),
+        )
+        .example(json!({"program": "ledger", "limit": 10})),
+    ]
 }
 
 /// An actor, and the step whose state to read.
@@ -63,7 +73,7 @@ pub struct StateOutput {
     pub index: u64,
 }
 
-fn state(machine: &Machine, view: &View, input: &StateInput) -> Result<StateOutput> {
+fn state(machine: &Machine, view: &View, input: StateInput) -> Result<StateOutput> {
     let found = machine.actor_state(view, &input.actor, input.step).map_err(outcome)?;
     let (state, replay_from) = match found.state {
         Ok(state) => (Some(json_of(&state).unwrap_or_default()), None),
@@ -77,25 +87,6 @@ fn state(machine: &Machine, view: &View, input: &StateInput) -> Result<StateOutp
         hash: HEXLOWER.encode(&found.hash),
         index: view.applied().index,
     })
-}
-
-pub(super) fn list_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
-    Operation::query(
-        api::ACTOR_LIST,
-        "Lists actors by id, a page at a time.",
-        GrantNeeded::new(ACTOR, "list").at("under"),
-        |input: &ListInput| match &input.under {
-            Some(under) => need("list", under),
-            None => Ok(Need::new(ACTOR, "list")),
-        },
-        move |context, input| {
-            read_list(Arc::clone(&realm), context, "list", move |machine, view, check| {
-                list(machine, view, check, input)
-            })
-        },
-    )
-    .example(json!({"program": "ledger", "limit": 10}))
 }
 
 /// A page of actors.

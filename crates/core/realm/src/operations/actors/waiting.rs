@@ -1,7 +1,7 @@
 //! Dead letters, timers and subscriptions: `query:actor.letters.v1`, `query:actor.timers.v1`,
 //! `query:actor.subscriptions.v1`.
 
-use super::{PAGE_MAX, internal, need, on_actor, outcome, page_limit, read, read_list};
+use super::{PAGE_MAX, internal, listing, need, on_actor, outcome, page_limit, reading};
 use crate::{
     Realm,
     access::{ReadCheck, Visible},
@@ -20,23 +20,36 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-pub(super) fn letters_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
-    Operation::query(
-        api::ACTOR_LETTERS,
-        "Lists messages that could not be delivered, and why.",
-        on_actor("letters"),
-        |input: &LettersInput| match &input.actor {
-            Some(actor) => need("letters", actor),
-            None => Ok(Need::new(ACTOR, "letters")),
-        },
-        move |context, input| {
-            read_list(Arc::clone(&realm), context, "letters", move |machine, view, check| {
-                letters(machine, view, check, &input)
-            })
-        },
-    )
-    .example(json!({"actor": "bank/alice"}))
+pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            api::ACTOR_LETTERS,
+            "Lists messages that could not be delivered, and why.",
+            on_actor("letters"),
+            |input: &LettersInput| match &input.actor {
+                Some(actor) => need("letters", actor),
+                None => Ok(Need::new(ACTOR, "letters")),
+            },
+            listing(realm, "letters", letters),
+        )
+        .example(json!({"actor": "bank/alice"})),
+        Operation::query(
+            api::ACTOR_TIMERS,
+            "Lists the timers of an actor, by name.",
+            on_actor("timers"),
+            |input: &TimersInput| need("timers", &input.actor),
+            reading(realm, timers),
+        )
+        .example(json!({"actor": "home/heating"})),
+        Operation::query(
+            api::ACTOR_SUBSCRIPTIONS,
+            "Lists the subscriptions of an actor.",
+            on_actor("subscriptions"),
+            |input: &SubscriptionsInput| need("subscriptions", &input.actor),
+            reading(realm, subscriptions),
+        )
+        .example(json!({"actor": "home/heating"})),
+    ]
 }
 
 /// A page of dead letters.
@@ -68,27 +81,13 @@ fn letters(
     machine: &Machine,
     view: &View,
     check: &ReadCheck,
-    input: &LettersInput,
+    input: LettersInput,
 ) -> Result<Letters> {
     let limit = page_limit(input.limit, PAGE_MAX)?;
     let page = machine.actor_letters(view, input.actor.as_deref(), input.after, limit);
     let page = page.map_err(internal)?;
     let letters = check.filter(page.letters, |letter| letter.actor.clone()).map(ShownLetter::from);
     Ok(Letters { letters, next: page.next, index: view.applied().index })
-}
-
-pub(super) fn timers_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
-    Operation::query(
-        api::ACTOR_TIMERS,
-        "Lists the timers of an actor, by name.",
-        on_actor("timers"),
-        |input: &TimersInput| need("timers", &input.actor),
-        move |context, input| {
-            read(Arc::clone(&realm), context, move |machine, view| timers(machine, view, &input))
-        },
-    )
-    .example(json!({"actor": "home/heating"}))
 }
 
 /// A page of an actor's timers.
@@ -114,29 +113,13 @@ pub struct Timers {
     pub index: u64,
 }
 
-fn timers(machine: &Machine, view: &View, input: &TimersInput) -> Result<Timers> {
+fn timers(machine: &Machine, view: &View, input: TimersInput) -> Result<Timers> {
     let limit = page_limit(input.limit, PAGE_MAX)?;
     machine.actor(view, &input.actor).map_err(outcome)?;
     let page = machine.actor_timers(view, &input.actor, input.after.as_deref(), limit);
     let page = page.map_err(internal)?;
     let timers = page.items.into_iter().map(ShownTimer::from).collect();
     Ok(Timers { timers, more: page.more, index: view.applied().index })
-}
-
-pub(super) fn subscriptions_query(realm: &Arc<Realm>) -> Operation {
-    let realm = Arc::clone(realm);
-    Operation::query(
-        api::ACTOR_SUBSCRIPTIONS,
-        "Lists the subscriptions of an actor.",
-        on_actor("subscriptions"),
-        |input: &SubscriptionsInput| need("subscriptions", &input.actor),
-        move |context, input| {
-            let read_page =
-                move |machine: &Machine, view: &View| subscriptions(machine, view, input);
-            read(Arc::clone(&realm), context, read_page)
-        },
-    )
-    .example(json!({"actor": "home/heating"}))
 }
 
 /// A page of an actor's subscriptions.

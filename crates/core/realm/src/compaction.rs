@@ -4,7 +4,7 @@
 //! start there. Checkpoints are such entries. They lie far apart, so a node whose log grows keeps the
 //! chains of some states that it flushed as well.
 
-use crate::{halt::internal, realm::Core, replica::RealmLog};
+use crate::{blocking_with, halt::internal, realm::Core, replica::RealmLog};
 use althing_operations::task::spawn_blocking;
 use althing_protocol::Result;
 use std::sync::{Arc, atomic::Ordering};
@@ -55,9 +55,8 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
         // The entries over the limit are not yet in the state on disk.
         core.flush_soon.store(true, Ordering::Relaxed);
     }
-    let (noting, newest_part) = (Arc::clone(core), log.first_within(bytes_keep / NOTES)?);
-    let look = move || noting.note_state(newest_part);
-    let known = spawn_blocking(look).await.map_err(internal)??;
+    let newest_part = log.first_within(bytes_keep / NOTES)?;
+    let known = blocking_with(core, move |core| core.note_state(newest_part)).await?;
     let first = log.first_kept()?;
     let Some(cut) = keep.cut(&known).filter(|cut| *cut > first) else { return Ok(()) };
     let first_kept = log.compact(cut).await?;
@@ -65,9 +64,8 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
         return Ok(());
     }
     core.store.prune_results(first_kept);
-    let pruned = Arc::clone(core);
-    let prune = move || pruned.store.checkpoints_prune(first_kept.saturating_sub(1));
-    spawn_blocking(prune).await.map_err(internal)?.map_err(internal)?;
+    let cut = first_kept.saturating_sub(1);
+    blocking_with(core, move |core| core.store.checkpoints_prune(cut).map_err(internal)).await?;
     tracing::info!(first_kept, "the log was compacted");
     Ok(())
 }

@@ -1,7 +1,6 @@
 //! The report that a node saves when it differs from a signed checkpoint.
 
-use crate::{Realm, fingerprint::Difference};
-use althing_operations::task::spawn_blocking;
+use crate::{Realm, blocking, fingerprint::Difference};
 use althing_protocol::{CheckpointValues, Error, PublicKey, Result};
 use althing_state::Fingerprint;
 use schemars::JsonSchema;
@@ -239,7 +238,7 @@ impl Realm {
         };
         let found = found.beginning(difference, peer, explanation);
         let kept = found.clone();
-        spawn_blocking(move || kept.keep(&dir)).await.map_err(crate::halt::internal)??;
+        blocking(move || kept.keep(&dir)).await?;
         Ok(found)
     }
 }

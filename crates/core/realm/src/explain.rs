@@ -8,6 +8,7 @@ use crate::{
     LogEntry, Realm,
     halt::internal,
     show::{ShownExplanation, show_explanation},
+    tasks::spawn_thread,
 };
 use althing_blobs::Blobs;
 use althing_machine::{Applied as Ran, EntryAt, Granted, Halt, Images, Machine, genesis_writes};
@@ -114,11 +115,7 @@ impl Realm {
             // The caller may have gone.
             let _ = done.send(told);
         };
-        std::thread::Builder::new()
-            .name("althing-explain".into())
-            .stack_size(THREAD_STACK_BYTES)
-            .spawn(explain)
-            .map_err(|error| Error::unavailable(format!("thread althing-explain: {error}")))?;
+        spawn_thread("althing-explain", THREAD_STACK_BYTES, explain)?;
         outcome.await.map_err(internal)?
     }
 

@@ -1,7 +1,10 @@
 //! Programs as the node itself uses them: for mounts, and for placement. No grant is checked. All functions block.
 
-use crate::{Realm, halt::internal, realm::Core};
-use althing_machine::Fault;
+use crate::{
+    Realm,
+    halt::{internal, outcome},
+    realm::Core,
+};
 use althing_protocol::{Hash, PublicKey, Result, v1};
 use althing_sandbox::{Deadline, Image};
 use althing_state::View;
@@ -62,10 +65,7 @@ impl Core {
         deadline: Deadline,
     ) -> Result<(Vec<u8>, u64)> {
         let asked = self.machine.query(view, caller, program, method, args, deadline);
-        let (output, fuel, lines) = asked.map_err(|fault| match fault {
-            Fault::Outcome(error) => error,
-            Fault::Halt(halt) => internal(halt),
-        })?;
+        let (output, fuel, lines) = asked.map_err(outcome)?;
         self.logs.extend(lines);
         Ok((output, fuel))
     }

@@ -1,11 +1,12 @@
 //! Why a realm stopped, if it did.
 
+use althing_machine::Fault;
 use althing_protocol::{Error, Result};
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 
 /// The reason for the stop. Set once, by the first thread or task that cannot go on.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Stop(Arc<OnceLock<String>>);
+#[derive(Debug, Default)]
+pub(crate) struct Stop(OnceLock<String>);
 
 impl Stop {
     /// Stops the realm. The first reason stays: all others are consequences.
@@ -42,4 +43,12 @@ pub(crate) fn stopped(reason: &str) -> Error {
 /// Reports a failure of this node to the caller as `internal`.
 pub(crate) fn internal(error: impl std::fmt::Display) -> Error {
     Error::internal(error.to_string())
+}
+
+/// Passes a refusal on to the caller, and reports a failure of this node as `internal`.
+pub(crate) fn outcome(fault: Fault) -> Error {
+    match fault {
+        Fault::Outcome(error) => error,
+        Fault::Halt(halt) => internal(halt),
+    }
 }

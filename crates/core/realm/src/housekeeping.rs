@@ -1,11 +1,11 @@
 //! Keeps a realm within its bounds: the queue, the disk, the length of the log.
 
 use crate::{
-    Opening, compaction::compact, halt::internal, realm::Core, replica::RealmLog, transfer,
+    Opening, blocking, compaction::compact, halt::internal, realm::Core, replica::RealmLog,
+    tasks::every, transfer,
 };
 use althing_blobs::Blobs;
 use althing_machine::Machine;
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, Result};
 use althing_state::View;
 use std::{
@@ -13,10 +13,7 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore},
-    time::{MissedTickBehavior, interval},
-};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// How often the disk and the length of the log are looked at.
 const TICK: Duration = Duration::from_secs(1);
@@ -68,8 +65,7 @@ pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {
     if let Err(error) = crate::compaction::note_new_beginning(&core, &log).await {
         tracing::warn!(%error, "until the log is cut again, `althing log verify` cannot begin");
     }
-    let mut ticks = interval(TICK);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut ticks = every(TICK);
     let mut files_looked_at = Instant::now();
     loop {
         ticks.tick().await;
@@ -113,7 +109,7 @@ async fn remove_files(core: Arc<Core>, first_kept: u64) -> Result<()> {
         }
         discarded
     };
-    spawn_blocking(remove).await.map_err(internal)?
+    blocking(remove).await
 }
 
 /// The images that programs of `view` run, have staged, or keep to be rolled back to.

@@ -12,6 +12,7 @@ mod kept;
 pub(crate) use fetch::Lane;
 pub(crate) use kept::KeptImages;
 
+use crate::tasks::spawn_thread;
 use althing_blobs::{Blobs, Owner};
 use althing_machine::{Halt, Images};
 use althing_protocol::{Error, Hash, Result};
@@ -105,9 +106,7 @@ impl NodeImages {
     /// A realm that ends does not wait for the thread: its work is on disk then, or is done again.
     fn spawn(self: &Arc<Self>, name: &str, stack_bytes: usize, run: fn(&Self)) -> Result<()> {
         let images = Arc::clone(self);
-        let thread = thread::Builder::new().name(name.into()).stack_size(stack_bytes);
-        let spawned = thread.spawn(move || run(&images));
-        spawned.map(drop).map_err(|error| Error::unavailable(format!("thread {name}: {error}")))
+        spawn_thread(name, stack_bytes, move || run(&images)).map(drop)
     }
 
     /// Sets the source of missing images.

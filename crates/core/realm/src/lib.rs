@@ -58,6 +58,7 @@ mod snapshot;
 mod start;
 mod status;
 mod supply;
+mod tasks;
 #[cfg(test)]
 mod testing;
 pub mod transfer;
@@ -79,9 +80,7 @@ pub use examine::{AtRest, Examined};
 pub use log_clock::{CLOCK_US_MIN, Lead};
 pub use logs::LoggedLine;
 pub use observe::{FetchImage, FetchResults, Guide};
-pub use operations::{
-    InviteShown, JobTroubles, MemberList, MemberNow, MemberShown, blocking, blocking_with,
-};
+pub use operations::{InviteShown, JobTroubles, MemberList, MemberNow, MemberShown};
 pub use options::{Elsewhere, Founding, Options};
 pub use reads::{Freshness, LogEntry};
 pub use realm::{Opening, Realm};
@@ -95,5 +94,6 @@ pub use show::{
 pub use snapshot::{Owner, Restoration, RestoredSnapshot};
 pub use status::{Actors, Guests, Status};
 pub use supply::{Fellows, Patience, Supply};
+pub use tasks::{blocking, blocking_with};
 pub use uploads::Uploads;
 pub use verify::{Verified, VerifyRange};

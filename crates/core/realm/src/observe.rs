@@ -5,7 +5,7 @@
 //! that the voters sign.
 
 use crate::{
-    Opening, Options, Realm, cluster,
+    Opening, Options, Realm, blocking, cluster,
     halt::internal,
     light::Light,
     realm::Core,
@@ -13,7 +13,6 @@ use crate::{
 };
 use althing_blobs::Chunk;
 use althing_log::{Body, Id, Record, SnapshotFile};
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{
     CheckpointValues, Error, Hash, Head, PublicKey, RealmId, Result, realm_id, v1,
 };
@@ -102,7 +101,7 @@ impl Realm {
             }
             Ok(decided)
         };
-        spawn_blocking(attach).await.map_err(internal)?
+        blocking(attach).await
     }
 
     /// The entry that an observer wants next.

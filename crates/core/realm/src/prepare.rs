@@ -2,9 +2,8 @@
 //!
 //! Native programs name their [`Prerequisite`]s. This module meets them, and knows no program or method.
 
-use crate::{halt::internal, realm::Core};
+use crate::{blocking_with, halt::internal, realm::Core};
 use althing_machine::Prerequisite;
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Batch, Error, Hash, Kind, Result, v1};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -58,13 +57,13 @@ impl Core {
             Err(error) if error.kind != Kind::NotFound => return Err(error),
             _ => {}
         }
-        let (core, hash) = (Arc::clone(self), *hash);
-        let check = move || {
+        let hash = *hash;
+        let check = move |core: &Core| {
             // Resets the blob's age, so that housekeeping keeps it until long after the entry is applied.
             core.blobs.touch(&hash).map_err(Error::from)?;
             core.images.here(&hash)
         };
-        let image = spawn_blocking(check).await.map_err(internal)??;
+        let image = blocking_with(self, check).await?;
         let view = self.store.view();
         if image.semantics_min() <= view.semantics().map_err(internal)? {
             return Ok(());

@@ -1,7 +1,7 @@
 //! Runs the queries of guests on dedicated threads with enough stack for nested guests. The threads never outnumber the
 //! instances for queries, and have a low priority. So a write never waits for a query.
 
-use crate::halt::internal;
+use crate::{halt::internal, tasks::spawn_thread};
 use althing_protocol::{Error, Result};
 use althing_sandbox::{Deadline, limits::THREAD_STACK_BYTES};
 use std::{
@@ -57,13 +57,10 @@ impl Queries {
     /// When the system has no threads.
     pub(crate) fn start(&self) -> Result<Vec<JoinHandle<()>>> {
         let start = |number| {
-            let name = format!("althing-query-{number}");
             let shared = Arc::clone(&self.shared);
-            thread::Builder::new()
-                .name(name.clone())
-                .stack_size(THREAD_STACK_BYTES)
-                .spawn(move || shared.work())
-                .map_err(|error| Error::unavailable(format!("thread {name}: {error}")))
+            spawn_thread(&format!("althing-query-{number}"), THREAD_STACK_BYTES, move || {
+                shared.work()
+            })
         };
         (0..self.threads).map(start).collect()
     }

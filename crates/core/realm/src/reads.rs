@@ -1,8 +1,7 @@
 //! Reading: views, and the log with its results.
 
-use crate::{Realm, halt::internal, realm::Core};
+use crate::{Realm, blocking, halt::internal, realm::Core};
 use althing_machine::GrantTable;
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Need, PublicKey, Result, v1};
 use althing_state::View;
 use bytes::Bytes;
@@ -119,7 +118,7 @@ impl Realm {
             }
             Ok(entries)
         };
-        spawn_blocking(attach).await.map_err(internal)?
+        blocking(attach).await
     }
 
     /// The last entries of `range`: at most `window` of them, and only as many as fit into `bytes_max`. If they do

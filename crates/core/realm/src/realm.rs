@@ -4,6 +4,7 @@ use crate::{
     FetchResults, Founding, Options,
     access::JoinCache,
     authors::Authors,
+    blocking,
     cluster::Cluster,
     disk::Disk,
     door::{self, Arrival, Origin},
@@ -138,8 +139,7 @@ impl Opening {
     /// # Errors
     /// When a file is missing, locked, damaged, or of a newer version.
     pub async fn begin(options: Options) -> Result<Self> {
-        let opened = spawn_blocking(move || Parts::open(options)).await;
-        Ok(Self(opened.map_err(internal)??))
+        blocking(move || Parts::open(options)).await.map(Self)
     }
 
     /// Takes images while the realm opens.

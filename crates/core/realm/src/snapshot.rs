@@ -1,14 +1,13 @@
 //! Snapshots in files: saved from a running realm, restored into an empty directory.
 
 use crate::{
-    Options, Realm, cluster,
+    Options, Realm, blocking, blocking_with, cluster,
     halt::internal,
     realm::{Core, state_path},
     recover::{self, FormerMember, Recovered},
 };
 use althing_blobs::Blobs;
 use althing_machine::{Heir, adoption_writes, capsules::held_in_row, sys::decode_pair};
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result, SYS, realm_id};
 use althing_state::{View, snapshot};
 use schemars::JsonSchema;
@@ -53,13 +52,12 @@ impl Realm {
     /// `conflict` when the file exists; the errors of the disk.
     pub async fn save_snapshot(&self, path: &Path) -> Result<RestoredSnapshot> {
         let path = path.to_owned();
-        let core = Arc::clone(&self.core);
-        let save = move || {
+        let save = move |core: &Core| {
             let _saving = core.saving.read();
             let held = core.flusher.hold(&core.store);
             save(held.view(), &path, |temp| temp.persist_noclobber(&path))
         };
-        spawn_blocking(save).await.map_err(internal)?
+        blocking_with(&self.core, save).await
     }
 
     /// Makes a realm of one node from a snapshot, in an empty directory: the state as it was, and
@@ -78,8 +76,7 @@ impl Realm {
         owner: Option<Owner>,
     ) -> Result<Restoration> {
         let (file, replaced) = (file.to_owned(), replaced.map(Path::to_owned));
-        let restore = move || restore_state(&options, &file, replaced.as_deref(), owner);
-        spawn_blocking(restore).await.map_err(internal)?
+        blocking(move || restore_state(&options, &file, replaced.as_deref(), owner)).await
     }
 
     /// Blocks until the snapshots that are being saved have their files.
@@ -117,8 +114,7 @@ impl Realm {
 impl Core {
     /// Saves the snapshot `before-semantics-N`. It replaces the file of a switch that was cut short.
     pub(crate) async fn save_before_switch(self: &Arc<Self>, to: u32) -> Result<()> {
-        let core = Arc::clone(self);
-        let save = move || {
+        let save = move |core: &Core| {
             let _saving = core.saving.read();
             let held = core.flusher.hold(&core.store);
             // If another switch came first, its snapshot is the only way back.
@@ -131,7 +127,7 @@ impl Core {
             made.map_err(|error| unsaved(&path, &error))?;
             save(held.view(), &path, |temp| temp.persist(&path)).map(drop)
         };
-        spawn_blocking(save).await.map_err(internal)?
+        blocking_with(self, save).await
     }
 }
 

@@ -22,6 +22,7 @@ use crate::{
     snapshot,
     status::Counters,
     supply::NodeContents,
+    tasks::spawn_thread,
     transfer::Outbox,
     verifier::{self, Verified},
 };
@@ -42,7 +43,7 @@ use std::{
         Arc, Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
-    thread::{self, JoinHandle},
+    thread::JoinHandle,
     time::Duration,
 };
 use tokio::sync::{Semaphore, mpsc, watch};
@@ -292,16 +293,14 @@ pub(crate) fn spawn(
     run: impl FnOnce(&Core) + Send + 'static,
 ) -> Result<JoinHandle<()>> {
     let core = Arc::clone(core);
-    let thread = thread::Builder::new().name(name.to_owned()).stack_size(stack_bytes);
-    let stop = core.stop.clone();
     let what = name.to_owned();
     let run = move || {
         // A panic is a defect. The realm must stop instead of running without this thread.
         let ran = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run(&core)));
         if ran.is_err() {
-            stop.set(format!("thread {what} panicked: a defect; see the node's log"));
+            core.stop.set(format!("thread {what} panicked: a defect; see the node's log"));
             core.flusher.give_up();
         }
     };
-    thread.spawn(run).map_err(|e| Error::unavailable(format!("thread {name}: {e}")))
+    spawn_thread(name, stack_bytes, run)
 }

@@ -3,9 +3,9 @@
 //! Before a realm takes requests, it runs the entries that its state lacks. If one of them calls a program whose image
 //! was lost, only an upload of that image can help.
 
-use crate::{halt::internal, images::NodeImages, operations::receive_blob};
+use crate::{blocking_with, images::NodeImages, operations::receive_blob};
 use althing_blobs::Blobs;
-use althing_operations::{blob, task::spawn_blocking};
+use althing_operations::blob;
 use althing_protocol::{Hash, Result};
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
@@ -40,9 +40,7 @@ impl Uploads {
     /// # Errors
     /// As the operation.
     pub async fn put(&self, input: blob::PutInput) -> Result<blob::Progress> {
-        let blobs = Arc::clone(&self.blobs);
-        let receive = move || receive_blob(&blobs, &input);
-        spawn_blocking(receive).await.map_err(internal)?
+        blocking_with(&self.blobs, move |blobs| receive_blob(blobs, &input)).await
     }
 }
 

@@ -1,6 +1,6 @@
 //! Recomputes the chains of the log, and checks its signatures (`althing log verify`).
 
-use crate::{Realm, halt::internal};
+use crate::{Realm, blocking, halt::internal};
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{
     Batch, Error, Hash, RealmId, Result, decode, next_entry_chain, next_result_chain, v1,
@@ -74,7 +74,7 @@ impl Realm {
                 return Err(missing(next));
             };
             let step = move || walk.page(next, page).map(|()| walk);
-            walk = spawn_blocking(step).await.map_err(internal)??;
+            walk = blocking(step).await?;
             next = last + 1;
             progress(last, target.index);
         }

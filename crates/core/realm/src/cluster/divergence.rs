@@ -3,13 +3,11 @@
 
 use super::kind;
 use crate::{
-    Realm,
+    Realm, blocking,
     divergence::Divergence,
     fingerprint::{Difference, first_difference},
-    halt::internal,
     realm::Core,
 };
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, PublicKey, Result, decode};
 use althing_state::{Applied, Fingerprint};
 use bytes::Bytes;
@@ -201,8 +199,7 @@ async fn find(realm: &Arc<Realm>) -> Result<bool> {
             Ok(None) => {
                 let (kept, dir) = (found.agreeing(peer), core.options.dir.clone());
                 let keep = kept.clone();
-                let keep = spawn_blocking(move || keep.keep(&dir));
-                keep.await.map_err(internal)??;
+                blocking(move || keep.keep(&dir)).await?;
                 kept
             }
             Err(error) => {

@@ -7,7 +7,7 @@
 //! has another clock, because entries get the leader's time.
 
 use super::{clock, kind};
-use crate::{door::now_us, realm::Core};
+use crate::{door::now_us, realm::Core, tasks::every};
 use althing_protocol::{Error, Kind, Result, SEMANTICS, decode, v1};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -17,7 +17,6 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
-use tokio::time::{MissedTickBehavior, interval};
 
 /// How often the others are asked.
 const TICK: Duration = Duration::from_secs(1);
@@ -173,8 +172,7 @@ impl Core {
 
 /// Runs until it is aborted.
 pub(crate) async fn run(core: Arc<Core>) {
-    let mut ticks = interval(TICK);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut ticks = every(TICK);
     let mut said: Option<(String, Instant)> = None;
     let mut campaigns = true;
     loop {

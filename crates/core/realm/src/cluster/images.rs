@@ -4,12 +4,12 @@
 
 use super::kind;
 use crate::{
+    blocking_with,
     halt::internal,
     images::{ImageState, Lane},
     realm::Core,
 };
-use althing_blobs::Chunk;
-use althing_operations::task::spawn_blocking;
+use althing_blobs::{Blobs, Chunk};
 use althing_protocol::{Error, Hash, Result, decode, limits};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -48,19 +48,16 @@ pub(super) struct Part {
 pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let wanted: PartWanted = decode("question for a blob", body)?;
     let hash = Hash::try_from(wanted.hash.as_slice())?;
-    let core = Arc::clone(core);
-    let read = move || core.blobs.part(&hash, wanted.offset, limits::CHUNK_BYTES_MAX);
-    let part = spawn_blocking(read).await.map_err(internal)??;
-    let (size, bytes) = part.unwrap_or_default();
+    let read =
+        move |blobs: &Blobs| Ok(blobs.part(&hash, wanted.offset, limits::CHUNK_BYTES_MAX)?);
+    let (size, bytes) = blocking_with(&core.blobs, read).await?.unwrap_or_default();
     Ok(Part { size, bytes }.encode_to_vec().into())
 }
 
 /// Answers whether an image is ready here, and starts to prepare it if not.
 pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let hash = Hash::try_from(body)?;
-    let core = Arc::clone(core);
-    let look = move || core.images.prepare_from_anywhere(&hash);
-    let status = spawn_blocking(look).await.map_err(internal)??;
+    let status = blocking_with(&core.images, move |it| it.prepare_from_anywhere(&hash)).await?;
     // A refused image counts as ready, because apply does not wait for it.
     let is_ready = matches!(status.state, ImageState::Ready | ImageState::Refused);
     Ok(Bytes::copy_from_slice(&[u8::from(is_ready)]))
@@ -135,12 +132,12 @@ impl Core {
             if part.size == 0 || part.bytes.is_empty() {
                 return Ok(false);
             }
-            let (core, hash) = (Arc::clone(self), *hash);
-            let keep = move || {
+            let hash = *hash;
+            let keep = move |blobs: &Blobs| {
                 let chunk = Chunk { offset, bytes: &part.bytes, hash: Hash::of(&part.bytes) };
-                core.blobs.receive_fetched(&hash, part.size, chunk)
+                Ok(blobs.receive_fetched(&hash, part.size, chunk)?)
             };
-            let received = spawn_blocking(keep).await.map_err(internal)??;
+            let received = blocking_with(&self.blobs, keep).await?;
             if received.complete {
                 return Ok(true);
             }

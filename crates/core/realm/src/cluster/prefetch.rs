@@ -1,7 +1,7 @@
 //! Fetches images ahead of need. An image that an entry stages is fetched and compiled before apply reaches the entry.
 //! Images for rollbacks are fetched after a snapshot, which holds no images.
 
-use crate::{halt::internal, housekeeping::images_in_use, realm::Core};
+use crate::{blocking_with, housekeeping::images_in_use, realm::Core};
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{Batch, Hash, Result, SYS, decode, v1};
 use bytes::Bytes;
@@ -104,14 +104,13 @@ async fn bring_what_is_in_use(core: &Arc<Core>) {
 
 /// Returns whether this node now has all images of the programs.
 async fn bring_missing(core: &Arc<Core>) -> Result<bool> {
-    let looking = Arc::clone(core);
-    let look = move || -> Result<_> {
-        let mut missing = images_in_use(&looking.machine, &looking.store.view())?;
-        missing.retain(|hash| matches!(looking.blobs.size(hash), Ok(None)));
+    let look = |core: &Core| {
+        let mut missing = images_in_use(&core.machine, &core.store.view())?;
+        missing.retain(|hash| matches!(core.blobs.size(hash), Ok(None)));
         Ok(missing)
     };
     let mut is_all_here = true;
-    for hash in spawn_blocking(look).await.map_err(internal)?? {
+    for hash in blocking_with(core, look).await? {
         if let Err(error) = core.fetch_blob(&hash).await {
             tracing::debug!(%hash, %error, "an image that a program has is not here");
             is_all_here = false;

@@ -4,7 +4,7 @@
 //! The next leader can repeat any step.
 
 use super::live::SILENT_MS_MAX;
-use crate::{halt::internal, realm::Core};
+use crate::{halt::internal, realm::Core, tasks::every};
 use althing_log::{Leadership, Progress};
 use althing_protocol::{Result, v1};
 use std::{
@@ -12,7 +12,6 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::time::{MissedTickBehavior, interval};
 
 /// The interval of the checks while no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
@@ -26,8 +25,7 @@ const STEADY: Duration = Duration::from_secs(10);
 /// Runs until the realm ends.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
-    let mut ticks = interval(TICK);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut ticks = every(TICK);
     let mut heir = Heir::default();
     loop {
         tokio::select! {

@@ -1,12 +1,12 @@
 //! Publishes this node's address and labels in the state, so that the others can find it.
 
-use crate::{Realm, realm::Core};
+use crate::{Realm, realm::Core, tasks::every};
 use althing_protocol::{Result, limits::LABELS_MAX, sys, v1};
 use std::{
     sync::{Arc, PoisonError},
     time::Duration,
 };
-use tokio::time::{MissedTickBehavior, interval, timeout};
+use tokio::time::timeout;
 
 /// The interval of the checks while no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
@@ -41,8 +41,7 @@ impl Realm {
 /// for a leader with it. Runs until it is aborted.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
-    let mut ticks = interval(TICK);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut ticks = every(TICK);
     loop {
         if let Err(error) = report(&core).await {
             tracing::warn!(%error, "reporting this node's address failed");

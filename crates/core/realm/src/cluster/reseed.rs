@@ -1,7 +1,6 @@
 //! Serves the state, in parts, to a stopped member whose own state is damaged or has diverged.
 
-use crate::{halt::internal, realm::Core, transfer::CHUNK_BYTES_MAX};
-use althing_operations::task::spawn_blocking;
+use crate::{blocking, halt::internal, realm::Core, transfer::CHUNK_BYTES_MAX};
 use althing_protocol::{Error, Hash, Result, decode, v1};
 use bytes::Bytes;
 use prost::Message;
@@ -47,6 +46,5 @@ pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let file = core.outbox.named(&hash).ok_or_else(|| {
         Error::not_found(format!("snapshot {hash}: is offered no more; ask for the state anew"))
     })?;
-    let read = move || file.chunk(offset, CHUNK_BYTES_MAX);
-    spawn_blocking(read).await.map_err(internal)?
+    blocking(move || file.chunk(offset, CHUNK_BYTES_MAX)).await
 }

@@ -5,10 +5,9 @@
 //! has sent a Raft message.
 
 use super::{directory, kind, members, message::Members, number};
-use crate::{halt::internal, realm::Core};
+use crate::{blocking, halt::internal, realm::Core, tasks::every};
 use althing_log::Leadership;
 use althing_machine::Recovery;
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result, decode, limits::MEMBERS_MAX};
 use bytes::Bytes;
 use futures::{StreamExt, stream::FuturesUnordered};
@@ -18,7 +17,6 @@ use std::{
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
-use tokio::time::{MissedTickBehavior, interval};
 
 /// How often the directory is compared with the log while no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
@@ -31,8 +29,7 @@ const ANSWER_WAIT: Duration = Duration::from_secs(2);
 pub(crate) async fn keep(core: Arc<Core>) {
     let Ok(mut standing) = core.cluster.log().map(|log| log.watch()) else { return };
     let mut changed = core.cluster.members_changed.subscribe();
-    let mut ticks = interval(TICK);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut ticks = every(TICK);
     let mut is_old = true;
     loop {
         let now = standing.now();
@@ -57,8 +54,7 @@ pub(crate) async fn keep(core: Arc<Core>) {
 
 /// Learns of members from those that are known. Runs until it is aborted.
 pub(crate) async fn learn(core: Arc<Core>) {
-    let mut ticks = interval(ASK_AGAIN);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut ticks = every(ASK_AGAIN);
     loop {
         ticks.tick().await;
         let Ok(standing) = core.cluster.standing() else { continue };
@@ -133,9 +129,8 @@ impl Core {
         if told.as_of <= self.members_known() || !self.cluster.links.directory().differs(&told) {
             return Ok(());
         }
-        let core = Arc::clone(self);
-        let keep = move || core.store.meta_put(super::TOLD, &told.encode_to_vec());
-        spawn_blocking(keep).await.map_err(internal)?.map_err(internal)?;
+        let (store, told) = (self.store.clone(), told.encode_to_vec());
+        blocking(move || store.meta_put(super::TOLD, &told).map_err(internal)).await?;
         self.cluster.members_changed.send_replace(());
         Ok(())
     }

@@ -9,13 +9,12 @@
 
 use super::divergence;
 use crate::{
-    halt::internal,
+    blocking, blocking_with,
     realm::Core,
     replica::RealmLog,
     transfer::{CHUNK_BYTES_MAX, Offer, Outgoing, Receiver, discard},
 };
 use althing_log::SnapshotFile;
-use althing_operations::task::spawn_blocking;
 use althing_peers::Pipe;
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
@@ -38,7 +37,7 @@ pub(crate) async fn send(mut pipe: Pipe, offer: Bytes, outgoing: &Arc<Outgoing>)
     while at < end {
         let file = Arc::clone(outgoing);
         let read = move || file.chunk(at, CHUNK_BYTES_MAX);
-        let chunk = spawn_blocking(read).await.map_err(internal)??;
+        let chunk = blocking(read).await?;
         if chunk.is_empty() {
             return Err(malformed("a place behind the end of the file"));
         }
@@ -83,12 +82,10 @@ async fn receive_file(
     })?;
     let (bytes, applied) = (offer.bytes, offer.applied.clone());
     let index = applied.index;
-    let receiver = {
-        let core = Arc::clone(core);
-        let free = core.disk_free_bytes().unwrap_or(u64::MAX);
-        let open = move || Receiver::open(&core.options.dir, &core.store.genesis(), offer, free);
-        spawn_blocking(open).await.map_err(internal)??
-    };
+    let free = core.disk_free_bytes().unwrap_or(u64::MAX);
+    let open =
+        move |core: &Core| Receiver::open(&core.options.dir, &core.store.genesis(), offer, free);
+    let receiver = blocking_with(core, open).await?;
     tracing::info!(from, bytes, index, have = receiver.have(), "receiving a snapshot");
     pipe.send(Bytes::copy_from_slice(&receiver.have().to_le_bytes())).await?;
     let chunks = stream::unfold(pipe, |pipe| async move {
@@ -131,10 +128,10 @@ async fn the_rest(
             let at = receiver.have();
             receiver.put(at, &chunk).map(|_| receiver)
         };
-        receiver = spawn_blocking(put).await.map_err(internal)??;
+        receiver = blocking(put).await?;
         progress.0.send_replace(Some((receiver.have(), bytes)));
     }
-    spawn_blocking(move || receiver.finish()).await.map_err(internal)?
+    blocking(move || receiver.finish()).await
 }
 
 async fn next(pipe: &mut Pipe, wait: Duration) -> Result<Bytes> {

@@ -5,11 +5,11 @@
 //! does no harm.
 
 use crate::{
+    blocking_with,
     halt::{internal, stopped},
     realm::Core,
 };
 use althing_machine::Due;
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result, v1};
 use std::{sync::Arc, time::Duration};
 use tokio::{
@@ -79,9 +79,10 @@ impl Core {
 
     /// Runs on a blocking thread, because the machine may read the disk.
     async fn due(self: &Arc<Self>) -> Result<Due> {
-        let core = Arc::clone(self);
-        let read = move || core.machine.due(&core.store.view(), core.clock.now_us());
-        spawn_blocking(read).await.map_err(internal)?.map_err(internal)
+        let read = |core: &Core| {
+            core.machine.due(&core.store.view(), core.clock.now_us()).map_err(internal)
+        };
+        blocking_with(self, read).await
     }
 
     /// Returns when a tick is applied here.

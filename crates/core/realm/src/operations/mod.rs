@@ -22,8 +22,8 @@ pub(crate) use blobs::receive as receive_blob;
 pub use jobs::JobTroubles;
 pub use members::{InviteShown, MemberList, MemberNow, MemberShown};
 
-use crate::Realm;
-use althing_operations::{GrantNeeded, Need, Nothing, Operation, task::spawn_blocking};
+use crate::{Realm, blocking};
+use althing_operations::{GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{Error, Result, SYS};
 use std::sync::Arc;
 
@@ -64,20 +64,4 @@ fn page_limit(wanted: Option<u64>, max: usize) -> Result<usize> {
         Some(0) => Err(Error::invalid("limit 0: wants at least 1")),
         Some(limit) => Ok(usize::try_from(limit).unwrap_or(max).min(max)),
     }
-}
-
-/// As [`blocking`], for work on a value that several tasks share.
-pub async fn blocking_with<S: Send + Sync + 'static, T: Send + 'static>(
-    shared: &Arc<S>,
-    run: impl FnOnce(&S) -> Result<T> + Send + 'static,
-) -> Result<T> {
-    let shared = Arc::clone(shared);
-    blocking(move || run(&shared)).await
-}
-
-/// Runs work that reads the disk or calls a guest, off the reactor.
-pub async fn blocking<T: Send + 'static>(
-    run: impl FnOnce() -> Result<T> + Send + 'static,
-) -> Result<T> {
-    spawn_blocking(run).await.map_err(crate::halt::internal)?
 }

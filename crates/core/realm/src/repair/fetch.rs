@@ -2,16 +2,15 @@
 
 use super::own::Own;
 use crate::{
+    blocking,
     cluster::{
         divergence::{self, ANSWER_WAIT},
         kind,
         reseed::{Seed, SeedPart},
     },
-    halt::internal,
     transfer::{Offer, Receiver},
 };
 use althing_log::SnapshotFile;
-use althing_operations::task::spawn_blocking;
 use althing_peers::{Peer, Peers};
 use althing_protocol::{Contact, Error, PublicKey, Result, decode, realm_id, v1};
 use bytes::Bytes;
@@ -130,7 +129,7 @@ impl<'a> Source<'a> {
         let (file, bytes) = (offer.file_hash.0.to_vec(), offer.bytes);
         let free = crate::disk::free_bytes(&dir).unwrap_or(u64::MAX);
         let open = move || Receiver::open(&dir, &genesis, offer, free);
-        let mut receiver = spawn_blocking(open).await.map_err(internal)??;
+        let mut receiver = blocking(open).await?;
         while !receiver.is_complete() {
             progress(receiver.have(), bytes);
             let wanted = SeedPart { file: file.clone(), offset: receiver.have() };
@@ -145,10 +144,10 @@ impl<'a> Source<'a> {
                 let at = receiver.have();
                 receiver.put(at, &part).map(|_| receiver)
             };
-            receiver = spawn_blocking(put).await.map_err(internal)??;
+            receiver = blocking(put).await?;
         }
         progress(bytes, bytes);
-        spawn_blocking(move || receiver.finish()).await.map_err(internal)?
+        blocking(move || receiver.finish()).await
     }
 }
 

@@ -1,9 +1,8 @@
 //! The files of a node that sends its state.
 
 use super::{CHUNK_BYTES_MAX, Offer, at, outgoing_dir, receiver::discard_old};
-use crate::realm::Core;
+use crate::{blocking, realm::Core};
 use althing_log::{Position, SnapshotFile};
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, Result};
 use althing_state::{View, snapshot};
 use bytes::Bytes;
@@ -79,7 +78,7 @@ impl Outbox {
             let held = core.flusher.hold(&core.store);
             Outgoing::make(&dir, held.view()).map(Arc::new)
         };
-        let made = spawn_blocking(make).await.map_err(crate::halt::internal)??;
+        let made = blocking(make).await?;
         let applied = &made.offer.applied;
         tracing::info!(index = applied.index, bytes = made.offer.bytes, "snapshot for other nodes");
         self.files().push(Arc::clone(&made));

@@ -8,10 +8,14 @@ pub(crate) mod waiting;
 pub(super) use programs::description;
 
 use super::{blocking, page_limit};
-use crate::{Realm, access::ReadCheck, halt::internal};
-use althing_machine::{Fault, Machine};
+use crate::{
+    Realm,
+    access::ReadCheck,
+    halt::{internal, outcome},
+};
+use althing_machine::Machine;
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
-use althing_protocol::{ACTOR, ActorId, Error, Result};
+use althing_protocol::{ACTOR, ActorId, Result};
 use althing_state::View;
 use futures::future::BoxFuture;
 use std::sync::Arc;
@@ -32,13 +36,6 @@ fn on_actor(method: &str) -> GrantNeeded {
 fn need(method: &str, actor: &str) -> Result<Need> {
     ActorId::new(actor)?;
     Ok(Need::new(ACTOR, method).at(actor))
-}
-
-pub(super) fn outcome(fault: Fault) -> Error {
-    match fault {
-        Fault::Outcome(error) => error,
-        Fault::Halt(halt) => internal(halt),
-    }
 }
 
 /// Gives `read` a view as fresh as the caller wants it, off the reactor.

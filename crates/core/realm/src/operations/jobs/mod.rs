@@ -130,6 +130,6 @@ impl Queue {
         self,
         look: impl FnOnce(&Self) -> Result<T, Fault> + Send + 'static,
     ) -> Result<T> {
-        blocking(move || look(&self).map_err(super::actors::outcome)).await
+        blocking(move || look(&self).map_err(crate::halt::outcome)).await
     }
 }

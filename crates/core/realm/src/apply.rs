@@ -33,8 +33,6 @@ const IDLE_TICK: Duration = Duration::from_millis(500);
 /// A replayed batch of this size is followed by another. Publishing each batch would copy a part of the map of fresh
 /// writes every time, which is a third of the cost of a replay.
 const REPLAY_BATCH: usize = 32;
-/// Replayed entries that readers do not see yet, at most.
-const REPLAY_HIDDEN_MAX: u64 = 4_096;
 
 /// The only applier, for as long as the apply thread runs.
 #[derive(Clone, Default)]
@@ -110,7 +108,7 @@ impl Applier {
                 self.checkpoint_boundary()?;
             }
         }
-        if !(more_follows && self.may_hide()) {
+        if !(more_follows && self.core.progress.may_hide(self.tip.applied().index)) {
             self.publish();
         }
         self.unflushed_since.get_or_insert_with(Instant::now);
@@ -153,7 +151,7 @@ impl Applier {
         .map_err(|e| halt(&e))?;
         self.unflushed_since = None;
         self.core.clock.saw(header.applied.timestamp_us);
-        self.core.applied.send_replace(at);
+        self.core.progress.publish(at);
         self.core.cluster.members_changed.send_replace(());
         self.core.flushed.send_replace(at);
         self.prepare_images(at)
@@ -175,16 +173,8 @@ impl Applier {
         Ok(())
     }
 
-    /// Whether readers can do without the newest entries for now: they are part of a replay, so
-    /// nobody waits for one of them alone.
-    fn may_hide(&self) -> bool {
-        let (newest, shown) = (self.tip.applied().index, *self.core.applied.borrow());
-        newest < self.core.replayed_to.load(Ordering::Acquire)
-            && newest.saturating_sub(shown) < REPLAY_HIDDEN_MAX
-    }
-
     fn publish_hidden(&mut self) {
-        if *self.core.applied.borrow() < self.tip.applied().index {
+        if self.core.progress.applied() < self.tip.applied().index {
             self.publish();
         }
     }
@@ -192,7 +182,7 @@ impl Applier {
     fn publish(&mut self) {
         let newest = self.tip.applied().index;
         self.tip.publish();
-        self.core.applied.send_replace(newest);
+        self.core.progress.publish(newest);
         if std::mem::take(&mut self.members_changed) {
             self.core.cluster.members_changed.send_replace(());
         }
@@ -251,7 +241,7 @@ impl Applier {
         self.tip.set_applied(applied);
         self.core.logs.extend(ran.logs);
         if is_signed {
-            self.core.count(&ran.result.outcomes);
+            self.core.progress.count(&ran.result.outcomes);
         }
         Ok(Some(Ran { outcomes: ran.result.outcomes }))
     }

@@ -11,7 +11,6 @@ use althing_state::View;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
-    sync::atomic::Ordering,
 };
 
 /// Key of the store's local table: the entry whose values came with another node's state, 8 bytes
@@ -25,14 +24,6 @@ impl Core {
         let keys = members.iter().filter(|member| member.is_voter());
         let keys = keys.map(|member| PublicKey::try_from(member.key.as_slice()));
         keys.collect::<Result<_>>().map_err(|error| Halt::new(format!("state: {error}")))
-    }
-
-    /// Hands this node's values to the ballot task. Skipped during a replay: that task does not run yet, and the entry
-    /// is in the log already.
-    pub(crate) fn checkpoint_found(&self, values: CheckpointValues) {
-        if values.index > self.replayed_to.load(Ordering::Acquire) {
-            self.checkpoint.send_replace(Some(values));
-        }
     }
 
     /// Whether the values at `index` are another node's.

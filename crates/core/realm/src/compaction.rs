@@ -116,7 +116,7 @@ mod tests {
         let core = &realm.core;
         let write_and_note = async || {
             put(&realm, "key", 3).await;
-            let index = *core.applied.borrow();
+            let index = core.progress.applied();
             core.flush_soon.store(true, Ordering::Relaxed);
             core.flushed.subscribe().wait_for(|flushed| *flushed >= index).await.unwrap();
             core.note_state(u64::MAX).unwrap()

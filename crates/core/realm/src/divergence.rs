@@ -321,7 +321,7 @@ mod tests {
         let dir = dir.path().join("realm");
         let realm = testing::realm(&dir).await;
         testing::put(&realm, "a", 3).await;
-        let index = *realm.core.applied.borrow();
+        let index = realm.core.progress.applied();
         let own = realm.core.fingerprint(index).unwrap().unwrap();
         let theirs = Fingerprint { result_chain: Hash([7; 32]), ..own };
         let difference = Difference { index, is_first: true, own, theirs };

@@ -101,7 +101,7 @@ impl Realm {
             )
             .retry_after_ms(1_000));
         };
-        let last = *self.core.applied.borrow();
+        let last = self.core.progress.applied();
         if index == 0 || index > last {
             return Err(Error::not_found(format!(
                 "entry {index}: the log of this node has entries up to {last}"

@@ -148,6 +148,6 @@ fn record(core: &Core, flushed: &Flushed) -> Result<(), althing_state::StateErro
     }
     let values = applied.checkpoint(flushed.state_hash);
     core.store.checkpoint_put(&values)?;
-    core.checkpoint_found(values);
+    core.progress.checkpoint_found(values.index);
     Ok(())
 }

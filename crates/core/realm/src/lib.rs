@@ -45,6 +45,7 @@ mod operations;
 mod options;
 pub mod outputs;
 mod prepare;
+mod progress;
 mod proposer;
 mod queries;
 mod reads;

@@ -1,20 +1,17 @@
 //! Reading: views, and the log with its results.
 
-use crate::{Realm, blocking, halt::internal, realm::Core};
+use crate::{Realm, blocking, halt::internal};
 use althing_machine::GrantTable;
 use althing_protocol::{Error, Need, PublicKey, Result, v1};
 use althing_state::View;
 use bytes::Bytes;
-use std::{sync::Arc, time::Duration};
-use tokio::{sync::watch, time::timeout};
+use std::sync::Arc;
+use tokio::sync::watch;
 
 pub use althing_operations::Freshness;
 
 /// A page of entries ends when its results have this many bytes. A small entry can have a large result.
 const RESULTS_BYTES_MAX: usize = 16 << 20;
-
-/// How long a read waits for this node to have applied an index.
-const AT_LEAST_WAIT: Duration = Duration::from_secs(30);
 
 /// An entry of the log with its result.
 #[derive(Clone, Debug)]
@@ -41,9 +38,9 @@ impl Realm {
             Freshness::Local => {}
             Freshness::Linearizable => {
                 let index = self.core.read_index().await?;
-                self.core.reach(index).await?;
+                self.core.progress.reach(index).await?;
             }
-            Freshness::AtLeast(index) => self.core.reach(index).await?,
+            Freshness::AtLeast(index) => self.core.progress.reach(index).await?,
         }
         Ok(self.core.store.view())
     }
@@ -77,7 +74,7 @@ impl Realm {
 
     /// Watches the index of the last entry applied here.
     pub fn applied(&self) -> watch::Receiver<u64> {
-        self.core.applied.subscribe()
+        self.core.progress.watch()
     }
 
     /// Entries from `from` on that are applied here: at most `limit` of them, and after the first
@@ -146,22 +143,6 @@ impl Realm {
     /// `unavailable` when the log has stopped.
     pub fn first_kept(&self) -> Result<u64> {
         self.log.first_kept()
-    }
-}
-
-impl Core {
-    pub(crate) async fn reach(self: &Arc<Self>, index: u64) -> Result<()> {
-        let mut applied = self.applied.subscribe();
-        match timeout(AT_LEAST_WAIT, applied.wait_for(|now| *now >= index)).await {
-            Ok(Ok(_)) => Ok(()),
-            Ok(Err(error)) => Err(internal(error)),
-            Err(_) => Err(Error::unavailable(format!(
-                "entry {index}: this node has not applied it within {} s, only entry {}; ask another \
-                 node, or read with the freshness `local`",
-                AT_LEAST_WAIT.as_secs(),
-                *self.applied.borrow()
-            ))),
-        }
     }
 }
 

@@ -16,11 +16,11 @@ use crate::{
     light::Light,
     log_clock::LogClock,
     logs::Logs,
+    progress::ApplyProgress,
     proposer::Proposal,
     queries::Queries,
     replica::{LogReplica, RealmLog},
     start::Parts,
-    status::Counters,
     supply::NodeContents,
     transfer::Outbox,
     uploads::Uploads,
@@ -29,9 +29,7 @@ use crate::{
 use althing_blobs::Blobs;
 use althing_machine::{Machine, genesis_writes};
 use althing_operations::task::spawn_blocking;
-use althing_protocol::{
-    CheckpointValues, Error, FORMAT, RealmId, Result, SEMANTICS, SecretKey, realm_id, v1,
-};
+use althing_protocol::{Error, FORMAT, RealmId, Result, SEMANTICS, SecretKey, realm_id, v1};
 use althing_state::Store;
 use futures::future::BoxFuture;
 use prost::Message;
@@ -95,11 +93,7 @@ pub(crate) struct Core {
     pub(crate) explaining: Arc<Semaphore>,
     /// Shared by the snapshots that are being saved.
     pub(crate) saving: RwLock<()>,
-    pub(crate) counters: Counters,
     pub(crate) flusher: FlusherHandle,
-    /// The last index that is replayed: nobody waits for those entries one by one. While the log
-    /// opens, all are.
-    pub(crate) replayed_to: AtomicU64,
     /// Entries up to this index need no check of their signatures: this node was the only voter, so
     /// it checked them before they came into its log. It goes down only.
     pub(crate) checked_to: AtomicU64,
@@ -107,10 +101,8 @@ pub(crate) struct Core {
     pub(crate) clock: LogClock,
     /// Asks apply for a flush, because the log cannot be cut until the state is on disk.
     pub(crate) flush_soon: AtomicBool,
-    pub(crate) applied: watch::Sender<u64>,
+    pub(crate) progress: ApplyProgress,
     pub(crate) flushed: watch::Sender<u64>,
-    /// The newest checkpoint that this node found while it ran.
-    pub(crate) checkpoint: watch::Sender<Option<CheckpointValues>>,
     /// Snapshots in files for other nodes.
     pub(crate) outbox: Arc<Outbox>,
     /// The other nodes.

@@ -15,12 +15,12 @@ use crate::{
     light::Light,
     log_clock::LogClock,
     logs::Logs,
+    progress::ApplyProgress,
     proposer::{self, Proposal},
     queries::Queries,
     realm::{Core, Gate, Realm, Running, state_path},
     replica::{LogReplica, RealmLog},
     snapshot,
-    status::Counters,
     supply::NodeContents,
     tasks::spawn_thread,
     transfer::Outbox,
@@ -135,16 +135,13 @@ impl Parts {
             stop: Stop::default(),
             saving: Default::default(),
             explaining: Arc::new(Semaphore::new(1)),
-            counters: Counters::default(),
             flusher: FlusherHandle::default(),
-            replayed_to: AtomicU64::new(u64::MAX),
             checked_to: AtomicU64::new(checked_to),
             disk: Disk::new(options.disk_low_water_bytes),
             clock: LogClock::new(last_us),
             flush_soon: AtomicBool::new(false),
-            applied: watch::Sender::new(applied_index),
+            progress: ApplyProgress::new(applied_index),
             flushed: watch::Sender::new(applied_index),
-            checkpoint: watch::Sender::new(None),
             cluster,
             authors: Authors::default(),
             outbox,
@@ -190,7 +187,7 @@ impl Parts {
             0 | 1 => log.last()?.unwrap_or(0),
             _ => core.store.durable().index,
         };
-        core.replayed_to.store(replayed, Ordering::Release);
+        core.progress.replay_ends_at(replayed);
         core.checked_to.fetch_min(log.last()?.unwrap_or(0), Ordering::AcqRel);
         core.cluster.log_is(log.clone());
         let passed = door::passed(Arc::clone(&core), self.arrivals);

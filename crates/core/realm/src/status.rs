@@ -5,26 +5,6 @@ use althing_log::Leadership;
 use althing_protocol::{Result, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::sync::atomic::{AtomicU64, Ordering};
-
-/// Counted since the node started.
-#[derive(Debug, Default)]
-pub(crate) struct Counters {
-    instructions: AtomicU64,
-    failures: AtomicU64,
-    fuel: AtomicU64,
-}
-
-impl crate::realm::Core {
-    pub(crate) fn count(&self, outcomes: &[v1::Outcome]) {
-        let failed = |o: &&v1::Outcome| matches!(o.result, Some(v1::outcome::Result::Failure(_)));
-        let counters = &self.counters;
-        counters.instructions.fetch_add(outcomes.len() as u64, Ordering::Relaxed);
-        let failures = outcomes.iter().filter(failed).count() as u64;
-        counters.failures.fetch_add(failures, Ordering::Relaxed);
-        counters.fuel.fetch_add(outcomes.iter().map(|o| o.fuel).sum(), Ordering::Relaxed);
-    }
-}
 
 impl crate::realm::Core {
     fn role(&self, standing: &Leadership) -> &'static str {
@@ -207,7 +187,7 @@ impl Realm {
         let (log, standing) = (self.log.metrics(), self.log.standing());
         let view = core.store.view();
         let applied = view.applied();
-        let count = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
+        let [instructions, failures, fuel] = core.progress.counts();
         Ok(Status {
             realm: core.id.to_string(),
             name: core.genesis.name.clone(),
@@ -233,9 +213,9 @@ impl Realm {
             result_chain: applied.result_chain.to_string(),
             state_hash: core.store.state_hash_durable().to_string(),
             queued: core.queue.waiting() as u64,
-            instructions: count(&core.counters.instructions),
-            failures: count(&core.counters.failures),
-            fuel: count(&core.counters.fuel),
+            instructions,
+            failures,
+            fuel,
             log_flushes: log.flush.flushes,
             disk_free_bytes: core.disk_free_bytes(),
             is_disk_low: core.disk.is_low(),

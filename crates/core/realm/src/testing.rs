@@ -86,7 +86,7 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 
 /// The entries that a realm has applied from `first` on.
 pub(crate) async fn entries(realm: &Realm, first: u64) -> Vec<Committed> {
-    let end = *realm.core.applied.borrow() + 1;
+    let end = realm.core.progress.applied() + 1;
     // Applied entries are committed, but the metrics by which `read` judges may say so a moment later.
     let items = realm.log.written(first..end, usize::MAX).await.unwrap();
     assert_eq!(items.len() as u64, end - first);

@@ -131,7 +131,7 @@ async fn open(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
         match &opened {
             Err(error) if error.kind == Kind::Conflict && !core.is_alone() => {
                 let index = core.read_index().await?;
-                core.reach(index).await?;
+                core.progress.reach(index).await?;
                 opened = open_once(core, key).await;
             }
             _ => break,

@@ -29,9 +29,10 @@ const BALLOT_WAIT: Duration = Duration::from_secs(120);
 pub(crate) async fn run(core: Arc<Core>) {
     let Ok(log) = core.cluster.log() else { return };
     let mut standing = log.watch();
-    let mut found = core.checkpoint.subscribe();
+    let mut found = core.progress.watch_checkpoint();
     loop {
-        let undecided = if standing.now().leads { core.undecided() } else { None };
+        let newest = *found.borrow();
+        let undecided = if standing.now().leads { core.undecided(newest) } else { None };
         let ballot = async {
             if let Some(index) = undecided {
                 match timeout(BALLOT_WAIT, core.hold_ballot(index)).await {
@@ -55,8 +56,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 
 impl Core {
     /// The newest checkpoint of which this node has seen no entry.
-    fn undecided(&self) -> Option<u64> {
-        let found = self.checkpoint.borrow().map(|values| values.index);
+    fn undecided(&self, found: Option<u64>) -> Option<u64> {
         let newest = found.or_else(|| self.found_before())?;
         (newest > *self.cluster.decided.borrow()).then_some(newest)
     }

@@ -35,7 +35,7 @@ impl Realm {
     pub async fn catch_up(&self) -> CatchUp {
         let core = &self.core;
         let decided = timeout(LEADER_WAIT, core.read_index()).await.ok().and_then(Result::ok);
-        let mut applied = core.applied.subscribe();
+        let mut applied = core.progress.watch();
         if let Some(decided) = decided {
             // A timeout shows in the result: `applied` is below `decided`.
             let _ = timeout(LEVEL_WAIT, applied.wait_for(|now| *now >= decided)).await;

@@ -162,7 +162,7 @@ impl Core {
     pub(crate) fn health(&self) -> Health {
         Health {
             now_us: now_us(),
-            applied: *self.applied.borrow(),
+            applied: self.progress.applied(),
             unfit: self.unfit().unwrap_or_default(),
             semantics: SEMANTICS,
             version: env!("CARGO_PKG_VERSION").into(),

@@ -110,7 +110,7 @@ async fn check_invited(core: &Arc<Core>, join: &v1::MemberJoin) -> Result<()> {
         return Ok(());
     }
     // This node may not have applied the invitation yet.
-    core.reach(core.read_index().await?).await?;
+    core.progress.reach(core.read_index().await?).await?;
     check()?
 }
 
@@ -133,7 +133,7 @@ pub(super) async fn admit(core: &Arc<Core>, from: &PublicKey, body: &[u8]) -> Re
         Some(v1::outcome::Result::Failure(failure)) => return Err((&failure).into()),
         None => return Err(internal("a member joined without an outcome")),
     };
-    core.reach(outcome.index).await?;
+    core.progress.reach(outcome.index).await?;
     let members = Some(core.members_here()?);
     let genesis = core.store.genesis().to_vec();
     tracing::info!(id = member.id, address = member.address, key = %from, "a member joins");

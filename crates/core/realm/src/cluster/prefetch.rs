@@ -22,7 +22,7 @@ pub(crate) async fn run(core: Arc<Core>, appended: mpsc::Receiver<Bytes>) {
 
 /// Prepares the images that unapplied entries stage: first those already in the log, then newly appended ones.
 async fn look_at_log(core: &Arc<Core>, mut appended: mpsc::Receiver<Bytes>) {
-    let next = *core.applied.borrow() + 1;
+    let next = core.progress.applied() + 1;
     if let Err(error) = look_at_what_was_there(core, next).await {
         tracing::warn!(%error, "looking for staged images in the log failed");
     }

@@ -121,7 +121,7 @@ impl Core {
         let level_in = &self.cluster.readiness.level_in;
         if level_in.load(Ordering::Relaxed) != term {
             let index = self.cluster.log()?.read_index().await?;
-            self.reach(index).await?;
+            self.progress.reach(index).await?;
             level_in.store(term, Ordering::Relaxed);
         }
         Ok(())

@@ -30,7 +30,7 @@ impl Realm {
 
     /// Waits briefly until the state has this node's address and labels. The report needs a leader.
     pub async fn announced(&self) {
-        let mut applied = self.core.applied.subscribe();
+        let mut applied = self.core.progress.watch();
         let is_said = |_: &u64| matches!(news(&self.core), Ok(None));
         // Without a leader, `run` sends the report later.
         let _ = timeout(ANNOUNCED_WAIT, applied.wait_for(is_said)).await;

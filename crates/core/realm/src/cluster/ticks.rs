@@ -30,7 +30,7 @@ const SLEEP_MAX: Duration = Duration::from_secs(5);
 pub(crate) async fn run(core: Arc<Core>) {
     let Ok(log) = core.cluster.log() else { return };
     let mut standing = log.watch();
-    let mut applied = core.applied.subscribe();
+    let mut applied = core.progress.watch();
     loop {
         // Marked first, so that an entry applied during the check causes another check.
         applied.mark_unchanged();

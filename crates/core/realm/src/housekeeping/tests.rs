@@ -56,7 +56,7 @@ async fn an_image_stays_while_a_program_or_an_entry_of_the_log_needs_it() {
     drop(realm);
     let realm = Realm::open(options).await.unwrap();
     assert_eq!(left(&realm, realm.log.first_kept().unwrap()).await, all);
-    let next = *realm.core.applied.borrow() + 1;
+    let next = realm.core.progress.applied() + 1;
     assert_eq!(left(&realm, next).await, BTreeSet::new(), "the log begins behind them");
     realm.shutdown().await.unwrap();
 }

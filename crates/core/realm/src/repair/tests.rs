@@ -13,7 +13,7 @@ use althing_state::{Applied, Key, Scope};
 use std::time::Duration;
 
 fn applied(realm: &Realm) -> u64 {
-    *realm.core.applied.borrow()
+    realm.core.progress.applied()
 }
 
 /// Proposes `count` empty ticks on `realm`, which must lead.
@@ -31,7 +31,7 @@ async fn fill(nodes: &[&Arc<Realm>], index: u64) {
         let from = applied(leads);
         let count = index.saturating_sub(from).min(4_096);
         tick(leads, count).await;
-        let mut applied = leads.core.applied.subscribe();
+        let mut applied = leads.core.progress.watch();
         // A node that lost the leadership has taken none of the ticks.
         let there = applied.wait_for(|now| *now >= from + count);
         let there = tokio::time::timeout(Duration::from_secs(2), there).await.is_ok();
@@ -83,7 +83,7 @@ async fn a_node_that_differs_says_where_and_comes_back_equal() {
     let mut three = Three::new().await;
     let options = three.options();
     run(&three.first, sys::put("/kept", "right")).await;
-    three.third.core.reach(applied(&three.first)).await.unwrap();
+    three.third.core.progress.reach(applied(&three.first)).await.unwrap();
     let third = std::mem::replace(&mut three.third, Arc::clone(&three.first));
     end(third).await;
     tamper(&options, "/kept");

@@ -292,7 +292,7 @@ async fn a_file_that_a_cut_of_the_log_has_overtaken_is_not_offered() {
     overtaken.age();
     put(&realm, "b", 3).await;
     put(&realm, "c", 3).await;
-    let index = *core.applied.borrow();
+    let index = core.progress.applied();
     core.flush_soon.store(true, std::sync::atomic::Ordering::Relaxed);
     core.flushed.subscribe().wait_for(|flushed| *flushed >= index).await.unwrap();
     let first_kept = realm.log.compact(index).await.unwrap();

@@ -43,9 +43,9 @@ async fn deployed() -> (Three, Vec<u8>, Hash) {
         run(&three.first, stage("p", image)).await;
         run(&three.first, activate("p", image)).await;
     }
-    let index = *three.first.core.applied.borrow();
+    let index = three.first.core.progress.applied();
     for node in [&three.second, &three.third] {
-        node.core.reach(index).await.unwrap();
+        node.core.progress.reach(index).await.unwrap();
     }
     (three, before, old)
 }
@@ -119,8 +119,8 @@ async fn the_image_that_apply_waits_for_passes_all_other_transfers() {
     let pipes = join_all((0..STREAMS_MAX).map(|_| node.pipe(three.second.me()))).await;
 
     run(&three.first, v1::Instruction::new("p", "increment", b"{}".to_vec())).await;
-    let index = *three.first.core.applied.borrow();
-    until("the call", async || *node.core.applied.borrow() >= index).await;
+    let index = three.first.core.progress.applied();
+    until("the call", async || node.core.progress.applied() >= index).await;
     assert!(has(node, &active) && !has(node, &old));
     drop((turn, pipes));
     until("the other image", async || has(node, &old)).await;

@@ -65,7 +65,7 @@ async fn poll(polls: Arc<Polls>, context: Context, input: PollInput) -> Result<P
     }
     polls.realm.core.check_decides()?;
     polls.realm.queue(context.read).await?;
-    timeout_at(asked.ends, polls.realm.core.reach(asked.seen)).await.map_err(|_| {
+    timeout_at(asked.ends, polls.realm.core.progress.reach(asked.seen)).await.map_err(|_| {
         let seen = asked.seen;
         Error::unavailable(format!("entry {seen}: this node has not applied it; ask another node"))
     })??;

@@ -153,7 +153,6 @@ impl Applier {
         self.core.clock.saw(header.applied.timestamp_us);
         self.core.progress.publish(at);
         self.core.cluster.members_changed.send_replace(());
-        self.core.flushed.send_replace(at);
         self.prepare_images(at)
     }
 
@@ -338,7 +337,7 @@ impl Applier {
     fn flush_if_due(&mut self) {
         let idle = Duration::from_millis(self.core.options.state_flush_idle_ms);
         let waited = self.unflushed_since.is_some_and(|since| since.elapsed() >= idle);
-        let is_wanted = self.core.flush_soon.swap(false, Ordering::Relaxed);
+        let is_wanted = self.core.flusher.take_request();
         if self.tip.freeze_due() || waited || is_wanted {
             self.freeze();
         }

@@ -7,7 +7,7 @@
 use crate::{blocking_with, halt::internal, realm::Core, replica::RealmLog};
 use althing_operations::task::spawn_blocking;
 use althing_protocol::Result;
-use std::sync::{Arc, atomic::Ordering};
+use std::sync::Arc;
 
 /// The number of states whose chains are noted while the log grows to its limit.
 const NOTES: u64 = 8;
@@ -38,7 +38,7 @@ impl Keep {
 /// Cuts the log if it has more than the options say.
 pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     // A backup is reading the log. On a disk that runs short, the cut goes first and the backup fails.
-    if core.saving.try_write().is_err() && !core.disk.is_short() {
+    if core.flusher.is_saving() && !core.disk.is_short() {
         return Ok(());
     }
     let options = &core.options;
@@ -53,7 +53,7 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     };
     if keep.bytes_from > core.store.durable().index + 1 {
         // The entries over the limit are not yet in the state on disk.
-        core.flush_soon.store(true, Ordering::Relaxed);
+        core.flusher.request_flush();
     }
     let newest_part = log.first_within(bytes_keep / NOTES)?;
     let known = blocking_with(core, move |core| core.note_state(newest_part)).await?;
@@ -107,7 +107,7 @@ impl Core {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use crate::testing::{put, realm};
+    use crate::testing::{flush, put, realm};
 
     #[tokio::test(flavor = "multi_thread")]
     async fn no_cut_is_chosen_behind_a_snapshot_that_is_offered() {
@@ -116,9 +116,7 @@ mod tests {
         let core = &realm.core;
         let write_and_note = async || {
             put(&realm, "key", 3).await;
-            let index = core.progress.applied();
-            core.flush_soon.store(true, Ordering::Relaxed);
-            core.flushed.subscribe().wait_for(|flushed| *flushed >= index).await.unwrap();
+            flush(core).await;
             core.note_state(u64::MAX).unwrap()
         };
         let before = write_and_note().await;

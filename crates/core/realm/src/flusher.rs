@@ -5,7 +5,10 @@ use althing_protocol::limits;
 use althing_state::{Flushed, Flusher, Store, View};
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::{Condvar, Mutex, MutexGuard, PoisonError},
+    sync::{
+        Condvar, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard,
+        atomic::{AtomicBool, Ordering},
+    },
     time::{Duration, Instant},
 };
 
@@ -24,6 +27,7 @@ struct Signals {
 pub(crate) struct HeldView<'a> {
     flusher: &'a FlusherHandle,
     view: View,
+    _saving: Option<RwLockReadGuard<'a, ()>>,
 }
 
 impl HeldView<'_> {
@@ -47,6 +51,9 @@ impl Drop for HeldView<'_> {
 pub(crate) struct FlusherHandle {
     signals: Mutex<Signals>,
     changed: Condvar,
+    /// Shared by the snapshots that are being saved.
+    saving: RwLock<()>,
+    is_requested: AtomicBool,
 }
 
 impl FlusherHandle {
@@ -72,7 +79,32 @@ impl FlusherHandle {
     pub(crate) fn hold(&self, store: &Store) -> HeldView<'_> {
         let view = store.view();
         *self.lock().held.entry(view.generation()).or_default() += 1;
-        HeldView { flusher: self, view }
+        HeldView { flusher: self, view, _saving: None }
+    }
+
+    /// As [`hold`](Self::hold), for a snapshot or a backup. The log is not cut meanwhile.
+    pub(crate) fn hold_to_save(&self, store: &Store) -> HeldView<'_> {
+        let saving = self.saving.read().unwrap_or_else(PoisonError::into_inner);
+        let mut held = self.hold(store);
+        held._saving = Some(saving);
+        held
+    }
+
+    pub(crate) fn is_saving(&self) -> bool {
+        self.saving.try_write().is_err()
+    }
+
+    pub(crate) fn wait_until_saved(&self) {
+        drop(self.saving.write());
+    }
+
+    /// Asks apply for a flush, because the log cannot be cut until the state is on disk.
+    pub(crate) fn request_flush(&self) {
+        self.is_requested.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn take_request(&self) -> bool {
+        self.is_requested.swap(false, Ordering::Relaxed)
     }
 
     fn oldest_held(&self) -> Option<u64> {
@@ -136,7 +168,6 @@ pub(crate) fn run(core: &Core, mut flusher: Flusher) {
                 core.store.expire_views(generation.min(held));
             }
         }
-        core.flushed.send_replace(core.store.durable().index);
     }
 }
 

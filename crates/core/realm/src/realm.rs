@@ -37,15 +37,12 @@ use rand::Rng;
 use std::{
     fmt, fs,
     path::{Path, PathBuf},
-    sync::{
-        Arc, Mutex, OnceLock, PoisonError, RwLock,
-        atomic::{AtomicBool, AtomicU64},
-    },
+    sync::{Arc, Mutex, OnceLock, PoisonError, RwLock, atomic::AtomicU64},
     thread::JoinHandle,
     time::Duration,
 };
 use tokio::{
-    sync::{Semaphore, mpsc, watch},
+    sync::{Semaphore, mpsc},
     time::timeout,
 };
 
@@ -91,18 +88,13 @@ pub(crate) struct Core {
     pub(crate) queries: Queries,
     /// Lets only one replay run at a time.
     pub(crate) explaining: Arc<Semaphore>,
-    /// Shared by the snapshots that are being saved.
-    pub(crate) saving: RwLock<()>,
     pub(crate) flusher: FlusherHandle,
     /// Entries up to this index need no check of their signatures: this node was the only voter, so
     /// it checked them before they came into its log. It goes down only.
     pub(crate) checked_to: AtomicU64,
     pub(crate) disk: Disk,
     pub(crate) clock: LogClock,
-    /// Asks apply for a flush, because the log cannot be cut until the state is on disk.
-    pub(crate) flush_soon: AtomicBool,
     pub(crate) progress: ApplyProgress,
-    pub(crate) flushed: watch::Sender<u64>,
     /// Snapshots in files for other nodes.
     pub(crate) outbox: Arc<Outbox>,
     /// The other nodes.

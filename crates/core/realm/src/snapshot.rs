@@ -53,8 +53,7 @@ impl Realm {
     pub async fn save_snapshot(&self, path: &Path) -> Result<RestoredSnapshot> {
         let path = path.to_owned();
         let save = move |core: &Core| {
-            let _saving = core.saving.read();
-            let held = core.flusher.hold(&core.store);
+            let held = core.flusher.hold_to_save(&core.store);
             save(held.view(), &path, |temp| temp.persist_noclobber(&path))
         };
         blocking_with(&self.core, save).await
@@ -81,7 +80,7 @@ impl Realm {
 
     /// Blocks until the snapshots that are being saved have their files.
     pub fn wait_for_snapshots(&self) {
-        drop(self.core.saving.write());
+        self.core.flusher.wait_until_saved();
     }
 
     /// Hands each key of `sys` in a snapshot to `take`, with its value. A held capsule comes as its first path
@@ -115,8 +114,7 @@ impl Core {
     /// Saves the snapshot `before-semantics-N`. It replaces the file of a switch that was cut short.
     pub(crate) async fn save_before_switch(self: &Arc<Self>, to: u32) -> Result<()> {
         let save = move |core: &Core| {
-            let _saving = core.saving.read();
-            let held = core.flusher.hold(&core.store);
+            let held = core.flusher.hold_to_save(&core.store);
             // If another switch came first, its snapshot is the only way back.
             if held.view().semantics().map_err(internal)? >= to {
                 return Ok(());

@@ -41,12 +41,12 @@ use std::{
     path::Path,
     sync::{
         Arc, Mutex, OnceLock, PoisonError,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        atomic::{AtomicU64, Ordering},
     },
     thread::JoinHandle,
     time::Duration,
 };
-use tokio::sync::{Semaphore, mpsc, watch};
+use tokio::sync::{Semaphore, mpsc};
 
 /// Envelopes between the queue's permits and the door.
 const ARRIVALS_MAX: usize = 1_024;
@@ -133,15 +133,12 @@ impl Parts {
             contents,
             fetch_results: OnceLock::new(),
             stop: Stop::default(),
-            saving: Default::default(),
             explaining: Arc::new(Semaphore::new(1)),
             flusher: FlusherHandle::default(),
             checked_to: AtomicU64::new(checked_to),
             disk: Disk::new(options.disk_low_water_bytes),
             clock: LogClock::new(last_us),
-            flush_soon: AtomicBool::new(false),
             progress: ApplyProgress::new(applied_index),
-            flushed: watch::Sender::new(applied_index),
             cluster,
             authors: Authors::default(),
             outbox,

@@ -52,6 +52,14 @@ pub(crate) async fn run(realm: &Realm, instruction: v1::Instruction) {
     }
 }
 
+/// Waits until the applied entries are on disk, and gives the last one.
+pub(crate) async fn flush(core: &Core) -> u64 {
+    let index = core.progress.applied();
+    core.flusher.request_flush();
+    three::until("a flush", async || core.store.durable().index >= index).await;
+    index
+}
+
 /// The counter program. Each `n` gives another image with the same behaviour.
 pub(crate) fn component(n: u8) -> Vec<u8> {
     let mut component = althing_testing::component("guests/counter");

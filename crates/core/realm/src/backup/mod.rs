@@ -19,7 +19,6 @@ use records::{Start, Stored};
 use std::{
     collections::BTreeSet,
     io::Write,
-    sync::{PoisonError, RwLockReadGuard},
     time::{Duration, Instant},
 };
 use tokio::runtime::Handle;
@@ -37,15 +36,12 @@ pub struct Moment<'a> {
     realm: &'a Realm,
     runtime: Handle,
     held: HeldView<'a>,
-    _saving: RwLockReadGuard<'a, ()>,
 }
 
 impl Realm {
     /// Holds the current state. Blocks. `runtime` is the one that runs the realm.
     pub fn moment(&self, runtime: Handle) -> Moment<'_> {
-        let saving = self.core.saving.read().unwrap_or_else(PoisonError::into_inner);
-        let held = self.core.flusher.hold(&self.core.store);
-        Moment { realm: self, runtime, held, _saving: saving }
+        Moment { realm: self, runtime, held: self.core.flusher.hold_to_save(&self.core.store) }
     }
 }
 

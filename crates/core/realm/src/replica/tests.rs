@@ -73,7 +73,7 @@ async fn a_snapshot_takes_the_place_of_the_state_and_entries_follow_it() {
     let path = file.path.clone().unwrap();
     follower.replica.install(file).await.unwrap();
     assert_eq!(follower.replica.applied(), at);
-    assert_eq!((core.progress.applied(), *core.flushed.borrow()), (at.index, at.index));
+    assert_eq!(core.progress.applied(), at.index);
     assert_eq!(core.store.durable().index, at.index);
     assert_eq!(core.store.checkpoint_last().unwrap().unwrap().index, at.index);
     assert_eq!(core.vouch(at.index, &key(2)).unwrap(), None, "what was copied was not found here");

@@ -1,6 +1,6 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 use super::*;
-use crate::testing::{put, realm};
+use crate::testing::{flush, put, realm};
 use althing_protocol::Kind;
 use althing_state::{Key, Scope, Store, View, Writes, snapshot};
 use proptest::prelude::*;
@@ -292,9 +292,7 @@ async fn a_file_that_a_cut_of_the_log_has_overtaken_is_not_offered() {
     overtaken.age();
     put(&realm, "b", 3).await;
     put(&realm, "c", 3).await;
-    let index = core.progress.applied();
-    core.flush_soon.store(true, std::sync::atomic::Ordering::Relaxed);
-    core.flushed.subscribe().wait_for(|flushed| *flushed >= index).await.unwrap();
+    let index = flush(core).await;
     let first_kept = realm.log.compact(index).await.unwrap();
     assert!(first_kept > overtaken.offer().applied.index + 1);
     overtaken.chunk(0, 8).unwrap();

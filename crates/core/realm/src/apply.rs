@@ -21,7 +21,6 @@ use std::{
     fs::File,
     sync::{
         Arc, Mutex,
-        atomic::Ordering,
         mpsc::{Receiver, RecvTimeoutError},
     },
     time::{Duration, Instant},
@@ -192,7 +191,7 @@ impl Applier {
             if let Some(membership) = &committed.membership
                 && !self.core.cluster.votes_alone(membership).map_err(|e| Halt(e.message))?
             {
-                self.core.checked_to.fetch_min(committed.index, Ordering::AcqRel);
+                self.core.verified.check_after(committed.index);
             }
             let membership = committed.membership.as_deref().map(Arc::from);
             let applied = self.tip.applied().clone();
@@ -269,7 +268,7 @@ impl Applier {
         let is_good = |envelope| {
             Batch::decode(envelope).and_then(|batch| verify(envelope, &batch.author)).is_ok()
         };
-        index <= self.core.checked_to.load(Ordering::Acquire)
+        self.core.verified.needs_no_check(index)
             || self.checked.has(index)
             || signed.envelope.as_ref().is_some_and(|envelope| {
                 self.core.verified.take(index, envelope)

@@ -37,7 +37,7 @@ use rand::Rng;
 use std::{
     fmt, fs,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, OnceLock, PoisonError, RwLock, atomic::AtomicU64},
+    sync::{Arc, Mutex, OnceLock, PoisonError, RwLock},
     thread::JoinHandle,
     time::Duration,
 };
@@ -89,9 +89,6 @@ pub(crate) struct Core {
     /// Lets only one replay run at a time.
     pub(crate) explaining: Arc<Semaphore>,
     pub(crate) flusher: FlusherHandle,
-    /// Entries up to this index need no check of their signatures: this node was the only voter, so
-    /// it checked them before they came into its log. It goes down only.
-    pub(crate) checked_to: AtomicU64,
     pub(crate) disk: Disk,
     pub(crate) clock: LogClock,
     pub(crate) progress: ApplyProgress,

@@ -39,10 +39,7 @@ use althing_state::Store;
 use std::{
     collections::BTreeSet,
     path::Path,
-    sync::{
-        Arc, Mutex, OnceLock, PoisonError,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     thread::JoinHandle,
     time::Duration,
 };
@@ -128,14 +125,13 @@ impl Parts {
             blobs,
             logs: Logs::default(),
             joins: Default::default(),
-            verified: Verified::default(),
+            verified: Verified::new(checked_to),
             light: light.map_or_else(OnceLock::new, OnceLock::from),
             contents,
             fetch_results: OnceLock::new(),
             stop: Stop::default(),
             explaining: Arc::new(Semaphore::new(1)),
             flusher: FlusherHandle::default(),
-            checked_to: AtomicU64::new(checked_to),
             disk: Disk::new(options.disk_low_water_bytes),
             clock: LogClock::new(last_us),
             progress: ApplyProgress::new(applied_index),
@@ -185,7 +181,7 @@ impl Parts {
             _ => core.store.durable().index,
         };
         core.progress.replay_ends_at(replayed);
-        core.checked_to.fetch_min(log.last()?.unwrap_or(0), Ordering::AcqRel);
+        core.verified.check_after(log.last()?.unwrap_or(0));
         core.cluster.log_is(log.clone());
         let passed = door::passed(Arc::clone(&core), self.arrivals);
         let proposer = task::spawn(proposer::run(log.clone(), passed, self.proposals));

@@ -8,7 +8,7 @@ use std::{
     collections::{BTreeMap, HashSet},
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicUsize, Ordering},
+        atomic::{AtomicU64, AtomicUsize, Ordering},
         mpsc::{Receiver, SyncSender, sync_channel},
     },
 };
@@ -26,7 +26,12 @@ const GROUP_MAX: usize = 64;
 
 /// Envelopes whose signature this node has checked: apply need not check them again.
 #[derive(Debug, Default)]
-pub(crate) struct Verified(Mutex<Names>);
+pub(crate) struct Verified {
+    names: Mutex<Names>,
+    /// Entries up to this index need no check of their signatures: this node was the only voter, so
+    /// it checked them before they came into its log. It goes down only.
+    checked_to: AtomicU64,
+}
 
 #[derive(Debug, Default)]
 struct Names {
@@ -38,8 +43,20 @@ struct Names {
 }
 
 impl Verified {
+    pub(crate) fn new(checked_to: u64) -> Self {
+        Self { names: Mutex::default(), checked_to: AtomicU64::new(checked_to) }
+    }
+
+    pub(crate) fn check_after(&self, index: u64) {
+        self.checked_to.fetch_min(index, Ordering::AcqRel);
+    }
+
+    pub(crate) fn needs_no_check(&self, index: u64) -> bool {
+        index <= self.checked_to.load(Ordering::Acquire)
+    }
+
     fn names(&self) -> MutexGuard<'_, Names> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.names.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Records an envelope that the door checked.

@@ -143,7 +143,7 @@ impl Applier {
         }
         self.core.flusher.wait_idle().map_err(Halt)?;
         let meta = [(COPIED, &at.to_le_bytes()[..])];
-        match self.core.light.get() {
+        match self.core.observer.light() {
             None => self.tip.replace(open()?, &meta),
             Some(light) => self.tip.replace_with(open()?, &meta, |key| light.keeps_stored(key)),
         }
@@ -212,7 +212,7 @@ impl Applier {
         let at = EntryAt { index: committed.index, entry: &entry, is_verified };
         let ran = self.run(at, bytes).map_err(|e| halt("stopped", &e))?;
         if let Some(v1::entry::Kind::Checkpoint(checkpoint)) = &entry.kind
-            && self.core.light.get().is_none()
+            && self.core.observer.light().is_none()
         {
             self.compare(checkpoint)?;
         }
@@ -228,7 +228,7 @@ impl Applier {
         };
         let is_signed = matches!(entry.kind, Some(v1::entry::Kind::Signed(_)));
         // A light observer ran nothing, so it does not know the grants.
-        let has_note = is_signed && self.core.light.get().is_none();
+        let has_note = is_signed && self.core.observer.light().is_none();
         let note = has_note.then(|| audit::note::encode(&ran.granted));
         self.tip.merge(ran.writes);
         self.tip.record_noted(committed.index, result, note);
@@ -247,17 +247,18 @@ impl Applier {
     /// Runs an entry. A light observer is told the result instead.
     fn run(&self, at: EntryAt<'_>, bytes: &Bytes) -> Result<machine::Applied, machine::Halt> {
         let core = &self.core;
-        let light = match core.light.get() {
+        let light = match core.observer.light() {
             Some(light) => light,
             None => match core.machine.apply(self.tip.view(), at) {
                 Ok(ran) => return Ok(ran),
                 Err(halt) => {
                     let refusal = core.contents.waits.refusal().filter(|_| core.observes());
-                    core.go_light(at.index, refusal.ok_or(halt)?)?
+                    core.observer.go_light(&core.store, at.index, refusal.ok_or(halt)?)?
                 }
             },
         };
-        let mut told = light.apply(core, &self.tip.view(), at, bytes)?;
+        let result = core.observer.result(light, &core.contents, at.index)?;
+        let mut told = light.apply(&self.tip.view(), at, bytes, result)?;
         core.machine.follow_switch(&self.tip.view(), at.entry, &mut told)?;
         Ok(told)
     }
@@ -272,7 +273,7 @@ impl Applier {
             || self.checked.has(index)
             || signed.envelope.as_ref().is_some_and(|envelope| {
                 self.core.verified.take(index, envelope)
-                    || (self.core.light.get().is_none() && is_good(envelope))
+                    || (self.core.observer.light().is_none() && is_good(envelope))
             })
     }
 

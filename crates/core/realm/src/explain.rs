@@ -90,7 +90,7 @@ impl Realm {
         index: u64,
         work: impl FnOnce(&Self, &Handle) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        if self.core.light.get().is_some() {
+        if self.core.observer.light().is_some() {
             return Err(Error::conflict(
                 "explain: this observer runs no entries; ask a member of the realm",
             ));

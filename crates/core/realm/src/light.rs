@@ -3,7 +3,7 @@
 //! The results are in the chain of results, and the voters sign that chain. So a small machine without room for
 //! programs can still compare the results.
 
-use crate::{LogEntry, changed_keys, halt::internal, realm::Core};
+use crate::{FetchResults, LogEntry, changed_keys, halt::internal, supply::NodeContents};
 use althing_machine::{
     Applied, EntryAt, Halt,
     sys::{Pair, decode_pair, encode_pair},
@@ -13,7 +13,7 @@ use althing_state::{Key, Store, View, Writes};
 use bytes::Bytes;
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
 /// Key of the store's local table: the prefixes of a light observer, with zeros between them.
@@ -22,6 +22,69 @@ const LIGHT: &str = "light";
 const WENT_LIGHT: &str = "went light";
 /// The keys that such an observer goes on keeping.
 const ALL_PATHS: &[u8] = b"/";
+
+/// The parts that only an observer has. On a member, both stay empty.
+pub(crate) struct Observer {
+    /// Set if no entry runs here. A full observer becomes a light one if it lacks the realm keys, and never goes back.
+    light: OnceLock<Light>,
+    /// Fetches the results that the observer was not told.
+    fetch_results: OnceLock<FetchResults>,
+}
+
+impl Observer {
+    pub(crate) fn new(light: Option<Light>) -> Self {
+        let light = light.map_or_else(OnceLock::new, OnceLock::from);
+        Self { light, fetch_results: OnceLock::new() }
+    }
+
+    pub(crate) fn light(&self) -> Option<&Light> {
+        self.light.get()
+    }
+
+    pub(crate) fn results_come_from(&self, fetch: FetchResults) {
+        self.fetch_results.set(fetch).ok();
+    }
+
+    /// From entry `index` on, this observer runs no entry: it cannot get the realm keys.
+    pub(crate) fn go_light(
+        &self,
+        store: &Store,
+        index: u64,
+        refusal: &Error,
+    ) -> Result<&Light, Halt> {
+        let reason = format!(
+            "entry {index} needs the realm keys, so this observer goes on as with --light; {}; then remove \
+             the data directory and run `althing observe` again",
+            refusal.message
+        );
+        store.meta_put(WENT_LIGHT, reason.as_bytes())?;
+        tracing::warn!("{reason}");
+        Ok(self.light.get_or_init(|| Light::because(reason)))
+    }
+
+    /// Results come before their entries. They are missing after a crash, and when the observer has just gone light.
+    pub(crate) fn result(
+        &self,
+        light: &Light,
+        contents: &NodeContents,
+        index: u64,
+    ) -> Result<Vec<u8>, Halt> {
+        let fetch = || async {
+            let fetch = self.fetch_results.get();
+            light.told(
+                &mut fetch.ok_or_else(|| internal("an observer without a guide"))?(index).await?,
+            );
+            light
+                .take(index)
+                .ok_or_else(|| Error::unavailable("the other node has not run the entry"))
+        };
+        if let Some(result) = light.take(index) {
+            return Ok(result);
+        }
+        let fetched = contents.patience().wait(&format!("the result of entry {index}"), fetch);
+        fetched.map_err(|error| Halt::new(error.message))
+    }
+}
 
 /// The keys that a light observer keeps, and the results that it was told.
 pub(crate) struct Light {
@@ -75,19 +138,18 @@ impl Light {
         self.prefixes.iter().any(|prefix| key.starts_with(prefix))
     }
 
-    /// Derives the writes of an entry from the result that a member sent. Waits for that result.
+    /// Derives the writes of an entry from the result that a member sent.
     ///
     /// # Errors
     /// When the result says that an author did something which the author did not sign.
     pub(crate) fn apply(
         &self,
-        core: &Core,
         view: &View,
         at: EntryAt<'_>,
         bytes: &Bytes,
+        told: Vec<u8>,
     ) -> Result<Applied, Halt> {
         let halt = |error: althing_protocol::Error| Halt::new(error.message);
-        let told = self.result(core, at.index)?;
         let result: v1::Result = decode("result", &told).map_err(halt)?;
         let did =
             |outcome: &v1::Outcome| matches!(outcome.result, Some(v1::outcome::Result::Output(_)));
@@ -124,23 +186,6 @@ impl Light {
         })
     }
 
-    /// Results come before their entries. They are missing after a crash, and when the observer has just gone light.
-    fn result(&self, core: &Core, index: u64) -> Result<Vec<u8>, Halt> {
-        let fetch = || async {
-            let fetch = core.fetch_results.get();
-            self.told(
-                &mut fetch.ok_or_else(|| internal("an observer without a guide"))?(index).await?,
-            );
-            self.take(index)
-                .ok_or_else(|| Error::unavailable("the other node has not run the entry"))
-        };
-        if let Some(result) = self.take(index) {
-            return Ok(result);
-        }
-        let fetched = core.contents.patience().wait(&format!("the result of entry {index}"), fetch);
-        fetched.map_err(|error| Halt::new(error.message))
-    }
-
     fn take(&self, index: u64) -> Option<Vec<u8>> {
         let mut told = self.lock();
         // Apply never asks for an earlier result.
@@ -153,20 +198,6 @@ impl Light {
     // A value is whole at all times, so a panic elsewhere leaves nothing half done.
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Vec<u8>>> {
         self.told.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl Core {
-    /// From entry `index` on, this observer runs no entry: it cannot get the realm keys.
-    pub(crate) fn go_light(&self, index: u64, refusal: &Error) -> Result<&Light, Halt> {
-        let reason = format!(
-            "entry {index} needs the realm keys, so this observer goes on as with --light; {}; then remove \
-             the data directory and run `althing observe` again",
-            refusal.message
-        );
-        self.store.meta_put(WENT_LIGHT, reason.as_bytes())?;
-        tracing::warn!("{reason}");
-        Ok(self.light.get_or_init(|| Light::because(reason)))
     }
 }
 

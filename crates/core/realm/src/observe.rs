@@ -52,7 +52,7 @@ impl Realm {
 
     /// The keys that this node keeps, by their prefixes, if it runs nothing; none if it has everything.
     pub fn keeps(&self) -> Option<&[Vec<u8>]> {
-        self.core.light.get().map(Light::prefixes)
+        self.core.observer.light().map(Light::prefixes)
     }
 
     /// The bytes whose hash is the realm's id.
@@ -109,7 +109,7 @@ impl Realm {
     /// # Errors
     /// `unavailable` when the log has stopped.
     pub fn next_entry(&self) -> Result<u64> {
-        if self.core.light.get().is_some() {
+        if self.core.observer.light().is_some() {
             // The log may have later entries, but their results were only in memory.
             let applied = self.core.store.view().applied().clone();
             return Ok(if applied.membership.is_empty() { 0 } else { applied.index + 1 });
@@ -123,7 +123,7 @@ impl Realm {
     /// # Errors
     /// `conflict` when they do not follow the entries here.
     pub async fn follow(&self, mut decided: Vec<v1::LogRecord>, has_results: bool) -> Result<()> {
-        if let Some(light) = self.core.light.get().filter(|_| has_results) {
+        if let Some(light) = self.core.observer.light().filter(|_| has_results) {
             light.told(&mut decided);
         }
         let record = |decided: v1::LogRecord| Record {
@@ -236,7 +236,7 @@ impl Opening {
     /// Sets an observer's sources of read indices, images and results. Call this before the replay.
     pub fn observes_by(&self, guide: Guide, fetch: FetchImage, results: FetchResults) {
         let core = &self.0.core;
-        core.fetch_results.set(results).ok();
+        core.observer.results_come_from(results);
         core.cluster.guide.set(guide).ok();
         let (blobs, runtime) = (Arc::clone(&core.blobs), tokio::runtime::Handle::current());
         let claims = Arc::clone(&core.images.claims);

@@ -1,7 +1,7 @@
 //! The handle of a running realm, and the state that its threads share.
 
 use crate::{
-    FetchResults, Founding, Options,
+    Founding, Options,
     access::JoinCache,
     authors::Authors,
     blocking,
@@ -13,7 +13,7 @@ use crate::{
     housekeeping::Queue,
     identity,
     images::NodeImages,
-    light::Light,
+    light::Observer,
     log_clock::LogClock,
     logs::Logs,
     progress::ApplyProgress,
@@ -37,7 +37,7 @@ use rand::Rng;
 use std::{
     fmt, fs,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, OnceLock, PoisonError, RwLock},
+    sync::{Arc, Mutex, PoisonError, RwLock},
     thread::JoinHandle,
     time::Duration,
 };
@@ -78,11 +78,8 @@ pub(crate) struct Core {
     pub(crate) logs: Logs,
     pub(crate) joins: JoinCache,
     pub(crate) verified: Verified,
-    /// Of an observer that runs no entry. A full observer becomes one if it lacks the realm keys.
-    pub(crate) light: OnceLock<Light>,
+    pub(crate) observer: Observer,
     pub(crate) contents: Arc<NodeContents>,
-    /// Of an observer: how it learns results that it was not told.
-    pub(crate) fetch_results: OnceLock<FetchResults>,
     pub(crate) stop: Stop,
     pub(crate) queue: Queue,
     pub(crate) queries: Queries,

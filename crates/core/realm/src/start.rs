@@ -12,7 +12,7 @@ use crate::{
     housekeeping::{self, Queue, images_in_use},
     identity,
     images::{KeptImages, NodeImages},
-    light::Light,
+    light::{Light, Observer},
     log_clock::LogClock,
     logs::Logs,
     progress::ApplyProgress,
@@ -39,7 +39,7 @@ use althing_state::Store;
 use std::{
     collections::BTreeSet,
     path::Path,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, Mutex, PoisonError},
     thread::JoinHandle,
     time::Duration,
 };
@@ -126,9 +126,8 @@ impl Parts {
             logs: Logs::default(),
             joins: Default::default(),
             verified: Verified::new(checked_to),
-            light: light.map_or_else(OnceLock::new, OnceLock::from),
+            observer: Observer::new(light),
             contents,
-            fetch_results: OnceLock::new(),
             stop: Stop::default(),
             explaining: Arc::new(Semaphore::new(1)),
             flusher: FlusherHandle::default(),

@@ -195,7 +195,7 @@ impl Realm {
             semantics: view.semantics().map_err(crate::halt::internal)?,
             stopped: self.stopped(),
             waits_for: core.waits_for(&standing),
-            went_light: core.light.get().and_then(|light| light.reason()).map(str::to_owned),
+            went_light: core.observer.light().and_then(|light| light.reason()).map(str::to_owned),
             member: core.cluster.me,
             role: core.role(&standing).to_owned(),
             leads: standing.leads,

@@ -28,7 +28,7 @@ impl Shared {
 
 impl Applier {
     fn is_quick(&self, committed: &Committed) -> bool {
-        let may_wait = self.core.light.get().is_some()
+        let may_wait = self.core.observer.light().is_some()
             || self.tip.must_wait()
             || committed.index.is_multiple_of(limits::CHECKPOINT_INTERVAL)
             || Checked::saves_at(committed.index);

@@ -233,7 +233,7 @@ impl Applier {
         self.tip.merge(ran.writes);
         self.tip.record_noted(committed.index, result, note);
         // An observer writes nothing into the trash, so it would keep these for ever.
-        let dropped = ran.dropped.filter(|_| !self.core.observes());
+        let dropped = ran.dropped.filter(|_| !self.core.cluster.observes());
         self.tip.record_dropped(dropped.map(|dropped| dropped.encode_to_vec()));
         self.tip.add_instructions((ran.result.outcomes.len() as u64).saturating_sub(1));
         self.tip.set_applied(applied);
@@ -252,7 +252,7 @@ impl Applier {
             None => match core.machine.apply(self.tip.view(), at) {
                 Ok(ran) => return Ok(ran),
                 Err(halt) => {
-                    let refusal = core.contents.waits.refusal().filter(|_| core.observes());
+                    let refusal = core.contents.waits.refusal().filter(|_| core.cluster.observes());
                     core.observer.go_light(&core.store, at.index, refusal.ok_or(halt)?)?
                 }
             },

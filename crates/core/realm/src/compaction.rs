@@ -97,7 +97,7 @@ impl Core {
             known.push(durable.index);
         }
         // The log would move a later cut back to the snapshot that is offered, and no chains are kept there.
-        let offered = self.outbox.needed_from().map_or(u64::MAX, |file| file.index);
+        let offered = self.cluster.links.outbox().needed_from().map_or(u64::MAX, |file| file.index);
         known.retain(|index| *index <= durable.index.min(offered));
         Ok(known)
     }
@@ -121,7 +121,7 @@ mod tests {
         };
         let before = write_and_note().await;
         assert_eq!(before.len(), 1);
-        let _offered = core.outbox.offer(core).await.unwrap();
+        let _offered = crate::transfer::offer_state(core).await.unwrap();
         assert_eq!(write_and_note().await, before);
         realm.shutdown().await.unwrap();
     }

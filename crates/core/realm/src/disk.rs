@@ -68,7 +68,7 @@ impl Core {
             return Ok(());
         }
         let (dir, mark) = (self.options.dir.display(), self.options.disk_low_water_bytes);
-        if !self.heirs().is_empty() {
+        if !self.cluster.heirs().is_empty() {
             return Err(Error::unavailable(format!(
                 "disk under {dir}: less than {mark} bytes are free, so this node hands the leadership \
                  over; ask again"

@@ -170,7 +170,7 @@ impl Core {
     pub(crate) fn entry(&self, kind: v1::entry::Kind) -> Vec<u8> {
         let mut seed = [0; 16];
         rand::rng().fill_bytes(&mut seed);
-        let timestamp_us = self.entry_time_us();
+        let timestamp_us = self.cluster.entry_time_us(&self.clock);
         v1::Entry { timestamp_us, seed: seed.to_vec(), kind: Some(kind) }.encode_to_vec()
     }
 

@@ -5,11 +5,11 @@
 //! that the voters sign.
 
 use crate::{
-    Opening, Options, Realm, blocking, cluster,
+    Opening, Options, Realm, blocking,
+    cluster::{self, Cluster},
     halt::internal,
     light::Light,
-    realm::Core,
-    transfer::{Offer, Outgoing, Receiver},
+    transfer::{Offer, Outgoing, Receiver, offer_state},
 };
 use althing_blobs::Chunk;
 use althing_log::{Body, Id, Record, SnapshotFile};
@@ -47,7 +47,7 @@ impl Realm {
 
     /// Whether this node is no member, and only reads.
     pub fn observes(&self) -> bool {
-        self.core.observes()
+        self.core.cluster.observes()
     }
 
     /// The keys that this node keeps, by their prefixes, if it runs nothing; none if it has everything.
@@ -179,7 +179,7 @@ impl Realm {
         let core = &self.core;
         let identity = core.cluster.identity.as_ref();
         let identity = identity.ok_or_else(|| Error::conflict("state: this node is no member"))?;
-        let outgoing = core.outbox.offer(core).await?;
+        let outgoing = offer_state(core).await?;
         let values = outgoing.offer().values();
         if core.is_copied(values.index)? {
             return Err(Error::unavailable(
@@ -192,7 +192,7 @@ impl Realm {
 
     /// The file that is offered under this hash.
     pub fn offered_state(&self, file: &Hash) -> Option<Arc<Outgoing>> {
-        self.core.outbox.named(file)
+        self.core.cluster.links.outbox().named(file)
     }
 
     /// Begins to receive a state, or goes on where an earlier try ended.
@@ -271,11 +271,7 @@ impl Offer {
     }
 }
 
-impl Core {
-    pub(crate) fn observes(&self) -> bool {
-        self.cluster.observes()
-    }
-
+impl Cluster {
     /// Fails on an observer, which takes no writes.
     pub(crate) fn check_decides(&self) -> Result<()> {
         if !self.observes() {
@@ -288,7 +284,7 @@ impl Core {
 
     /// Asks a member for the index that a linearizable read must reach.
     pub(crate) async fn guided(&self) -> Result<u64> {
-        let guide = self.cluster.guide.get();
+        let guide = self.guide.get();
         let guide = guide.ok_or_else(|| internal("an observer without a guide"))?;
         guide().await
     }

@@ -37,7 +37,7 @@ impl Realm {
         match read {
             Freshness::Local => {}
             Freshness::Linearizable => {
-                let index = self.core.read_index().await?;
+                let index = self.core.cluster.read_index().await?;
                 self.core.progress.reach(index).await?;
             }
             Freshness::AtLeast(index) => self.core.progress.reach(index).await?,

@@ -22,7 +22,6 @@ use crate::{
     replica::{LogReplica, RealmLog},
     start::Parts,
     supply::NodeContents,
-    transfer::Outbox,
     uploads::Uploads,
     verifier::Verified,
 };
@@ -89,8 +88,6 @@ pub(crate) struct Core {
     pub(crate) disk: Disk,
     pub(crate) clock: LogClock,
     pub(crate) progress: ApplyProgress,
-    /// Snapshots in files for other nodes.
-    pub(crate) outbox: Arc<Outbox>,
     /// The other nodes.
     pub(crate) cluster: Cluster,
     pub(crate) authors: Authors,
@@ -262,7 +259,7 @@ impl Realm {
     pub async fn shutdown(&self) -> Result<()> {
         let running = self.running.lock().unwrap_or_else(PoisonError::into_inner).take();
         let Some(mut running) = running else { return Ok(()) };
-        self.core.step_aside().await;
+        self.core.cluster.step_aside().await;
         for task in running.cluster {
             task.abort();
             // The task holds the core until it has ended.

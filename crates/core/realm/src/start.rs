@@ -94,10 +94,9 @@ impl Parts {
         let view = store.view();
         images.kept.look(view.applied().index, &images_in_use(&machine, &view)?, 0);
         images.start(images_to_run(&machine, &store)?)?;
-        let outbox = Arc::new(Outbox::open(dir)?);
+        let outbox = Outbox::open(dir)?;
         cluster::meet_elsewhere(&store, &machine, &options.meet)?;
-        let cluster =
-            Cluster::open(id, &store, &machine, options.identity.clone(), Arc::clone(&outbox))?;
+        let cluster = Cluster::open(id, &store, &machine, options.identity.clone(), outbox)?;
         let light = Light::open(&store, options.light.clone().filter(|_| cluster.observes()))?;
         let log = LogConfig {
             flush_wait_us: options.log_flush_wait_us,
@@ -136,7 +135,6 @@ impl Parts {
             progress: ApplyProgress::new(applied_index),
             cluster,
             authors: Authors::default(),
-            outbox,
             arrivals: Gate::new(arrivals_in),
             proposals: Gate::new(proposals_in),
             store,
@@ -188,7 +186,7 @@ impl Parts {
         let queries = core.queries.start()?;
         let realm = Arc::new(Realm { core, log, replica, running: Mutex::default() });
         let core = &realm.core;
-        let cluster = match core.observes() {
+        let cluster = match core.cluster.observes() {
             // An observer has no peers.
             true => Vec::new(),
             false => vec![

@@ -1,29 +1,20 @@
 //! The status of a realm, for operators.
 
-use crate::Realm;
+use crate::{Realm, cluster::Cluster};
 use althing_log::Leadership;
 use althing_protocol::{Result, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 impl crate::realm::Core {
-    fn role(&self, standing: &Leadership) -> &'static str {
-        match &standing.members {
-            _ if self.observes() => "observer",
-            members if members.voters.contains(&self.cluster.me) => "voter",
-            members if members.learners.contains(&self.cluster.me) => "learner",
-            _ => "none",
-        }
-    }
-
     fn waits_for(&self, standing: &Leadership) -> Option<String> {
         if let Some((have, all)) = *self.cluster.received.borrow() {
             return Some(format!("a snapshot, {have} of {all} bytes are here"));
         }
-        if !self.observes() && self.leader_in_reach(standing).is_none() {
+        if !self.cluster.observes() && self.cluster.leader_in_reach(standing).is_none() {
             return Some(match self.cluster.pulse.refusal() {
                 Some(refusal) => format!("a leader; another member says: {refusal}"),
-                None if self.role(standing) == "none" => "the leader to add it".into(),
+                None if self.cluster.role(standing) == "none" => "the leader to add it".into(),
                 None => "a leader; too few voters reach each other".into(),
             });
         }
@@ -197,9 +188,9 @@ impl Realm {
             waits_for: core.waits_for(&standing),
             went_light: core.observer.light().and_then(|light| light.reason()).map(str::to_owned),
             member: core.cluster.me,
-            role: core.role(&standing).to_owned(),
+            role: core.cluster.role(&standing).to_owned(),
             leads: standing.leads,
-            leader: core.leader_in_reach(&standing),
+            leader: core.cluster.leader_in_reach(&standing),
             voters: standing.members.voters.len() as u64,
             learners: standing.members.learners.len() as u64,
             term: standing.term,
@@ -227,5 +218,16 @@ impl Realm {
     /// Images of active programs that are not ready since the realm was opened.
     pub fn images_unprepared(&self) -> usize {
         self.core.images.unprepared()
+    }
+}
+
+impl Cluster {
+    fn role(&self, standing: &Leadership) -> &'static str {
+        match &standing.members {
+            _ if self.observes() => "observer",
+            members if members.voters.contains(&self.me) => "voter",
+            members if members.learners.contains(&self.me) => "learner",
+            _ => "none",
+        }
     }
 }

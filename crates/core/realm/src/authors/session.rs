@@ -129,8 +129,8 @@ async fn open(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
     let mut opened = open_once(core, key).await;
     for _ in 0..OPEN_MAX {
         match &opened {
-            Err(error) if error.kind == Kind::Conflict && !core.is_alone() => {
-                let index = core.read_index().await?;
+            Err(error) if error.kind == Kind::Conflict && !core.cluster.is_alone() => {
+                let index = core.cluster.read_index().await?;
                 core.progress.reach(index).await?;
                 opened = open_once(core, key).await;
             }

@@ -76,7 +76,7 @@ impl Core {
         let mut decided = self.cluster.decided.subscribe();
         loop {
             // A checkpoint entry has a timestamp too, so the leader's clock must be checked first.
-            if let Err(error) = self.prepare_to_lead().await {
+            if let Err(error) = self.cluster.prepare_to_lead(&self.progress).await {
                 tracing::debug!(index, %error, "a ballot waits");
                 sleep(PAUSE).await;
                 continue;

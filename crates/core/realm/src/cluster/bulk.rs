@@ -1,7 +1,7 @@
 //! The seam for data that is too large for the log: keys hold records, and the bytes go from node to node.
 
-use super::kind;
-use crate::{Realm, realm::Core};
+use super::{Cluster, kind};
+use crate::Realm;
 use althing_peers::Pipe;
 use althing_protocol::{Error, Result};
 use althing_state::View;
@@ -42,14 +42,14 @@ impl Realm {
     }
 }
 
-impl Core {
+impl Cluster {
     pub(crate) fn bulk(&self) -> Option<Arc<dyn Bulk>> {
-        self.cluster.bulk.get()?.upgrade()
+        self.bulk.get()?.upgrade()
     }
 }
 
-pub(super) async fn serve(core: &Core, mut pipe: Pipe) {
-    match core.bulk() {
+pub(super) async fn serve(cluster: &Cluster, mut pipe: Pipe) {
+    match cluster.bulk() {
         Some(bulk) => bulk.serve(pipe).await,
         None => drop(pipe.fail(&Error::unavailable("node: starts or stops; try again")).await),
     }

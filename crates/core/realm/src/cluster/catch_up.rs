@@ -34,7 +34,8 @@ impl Realm {
     /// Compares this node's progress with the leader's.
     pub async fn catch_up(&self) -> CatchUp {
         let core = &self.core;
-        let decided = timeout(LEADER_WAIT, core.read_index()).await.ok().and_then(Result::ok);
+        let decided =
+            timeout(LEADER_WAIT, core.cluster.read_index()).await.ok().and_then(Result::ok);
         let mut applied = core.progress.watch();
         if let Some(decided) = decided {
             // A timeout shows in the result: `applied` is below `decided`.

@@ -1,8 +1,7 @@
 //! Compares this node's clock with the other voters' clocks. Entries get the leader's time, so a node with a wrong
 //! clock must not lead.
 
-use super::health::hear;
-use crate::realm::Core;
+use super::{Cluster, health::hear};
 use althing_protocol::{Error, Result};
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::{
@@ -19,8 +18,8 @@ const ASKS_MAX: usize = 4;
 const ASK_PAUSE: Duration = Duration::from_millis(250);
 
 /// Whether a majority of the voters shares a clock that is not this node's.
-pub(super) fn judge(core: &Core, voters: &BTreeSet<u64>) -> Option<String> {
-    let fresh = core.cluster.pulse.fresh();
+pub(super) fn judge(cluster: &Cluster, voters: &BTreeSet<u64>) -> Option<String> {
+    let fresh = cluster.pulse.fresh();
     let offsets = fresh.iter().filter(|(id, _)| voters.contains(id));
     let offsets: Vec<i64> = offsets.map(|(_, heard)| heard.offset_us).collect();
     off_by(offsets, quorum(voters)).map(words)
@@ -64,24 +63,24 @@ pub(super) fn is_off(id: u64, clocks_us: &BTreeMap<u64, i64>, quorum: usize) -> 
 
 /// The clock of voter `id` less this node's. One missed answer of a busy voter must not let a wrong clock into
 /// the log, whose time never goes back.
-async fn hear_patiently(core: &Core, id: u64) -> Result<i64> {
+async fn hear_patiently(cluster: &Cluster, id: u64) -> Result<i64> {
     for _ in 1..ASKS_MAX {
-        if let Ok(offset_us) = hear(core, id).await {
+        if let Ok(offset_us) = hear(cluster, id).await {
             return Ok(offset_us);
         }
         tokio::time::sleep(ASK_PAUSE).await;
     }
-    hear(core, id).await
+    hear(cluster, id).await
 }
 
-impl Core {
+impl Cluster {
     /// # Errors
     /// `unavailable` when this node's clock was found to be off: it is about to hand over.
     pub(super) fn check_clock_verdict(&self) -> Result<()> {
-        self.cluster.pulse.clock().map_or(Ok(()), |why| {
+        self.pulse.clock().map_or(Ok(()), |why| {
             Err(Error::unavailable(format!(
                 "member {}: hands the leadership over, {why}; ask again",
-                self.cluster.me
+                self.me
             ))
             .retry_after_ms(HAND_OVER_RETRY_MS))
         })
@@ -93,7 +92,7 @@ impl Core {
     /// # Errors
     /// `unavailable` when this node's clock is off.
     pub(super) async fn check_clock(&self, voters: &BTreeSet<u64>) -> Result<()> {
-        let others = voters.iter().filter(|id| **id != self.cluster.me);
+        let others = voters.iter().filter(|id| **id != self.me);
         let mut asked: FuturesUnordered<_> = others.map(|id| hear_patiently(self, *id)).collect();
         let (mut offsets_us, quorum) = (Vec::new(), quorum(voters));
         while may_be_off(&offsets_us, asked.len(), quorum)
@@ -101,7 +100,7 @@ impl Core {
         {
             offsets_us.extend(heard.ok());
         }
-        self.cluster.pulse.clock_is(off_by(offsets_us, quorum).map(words));
+        self.pulse.clock_is(off_by(offsets_us, quorum).map(words));
         self.check_clock_verdict()
     }
 }
@@ -251,7 +250,7 @@ mod tests {
             let _third = add(&realm, 3, others_s[1]).await;
             let directory = || realm.core.cluster.links.directory();
             until("members that are known", async || directory().peer(3).is_ok()).await;
-            let judged = realm.core.check_clock(&BTreeSet::from([1, 2, 3])).await;
+            let judged = realm.core.cluster.check_clock(&BTreeSet::from([1, 2, 3])).await;
             assert_eq!(judged.is_err(), is_off, "{others_s:?}: {judged:?}");
             let words = judged.err().map(|error| error.message).unwrap_or_default();
             assert_eq!(words.contains("that of the majority"), is_off, "{words}");

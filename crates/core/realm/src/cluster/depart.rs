@@ -1,6 +1,6 @@
 //! The end of this node's membership: it leaves, or was removed.
 
-use super::kind;
+use super::{Cluster, kind};
 use crate::{Realm, halt::internal, realm::Core};
 use althing_protocol::{Error, Kind, Result, sys, v1};
 use althing_state::Store;
@@ -33,7 +33,7 @@ impl Realm {
         // Without a handover, the realm would have no leader until the next election.
         if standing.leads
             && standing.members.voters.len() > 1
-            && let Err(error) = core.hand_over(None).await
+            && let Err(error) = core.cluster.hand_over(None).await
         {
             tracing::warn!(%error, "handing over the leadership before leaving failed");
         }
@@ -41,7 +41,7 @@ impl Realm {
         let outcome = match left {
             Ok(mut outcomes) => outcomes.pop(),
             // The others refuse a removed member, so it may never get the outcome.
-            Err(_) if core.is_refused().await => {
+            Err(_) if core.cluster.is_refused().await => {
                 core.end(0)?;
                 return Ok(None);
             }
@@ -86,18 +86,6 @@ impl Core {
         let is_needed = standing.leads || (votes && self.cluster.pulse.refusal().is_none());
         if is_needed { Ok(()) } else { self.end(index) }
     }
-
-    /// Whether another member answers `denied`, which only a removed key gets. A member that does not know this node
-    /// answers `unavailable`, because that member may be behind.
-    async fn is_refused(&self) -> bool {
-        let asked = self
-            .cluster
-            .others()
-            .into_iter()
-            .map(|id| self.cluster.links.ask(id, kind::HEALTH, Bytes::new(), ASK_WAIT));
-        let denied = |answer: Result<Bytes>| answer.is_err_and(|e| e.kind == Kind::Denied);
-        join_all(asked).await.into_iter().any(denied)
-    }
 }
 
 /// # Errors
@@ -117,4 +105,14 @@ fn words(id: u64, index: u64) -> String {
         "this node is no longer a member (it was member {id}{entry}); to come back, join with an empty \
          data directory: the machine becomes a new member"
     )
+}
+
+impl Cluster {
+    /// Whether another member answers `denied`, which only a removed key gets. A member that does not know this node
+    /// answers `unavailable`, because that member may be behind.
+    async fn is_refused(&self) -> bool {
+        let ask = |id| self.links.ask(id, kind::HEALTH, Bytes::new(), ASK_WAIT);
+        let denied = |answer: Result<Bytes>| answer.is_err_and(|e| e.kind == Kind::Denied);
+        join_all(self.others().into_iter().map(ask)).await.into_iter().any(denied)
+    }
 }

@@ -1,7 +1,7 @@
 //! Compares chains between nodes. A diverged node finds the first entry that differs, and the receiver of a snapshot
 //! has the other voters confirm the snapshot's chains.
 
-use super::kind;
+use super::{Cluster, kind};
 use crate::{
     Realm, blocking,
     divergence::Divergence,
@@ -105,9 +105,8 @@ pub(super) async fn confirm(core: &Core, sender: u64, applied: &Applied) -> Resu
         let voters = directory.current().filter(|member| member.is_voter()).map(|member| member.id);
         voters.filter(|id| *id != sender && *id != core.cluster.me).collect()
     };
-    let asked =
-        others.into_iter().map(|id| async move { (id, core.ask_chains(id, applied.index).await) });
-    judge(applied, sender, join_all(asked).await)
+    let ask = |id| async move { (id, core.cluster.ask_chains(id, applied.index).await) };
+    judge(applied, sender, join_all(others.into_iter().map(ask)).await)
 }
 
 /// Question for the chains after an entry.
@@ -128,22 +127,6 @@ impl Core {
         found.or_else(|| self.stop.reason().map(str::to_owned))
     }
 
-    async fn ask_chains(&self, id: u64, index: u64) -> Result<Chains> {
-        let asked = self.cluster.links.ask(id, kind::FINGERPRINT, question(index), ANSWER_WAIT);
-        answer(&asked.await?)
-    }
-
-    /// The members to compare chains with: the checkpoint's signers, then the other voters.
-    fn witnesses(&self, found: &Divergence) -> Vec<u64> {
-        let directory = self.cluster.links.directory();
-        let key = |signer: &String| signer.parse::<PublicKey>().ok();
-        let signers: BTreeSet<u64> =
-            found.signers.iter().filter_map(|signer| directory.id(&key(signer)?)).collect();
-        let voters = directory.current().filter(|member| member.is_voter()).map(|member| member.id);
-        let others = voters.filter(|id| !signers.contains(id));
-        signers.iter().copied().chain(others).filter(|id| *id != self.cluster.me).collect()
-    }
-
     /// The first entry after which this node differs from member `id`; none when they agree up to
     /// the checkpoint.
     ///
@@ -151,7 +134,7 @@ impl Core {
     /// When that member does not answer or has diverged itself, or either node lacks the chains.
     async fn compare_with(&self, id: u64, checkpoint: u64) -> Result<Option<Difference>> {
         let unknown = || Error::not_found(format!("entry {checkpoint}: its chains are not kept"));
-        let chains = self.ask_chains(id, checkpoint).await?;
+        let chains = self.cluster.ask_chains(id, checkpoint).await?;
         if chains.is_wrong {
             return Err(Error::conflict("it differs from the voters itself"));
         }
@@ -160,7 +143,7 @@ impl Core {
         if own == theirs {
             return Ok(None);
         }
-        let ask = |index| async move { self.ask_chains(id, index).await?.known() };
+        let ask = |index| async move { self.cluster.ask_chains(id, index).await?.known() };
         first_difference(0..=checkpoint, |index| self.fingerprint(index), ask).await
     }
 }
@@ -192,7 +175,7 @@ pub(crate) async fn run(realm: Weak<Realm>) {
 async fn find(realm: &Arc<Realm>) -> Result<bool> {
     let core = &realm.core;
     let Some(found) = core.cluster.diverged.borrow().clone() else { return Ok(false) };
-    for id in core.witnesses(&found) {
+    for id in core.cluster.witnesses(&found) {
         let peer = format!("member {id}");
         let kept = match core.compare_with(id, found.checkpoint).await {
             Ok(Some(difference)) => Arc::clone(realm).keep_difference(&difference, peer).await?,
@@ -215,6 +198,24 @@ async fn find(realm: &Arc<Realm>) -> Result<bool> {
         return Ok(true);
     }
     Ok(false)
+}
+
+impl Cluster {
+    async fn ask_chains(&self, id: u64, index: u64) -> Result<Chains> {
+        let asked = self.links.ask(id, kind::FINGERPRINT, question(index), ANSWER_WAIT);
+        answer(&asked.await?)
+    }
+
+    /// The members to compare chains with: the checkpoint's signers, then the other voters.
+    fn witnesses(&self, found: &Divergence) -> Vec<u64> {
+        let directory = self.links.directory();
+        let key = |signer: &String| signer.parse::<PublicKey>().ok();
+        let signers: BTreeSet<u64> =
+            found.signers.iter().filter_map(|signer| directory.id(&key(signer)?)).collect();
+        let voters = directory.current().filter(|member| member.is_voter()).map(|member| member.id);
+        let others = voters.filter(|id| !signers.contains(id));
+        signers.iter().copied().chain(others).filter(|id| *id != self.me).collect()
+    }
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@
 //! as `unavailable`.
 
 use super::{
-    kind,
+    Cluster, kind,
     live::{InLog, LiveMember, SILENT_MS_MAX},
     message::Outcomes,
     semantics::name_old_leader,
@@ -103,15 +103,6 @@ fn unknown(error: Error) -> Error {
 }
 
 impl Core {
-    pub(super) fn leader(&self) -> Result<Leader> {
-        let Leadership { leads, leader, .. } = self.cluster.standing()?;
-        Ok(match leader {
-            _ if leads => Leader::Here,
-            Some(id) if id != self.cluster.me => Leader::At(id),
-            _ => Leader::Nowhere,
-        })
-    }
-
     /// Brings an envelope into the log, through whichever node leads, and waits for its outcomes.
     ///
     /// # Errors
@@ -121,22 +112,21 @@ impl Core {
         envelope: v1::Envelope,
         origin: &Origin,
     ) -> Result<Vec<v1::Outcome>> {
-        self.check_decides()?;
+        self.cluster.check_decides()?;
         let begun = Instant::now();
         let until = begun + SUBMIT_WAIT;
         let mut tries = Tries::default();
         loop {
             self.stop.check()?;
-            let tried = match self.leader()? {
+            let tried = match self.cluster.leader()? {
                 Leader::Here => {
                     let entered = self.enter_as_leader(envelope.clone(), origin);
-                    self.while_quorum_answers(entered)
-                        .await
-                        .unwrap_or_else(|e| Err(Failed::Said(e)))
+                    let entered = self.cluster.while_quorum_answers(entered).await;
+                    entered.unwrap_or_else(|e| Err(Failed::Said(e)))
                 }
                 Leader::At(id) => {
-                    let asked =
-                        self.while_it_leads(id, self.send_to_leader(id, &envelope)).boxed().await;
+                    let sent = self.cluster.send_to_leader(id, &envelope);
+                    let asked = self.cluster.while_it_leads(id, sent).boxed().await;
                     asked.map_err(Failed::Said).and_then(read)
                 }
                 Leader::Nowhere => Err(Failed::NotBegun(no_leader())),
@@ -147,13 +137,13 @@ impl Core {
                 Err(Next::Again(error)) => error,
             };
             // A realm of one node has nobody else to ask.
-            if self.is_alone() || Instant::now() + PAUSE >= until {
+            if self.cluster.is_alone() || Instant::now() + PAUSE >= until {
                 return Err(error);
             }
-            if let Some(away) = self.quorum_is_away(begun) {
+            if let Some(away) = self.cluster.quorum_is_away(begun) {
                 return Err(if tries.may_be_done { unknown(away) } else { away });
             }
-            self.wait_for_leader(until).await;
+            self.cluster.wait_for_leader(until).await;
         }
     }
 
@@ -164,27 +154,12 @@ impl Core {
         envelope: v1::Envelope,
         origin: &Origin,
     ) -> Result<Vec<v1::Outcome>, Failed> {
-        self.prepare_to_lead().await.map_err(Failed::NotBegun)?;
+        self.cluster.prepare_to_lead(&self.progress).await.map_err(Failed::NotBegun)?;
         let entered = self.queue_at_door(envelope, origin).await;
         if entered.as_ref().is_err_and(is_by_the_state) {
-            self.check_leads().boxed().await.map_err(Failed::NotBegun)?;
+            self.cluster.check_leads().boxed().await.map_err(Failed::NotBegun)?;
         }
         entered.map_err(Failed::Said)
-    }
-
-    /// # Errors
-    /// `unavailable` when a majority does not say that this node leads.
-    async fn check_leads(&self) -> Result<()> {
-        self.cluster.log()?.read_index().await?;
-        Ok(())
-    }
-
-    async fn send_to_leader(&self, id: u64, envelope: &v1::Envelope) -> Result<Outcomes> {
-        let body = Bytes::from(envelope.encode_to_vec());
-        let answer = self.cluster.links.ask(id, kind::SUBMIT, body, ANSWER_WAIT).await;
-        let answer = answer.map_err(|error| name_old_leader(id, error))?;
-        // An unreadable answer is no refusal: the envelope may have taken effect.
-        decode("outcomes of the leader", &answer).map_err(internal)
     }
 
     /// Answers a member that has an envelope for the leader.
@@ -198,6 +173,32 @@ impl Core {
             Err(Failed::Said(error)) => return Err(error),
         };
         Ok(answer.encode_to_vec().into())
+    }
+}
+
+impl Cluster {
+    pub(super) fn leader(&self) -> Result<Leader> {
+        let Leadership { leads, leader, .. } = self.standing()?;
+        Ok(match leader {
+            _ if leads => Leader::Here,
+            Some(id) if id != self.me => Leader::At(id),
+            _ => Leader::Nowhere,
+        })
+    }
+
+    /// # Errors
+    /// `unavailable` when a majority does not say that this node leads.
+    async fn check_leads(&self) -> Result<()> {
+        self.log()?.read_index().await?;
+        Ok(())
+    }
+
+    async fn send_to_leader(&self, id: u64, envelope: &v1::Envelope) -> Result<Outcomes> {
+        let body = Bytes::from(envelope.encode_to_vec());
+        let answer = self.links.ask(id, kind::SUBMIT, body, ANSWER_WAIT).await;
+        let answer = answer.map_err(|error| name_old_leader(id, error))?;
+        // An unreadable answer is no refusal: the envelope may have taken effect.
+        decode("outcomes of the leader", &answer).map_err(internal)
     }
 
     /// The index up to which a state shows all that was acknowledged before this call.
@@ -215,7 +216,7 @@ impl Core {
             let was_alone = self.is_alone();
             let tried = match self.leader()? {
                 Leader::Here => {
-                    let log = self.cluster.log()?;
+                    let log = self.log()?;
                     let asked = self.while_quorum_answers(log.read_index()).await;
                     asked.and_then(|index| index.map_err(Error::from))
                 }
@@ -238,7 +239,7 @@ impl Core {
     }
 
     async fn read_index_of(&self, id: u64) -> Result<u64> {
-        let ask = self.cluster.links.ask(id, kind::READ_INDEX, Bytes::new(), READ_WAIT);
+        let ask = self.links.ask(id, kind::READ_INDEX, Bytes::new(), READ_WAIT);
         let index = <[u8; 8]>::try_from(&ask.await?[..]);
         index.map(u64::from_le_bytes).map_err(|_| Error::internal("read index: not 8 bytes"))
     }
@@ -250,7 +251,7 @@ impl Core {
         id: u64,
         asking: impl Future<Output = Result<T>>,
     ) -> Result<T> {
-        let mut watch = self.cluster.log()?.watch();
+        let mut watch = self.log()?.watch();
         let deposed = async {
             let mut now = Some(watch.now());
             while now.is_some_and(|Leadership { leader, .. }| leader.is_none_or(|led| led == id)) {
@@ -266,7 +267,7 @@ impl Core {
     }
 
     pub(crate) fn is_alone(&self) -> bool {
-        self.cluster.standing().is_ok_and(|standing| {
+        self.standing().is_ok_and(|standing| {
             standing.leads && standing.members.voters.len() + standing.members.learners.len() <= 1
         })
     }
@@ -277,8 +278,8 @@ impl Core {
         if asked.elapsed() < AWAY_WAIT {
             return None;
         }
-        let live = self.live_told().ok()?;
-        let directory = self.cluster.links.directory();
+        let live = self.live_told(None).ok()?;
+        let directory = self.links.directory();
         let votes = |member: &&LiveMember| member.in_log() == InLog::Voter;
         let voters = live.members.values().filter(votes).count();
         let is_away =
@@ -325,7 +326,7 @@ impl Core {
     /// Pauses, then waits for a leader, at most for `LOOK_AGAIN` or until `until`.
     async fn wait_for_leader(&self, until: Instant) {
         sleep(PAUSE).await;
-        let Ok(log) = self.cluster.log() else { return };
+        let Ok(log) = self.log() else { return };
         let mut watch = log.watch();
         let led = async {
             let mut now = Some(watch.now());

@@ -6,7 +6,7 @@
 //! its realm stopped, its disk is low, or its apply waits for an image or a capsule. It is also unfit if the majority
 //! has another clock, because entries get the leader's time.
 
-use super::{clock, kind};
+use super::{Cluster, clock, kind};
 use crate::{door::now_us, realm::Core, tasks::every};
 use althing_protocol::{Error, Kind, Result, SEMANTICS, decode, v1};
 use bytes::Bytes;
@@ -179,13 +179,13 @@ pub(crate) async fn run(core: Arc<Core>) {
         ticks.tick().await;
         let Ok(log) = core.cluster.log() else { continue };
         let standing = log.standing();
-        let is_leaderless = core.leader_in_reach(&standing).is_none();
+        let is_leaderless = core.cluster.leader_in_reach(&standing).is_none();
         let asks = standing.leads || is_leaderless || !campaigns;
         note_since(&core.cluster.pulse.asks_since, asks);
         note_since(&core.cluster.pulse.leaderless_since, is_leaderless);
         if asks {
-            ask_all(&core).await;
-            let verdict = clock::judge(&core, &standing.members.voters);
+            ask_all(&core.cluster).await;
+            let verdict = clock::judge(&core.cluster, &standing.members.voters);
             core.cluster.pulse.clock_is(verdict);
         } else {
             // A node that hears a leader is not refused.
@@ -204,55 +204,55 @@ pub(crate) async fn run(core: Arc<Core>) {
             said = Some((why, Instant::now()));
         }
         if standing.leads
-            && let Err(error) = core.hand_over(None).await
+            && let Err(error) = core.cluster.hand_over(None).await
         {
             tracing::warn!(%error, "handing over the leadership");
         }
     }
 }
 
-async fn ask_all(core: &Core) {
-    let asked = core.cluster.others().into_iter().map(|id| ask(core, id));
+async fn ask_all(cluster: &Cluster) {
+    let asked = cluster.others().into_iter().map(|id| ask(cluster, id));
     let refusals = join_all(asked).await.into_iter().flatten();
-    core.cluster.pulse.refusal_is(refusals.last());
+    cluster.pulse.refusal_is(refusals.last());
 }
 
 /// Polls member `id`. Returns its message if it refuses this node.
-async fn ask(core: &Core, id: u64) -> Option<String> {
+async fn ask(cluster: &Cluster, id: u64) -> Option<String> {
     let refused = |error: Error| (error.kind == Kind::Denied).then_some(error.message);
-    let error = hear(core, id).await.err();
-    if let Some(member) = core.cluster.links.directory().current().find(|member| member.id == id) {
-        core.cluster.lines.answered(member, error.as_ref());
+    let error = hear(cluster, id).await.err();
+    if let Some(member) = cluster.links.directory().current().find(|member| member.id == id) {
+        cluster.lines.answered(member, error.as_ref());
     }
     error.and_then(refused)
 }
 
 /// Asks member `id` for its health.
-pub(super) async fn of(core: &Core, id: u64, wait: Duration) -> Result<Health> {
-    decode("health", &core.cluster.links.ask(id, kind::HEALTH, Bytes::new(), wait).await?)
+pub(super) async fn of(cluster: &Cluster, id: u64, wait: Duration) -> Result<Health> {
+    decode("health", &cluster.links.ask(id, kind::HEALTH, Bytes::new(), wait).await?)
 }
 
 /// Polls member `id` and records its health. Returns its clock minus this node's.
-pub(super) async fn hear(core: &Core, id: u64) -> Result<i64> {
+pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<i64> {
     let (begun, before_us) = (Instant::now(), now_us());
-    let health = of(core, id, ANSWER_WAIT).await?;
+    let health = of(cluster, id, ANSWER_WAIT).await?;
     let half_us = u64::try_from(begun.elapsed().as_micros() / 2).unwrap_or(0);
     let (theirs, ours) = (health.now_us, before_us.saturating_add(half_us));
     let offset_us = i64::try_from(i128::from(theirs) - i128::from(ours)).unwrap_or(i64::MAX);
-    core.cluster.pulse.note(id, Heard { health, offset_us, at: Instant::now() });
+    cluster.pulse.note(id, Heard { health, offset_us, at: Instant::now() });
     Ok(offset_us)
 }
 
-impl Core {
+impl Cluster {
     /// The other voters that report no problem and have a good clock, by descending priority.
     pub(crate) fn heirs(&self) -> Vec<u64> {
-        let fresh = self.cluster.pulse.fresh();
-        let directory = self.cluster.links.directory();
+        let fresh = self.pulse.fresh();
+        let directory = self.links.directory();
         let voters: Vec<&v1::Member> =
             directory.current().filter(|member| member.is_voter()).collect();
         let offset = |member: &&v1::Member| Some((member.id, fresh.get(&member.id)?.offset_us));
         let mut clocks: BTreeMap<u64, i64> = voters.iter().filter_map(offset).collect();
-        clocks.insert(self.cluster.me, 0);
+        clocks.insert(self.me, 0);
         let quorum = voters.len() / 2 + 1;
         let is_fit = |member: &&v1::Member| {
             fresh.get(&member.id).is_some_and(|heard| heard.health.unfit.is_empty())

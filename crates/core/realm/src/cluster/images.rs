@@ -2,7 +2,7 @@
 //!
 //! The leader proposes an activation only once a quorum can run the image, so a majority never waits for an image.
 
-use super::kind;
+use super::{Cluster, kind};
 use crate::{
     blocking_with,
     halt::internal,
@@ -83,7 +83,7 @@ impl Core {
             return Ok(());
         }
         let mut asked = 0_u32;
-        for id in self.others_that_answer_first() {
+        for id in self.cluster.others_that_answer_first() {
             match self.fetch_from(id, hash).await {
                 Ok(true) => {
                     tracing::info!(%hash, from = id, "an image came from another node");
@@ -113,13 +113,6 @@ impl Core {
                 Lane::Background => runtime.block_on(core.fetch_blob(hash)),
             }
         }));
-    }
-
-    fn others_that_answer_first(&self) -> Vec<u64> {
-        let fresh = self.cluster.pulse.fresh();
-        let mut others = self.cluster.others();
-        others.sort_by_key(|id| !fresh.contains_key(id));
-        others
     }
 
     /// Fetches a blob from member `id`, resuming a partial transfer. False if the member lacks the blob.
@@ -188,5 +181,14 @@ impl Core {
             Ok(_) => Err(format!("member {id} fetches or compiles it")),
             Err(error) => Err(format!("member {id}: {error}")),
         }
+    }
+}
+
+impl Cluster {
+    fn others_that_answer_first(&self) -> Vec<u64> {
+        let fresh = self.pulse.fresh();
+        let mut others = self.others();
+        others.sort_by_key(|id| !fresh.contains_key(id));
+        others
     }
 }

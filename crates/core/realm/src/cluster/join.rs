@@ -110,7 +110,7 @@ async fn check_invited(core: &Arc<Core>, join: &v1::MemberJoin) -> Result<()> {
         return Ok(());
     }
     // This node may not have applied the invitation yet.
-    core.progress.reach(core.read_index().await?).await?;
+    core.progress.reach(core.cluster.read_index().await?).await?;
     check()?
 }
 

@@ -1,10 +1,11 @@
 //! Hands over the leadership, on request or before the node stops.
 
 use super::{
+    Cluster,
     forward::{Leader, no_leader},
     kind, number,
 };
-use crate::{Realm, realm::Core};
+use crate::Realm;
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use std::time::Duration;
@@ -24,8 +25,8 @@ impl Realm {
     /// `conflict` when that voter cannot lead now; `unavailable` when there is no leader.
     pub async fn transfer_leader(&self, to: Option<u64>) -> Result<u64> {
         self.core.stop.check()?;
-        match self.core.leader()? {
-            Leader::Here => self.core.hand_over(to).await,
+        match self.core.cluster.leader()? {
+            Leader::Here => self.core.cluster.hand_over(to).await,
             Leader::At(id) => {
                 let body = Bytes::copy_from_slice(&to.unwrap_or(ANY).to_le_bytes());
                 let ask = self.core.cluster.links.ask(id, kind::TRANSFER, body, HAND_OVER_WAIT);
@@ -36,7 +37,7 @@ impl Realm {
     }
 }
 
-impl Core {
+impl Cluster {
     /// Serves another member's request for a handover.
     pub(super) async fn hand_over_for(&self, body: &[u8]) -> Result<Bytes> {
         let to = Some(number(WHO, body)?).filter(|id| *id != ANY);
@@ -47,7 +48,7 @@ impl Core {
     /// Before a shutdown: stops standing for election, and hands over if this node leads. Otherwise the realm would
     /// have no leader until the others notice.
     pub(crate) async fn step_aside(&self) {
-        let Ok(log) = self.cluster.log() else { return };
+        let Ok(log) = self.log() else { return };
         let standing = log.standing();
         if standing.members.voters.len() <= 1 {
             return;
@@ -62,7 +63,7 @@ impl Core {
 
     /// Gives the leadership to voter `to`, or else to the fittest that takes it.
     pub(super) async fn hand_over(&self, to: Option<u64>) -> Result<u64> {
-        let log = self.cluster.log()?;
+        let log = self.log()?;
         if let Some(to) = to {
             log.transfer_leader(to).await?;
             return Ok(to);

@@ -26,17 +26,22 @@ struct Inner {
     directory: ArcSwap<MemberDirectory>,
     /// `None` before the node listens, after it stopped, and on a node without an identity.
     peers: ArcSwapOption<Peers>,
-    outbox: Arc<Outbox>,
+    outbox: Outbox,
 }
 
 impl Links {
-    pub(crate) fn new(realm: RealmId, directory: MemberDirectory, outbox: Arc<Outbox>) -> Self {
+    pub(crate) fn new(realm: RealmId, directory: MemberDirectory, outbox: Outbox) -> Self {
         let (directory, peers) = (ArcSwap::from_pointee(directory), ArcSwapOption::empty());
         Self(Arc::new(Inner { realm, directory, peers, outbox }))
     }
 
     pub(crate) fn directory(&self) -> arc_swap::Guard<Arc<MemberDirectory>> {
         self.0.directory.load()
+    }
+
+    /// Snapshots in files for other nodes.
+    pub(crate) fn outbox(&self) -> &Outbox {
+        &self.0.outbox
     }
 
     /// Replaces the directory, and disconnects the removed members.

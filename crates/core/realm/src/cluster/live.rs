@@ -1,7 +1,7 @@
 //! The liveness of the members, as one node sees it. The leader has the best view, because it hears from all.
 
-use super::{health::Health, kind};
-use crate::{Realm, realm::Core};
+use super::{Cluster, health::Health, kind};
+use crate::Realm;
 use althing_log::Leadership;
 use althing_protocol::{Result, decode};
 use bytes::Bytes;
@@ -70,18 +70,18 @@ impl Realm {
     /// `unavailable` while the realm starts or stops.
     pub async fn silences(&self) -> Result<BTreeMap<u64, Duration>> {
         let silence = |(id, member): (u64, LiveMember)| Some((id, member.silence()?));
-        Ok(self.core.live().await?.members.into_iter().filter_map(silence).collect())
+        Ok(self.core.cluster.live(None).await?.members.into_iter().filter_map(silence).collect())
     }
 }
 
-impl Core {
-    /// The leader's report, or this node's if no leader answers.
-    pub(crate) async fn live(&self) -> Result<Live> {
-        let here = self.live_told()?;
-        let Some(leader) = here.leader.filter(|id| *id != self.cluster.me) else {
+impl Cluster {
+    /// The leader's report, or this node's if no leader answers. `own` is this node's health, if the caller shows it.
+    pub(crate) async fn live(&self, own: Option<Health>) -> Result<Live> {
+        let here = self.live_told(own)?;
+        let Some(leader) = here.leader.filter(|id| *id != self.me) else {
             return Ok(here);
         };
-        let asked = self.cluster.links.ask(leader, kind::LIVE, Bytes::new(), ANSWER_WAIT).await;
+        let asked = self.links.ask(leader, kind::LIVE, Bytes::new(), ANSWER_WAIT).await;
         match asked.and_then(|bytes| decode("how the members are", &bytes)) {
             Ok(live) => Ok(live),
             Err(error) => {
@@ -93,10 +93,10 @@ impl Core {
 
     /// The report for users and other nodes. A member that has not answered since this node began to poll counts as
     /// silent for that long: a new leader knows no more.
-    pub(crate) fn live_told(&self) -> Result<Live> {
-        let mut live = self.live_here()?;
-        let asked_ms = self.cluster.pulse.asked_ms();
-        let others = live.members.iter_mut().filter(|(id, _)| **id != self.cluster.me);
+    pub(crate) fn live_told(&self, own: Option<Health>) -> Result<Live> {
+        let mut live = self.live_here(own)?;
+        let asked_ms = self.pulse.asked_ms();
+        let others = live.members.iter_mut().filter(|(id, _)| **id != self.me);
         for (_, member) in others {
             member.heard_ms_ago = silence_ms(member.heard_ms_ago, asked_ms);
         }
@@ -109,40 +109,39 @@ impl Core {
         let leader = standing.leader?;
         let is_there = match standing.leads {
             true => {
-                let progress = self.cluster.log().ok()?.progress();
+                let progress = self.log().ok()?.progress();
                 let answers = |id: &&u64| {
                     let heard = progress.get(id).and_then(|progress| progress.heard_ms_ago);
-                    **id == self.cluster.me || heard.is_some_and(|ms| ms <= SILENT_MS_MAX)
+                    **id == self.me || heard.is_some_and(|ms| ms <= SILENT_MS_MAX)
                 };
                 let voters = &standing.members.voters;
                 voters.iter().filter(answers).count() * 2 > voters.len()
             }
             false => {
                 let lately = Duration::from_millis(SILENT_MS_MAX);
-                self.cluster.pulse.spoke_within(leader, lately)
-                    && self.cluster.links.is_connected(leader)
+                self.pulse.spoke_within(leader, lately) && self.links.is_connected(leader)
             }
         };
         is_there.then_some(leader)
     }
 
     /// The unadjusted report, for this node's own decisions.
-    pub(crate) fn live_here(&self) -> Result<Live> {
-        let log = self.cluster.log()?;
+    pub(crate) fn live_here(&self, own: Option<Health>) -> Result<Live> {
+        let log = self.log()?;
         let (standing, progress, last) = (log.standing(), log.progress(), log.last()?.unwrap_or(0));
-        let heard = self.cluster.pulse.heard();
+        let heard = self.pulse.heard();
         let member = |id: u64| {
             let in_log = match &standing.members {
                 members if members.voters.contains(&id) => InLog::Voter,
                 members if members.learners.contains(&id) => InLog::Learner,
                 _ => InLog::Not,
             };
-            if id == self.cluster.me {
+            if id == self.me {
                 return LiveMember {
                     in_log: in_log.into(),
                     behind: standing.leads.then_some(0),
                     heard_ms_ago: Some(0),
-                    health: Some(self.health()),
+                    health: own.clone(),
                     clock_us: Some(0),
                 };
             }
@@ -156,9 +155,9 @@ impl Core {
                 clock_us: said.map(|said| said.offset_us),
             }
         };
-        let directory = self.cluster.links.directory();
+        let directory = self.links.directory();
         Ok(Live {
-            by: self.cluster.me,
+            by: self.me,
             leader: self.leader_in_reach(&standing),
             term: standing.term,
             members: directory.current().map(|known| (known.id, member(known.id))).collect(),

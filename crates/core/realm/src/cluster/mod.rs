@@ -155,7 +155,7 @@ impl Cluster {
         store: &Store,
         machine: &Machine,
         identity: Option<Identity>,
-        outbox: Arc<Outbox>,
+        outbox: Outbox,
     ) -> Result<Self> {
         let me = member_of(store)?;
         let directory = directory(store, machine, BTreeSet::new())?;

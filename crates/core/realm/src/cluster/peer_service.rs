@@ -2,8 +2,8 @@
 //!
 //! A question on the wire is one byte that tells whether only a leader may answer, the topic, a zero, and the body.
 
-use super::{forward::Leader, kind};
-use crate::{Realm, realm::Core};
+use super::{Cluster, forward::Leader, kind};
+use crate::Realm;
 use althing_protocol::{Error, Result};
 use arc_swap::ArcSwap;
 use bytes::Bytes;
@@ -46,12 +46,12 @@ impl Realm {
         question: Bytes,
         within: Duration,
     ) -> Result<Bytes> {
-        let member = match self.core.leader()? {
+        let member = match self.core.cluster.leader()? {
             Leader::Here => self.core.cluster.me,
             Leader::At(id) => id,
             Leader::Nowhere => return Err(changing()),
         };
-        ask(&self.core, member, frame(FOR_LEADER, topic, &question), within).await
+        ask(&self.core.cluster, member, frame(FOR_LEADER, topic, &question), within).await
     }
 
     /// Asks the [`PeerService`] of `member`, which may be this node. Another node must answer `within` this time.
@@ -65,7 +65,7 @@ impl Realm {
         question: Bytes,
         within: Duration,
     ) -> Result<Bytes> {
-        ask(&self.core, member, frame(FOR_MEMBER, topic, &question), within).await
+        ask(&self.core.cluster, member, frame(FOR_MEMBER, topic, &question), within).await
     }
 }
 
@@ -73,14 +73,14 @@ fn frame(addressee: u8, topic: &str, question: &[u8]) -> Bytes {
     [&[addressee], topic.as_bytes(), &[0], question].concat().into()
 }
 
-async fn ask(core: &Core, member: u64, framed: Bytes, within: Duration) -> Result<Bytes> {
-    match member == core.cluster.me {
-        true => answer(core, framed).await,
-        false => core.cluster.links.ask(member, kind::SERVICE, framed, within).await,
+async fn ask(cluster: &Cluster, member: u64, framed: Bytes, within: Duration) -> Result<Bytes> {
+    match member == cluster.me {
+        true => answer(cluster, framed).await,
+        false => cluster.links.ask(member, kind::SERVICE, framed, within).await,
     }
 }
 
-pub(super) async fn answer(core: &Core, framed: Bytes) -> Result<Bytes> {
+pub(super) async fn answer(cluster: &Cluster, framed: Bytes) -> Result<Bytes> {
     let unreadable =
         || Error::invalid("question: cannot be read; run the same version on all nodes");
     let Some((&addressee @ (FOR_MEMBER | FOR_LEADER), rest)) = framed.split_first() else {
@@ -88,11 +88,11 @@ pub(super) async fn answer(core: &Core, framed: Bytes) -> Result<Bytes> {
     };
     let end = rest.iter().position(|byte| *byte == 0).ok_or_else(unreadable)?;
     let topic = String::from_utf8_lossy(&rest[..end]);
-    let peer_service = core.cluster.peer_services.load().get(&*topic).and_then(Weak::upgrade);
+    let peer_service = cluster.peer_services.load().get(&*topic).and_then(Weak::upgrade);
     let peer_service = match addressee {
-        FOR_LEADER => peer_service.filter(|_| core.cluster.leads()).ok_or_else(changing)?,
+        FOR_LEADER => peer_service.filter(|_| cluster.leads()).ok_or_else(changing)?,
         _ => peer_service.ok_or_else(|| {
-            let member = core.cluster.me;
+            let member = cluster.me;
             Error::unavailable(format!("member {member}: does not serve {topic} now; try again"))
         })?,
     };

@@ -14,7 +14,7 @@ impl Core {
             // The log refuses a follower's proposal, and the real leader runs this check.
             return Ok(());
         }
-        let live = self.live_here()?;
+        let live = self.cluster.live_here(None)?;
         let members = self.machine.members(&self.store.view()).map_err(internal)?;
         let voters = members.iter().filter(|member| member.is_voter()).map(|member| member.id);
         let voters: BTreeSet<u64> = voters.collect();

@@ -4,14 +4,14 @@
 //! With a stale state, the door would refuse authors that hold a grant. Entries get the leader's time, which never goes
 //! back: one entry from a clock far ahead would expire grants and invitations early.
 
-use super::{clock::DIFFERENCE_US_MAX, forward::no_leader};
-use crate::{door::now_us, realm::Core};
+use super::{Cluster, clock::DIFFERENCE_US_MAX, forward::no_leader};
+use crate::{door::now_us, log_clock::LogClock, progress::ApplyProgress};
 use althing_log::Leadership;
 use althing_protocol::{Error, Result};
 use futures::FutureExt;
 use std::{
     sync::{
-        Arc, Mutex, PoisonError,
+        Mutex, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
     time::Instant,
@@ -68,26 +68,26 @@ impl LeaderReadiness {
     }
 }
 
-impl Core {
+impl Cluster {
     /// The time for an entry. An envelope waits at the door after [`Self::prepare_to_lead`], and the clock may jump
     /// meanwhile. No entry gets the new time until the voters were asked about it.
-    pub(crate) fn entry_time_us(&self) -> u64 {
+    pub(crate) fn entry_time_us(&self, clock: &LogClock) -> u64 {
         // In this order, no jump falls between the check and the reading.
-        let now_us = self.clock.now_us();
-        self.cluster.readiness.time_before_jump_us().unwrap_or(now_us)
+        let now_us = clock.now_us();
+        self.readiness.time_before_jump_us().unwrap_or(now_us)
     }
 
     /// Makes sure that this node may propose. Usually an earlier check still holds.
     ///
     /// # Errors
     /// `unavailable` when this node does not lead, cannot catch up, or has a wrong clock.
-    pub(super) async fn prepare_to_lead(self: &Arc<Self>) -> Result<()> {
-        let Leadership { leads, term, members, .. } = self.cluster.standing()?;
+    pub(super) async fn prepare_to_lead(&self, progress: &ApplyProgress) -> Result<()> {
+        let Leadership { leads, term, members, .. } = self.standing()?;
         if !leads {
             return Err(no_leader());
         }
         self.check_clock_verdict()?;
-        let (readiness, asked) = (&self.cluster.readiness, Taken::now(term));
+        let (readiness, asked) = (&self.readiness, Taken::now(term));
         if readiness.is_taken(&asked) {
             return Ok(());
         }
@@ -103,7 +103,7 @@ impl Core {
         // Read before the voters are asked, so that any later jump of the clock is detected.
         let now = Taken::now(term);
         // Boxed: this runs once in a term, and should not enlarge the future of every call.
-        let level = self.become_level(term).boxed();
+        let level = self.become_level(progress, term).boxed();
         let clock = self.check_clock(&members.voters).boxed();
         let seen_to = tokio::try_join!(level, clock).map(drop);
         match &seen_to {
@@ -117,11 +117,11 @@ impl Core {
     ///
     /// # Errors
     /// `unavailable` when it does not lead.
-    pub(super) async fn become_level(self: &Arc<Self>, term: u64) -> Result<()> {
-        let level_in = &self.cluster.readiness.level_in;
+    async fn become_level(&self, progress: &ApplyProgress, term: u64) -> Result<()> {
+        let level_in = &self.readiness.level_in;
         if level_in.load(Ordering::Relaxed) != term {
-            let index = self.cluster.log()?.read_index().await?;
-            self.progress.reach(index).await?;
+            let index = self.log()?.read_index().await?;
+            progress.reach(index).await?;
             level_in.store(term, Ordering::Relaxed);
         }
         Ok(())

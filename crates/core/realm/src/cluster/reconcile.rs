@@ -45,7 +45,7 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
         return Ok(());
     }
     // Until `prepare_to_lead` succeeds, the state may be stale.
-    if let Err(error) = core.prepare_to_lead().await {
+    if let Err(error) = core.cluster.prepare_to_lead(&core.progress).await {
         tracing::debug!(%error, "members of the log wait");
         return Ok(());
     }
@@ -65,7 +65,7 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
         log.change_members(wanted.voters, wanted.learners).await?;
         return Ok(());
     }
-    if let Some(to) = heir.after(&standing, &members, &progress, last, me, &core.heirs()) {
+    if let Some(to) = heir.after(&standing, &members, &progress, last, me, &core.cluster.heirs()) {
         tracing::info!(to, "handing the leadership to a voter of higher priority");
         log.transfer_leader(to).await?;
     }

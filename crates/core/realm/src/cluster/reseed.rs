@@ -1,6 +1,11 @@
 //! Serves the state, in parts, to a stopped member whose own state is damaged or has diverged.
 
-use crate::{blocking, halt::internal, realm::Core, transfer::CHUNK_BYTES_MAX};
+use crate::{
+    blocking,
+    halt::internal,
+    realm::Core,
+    transfer::{CHUNK_BYTES_MAX, offer_state},
+};
 use althing_protocol::{Error, Hash, Result, decode, v1};
 use bytes::Bytes;
 use prost::Message;
@@ -34,7 +39,7 @@ pub(crate) struct SeedPart {
 pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
     core.stop.check()?;
     let members = core.machine.members(&core.store.view()).map_err(internal)?;
-    let file = core.outbox.offer(core).await?;
+    let file = offer_state(core).await?;
     let (genesis, offer) = (core.store.genesis().to_vec(), file.offer().encode());
     Ok(Seed { genesis, offer, members }.encode_to_vec().into())
 }
@@ -43,7 +48,7 @@ pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
 pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let SeedPart { file, offset } = decode("question for a part of the state", body)?;
     let hash = Hash::try_from(file.as_slice())?;
-    let file = core.outbox.named(&hash).ok_or_else(|| {
+    let file = core.cluster.links.outbox().named(&hash).ok_or_else(|| {
         Error::not_found(format!("snapshot {hash}: is offered no more; ask for the state anew"))
     })?;
     blocking(move || file.chunk(offset, CHUNK_BYTES_MAX)).await

@@ -60,7 +60,8 @@ pub(crate) async fn learn(core: Arc<Core>) {
         let Ok(standing) = core.cluster.standing() else { continue };
         let has_knocked = core.cluster.knocked.swap(false, Ordering::Relaxed);
         // A leader has the newest list.
-        let is_lost = core.leader_in_reach(&standing).is_none() || (has_knocked && !standing.leads);
+        let is_lost =
+            core.cluster.leader_in_reach(&standing).is_none() || (has_knocked && !standing.leads);
         if is_lost {
             core.ask_for_members().await;
         }

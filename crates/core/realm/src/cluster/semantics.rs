@@ -79,7 +79,7 @@ impl Core {
 
     /// On any node: the semantics that each member runs. An observer reaches no member, and gives none.
     pub(crate) async fn semantics_of_members(&self) -> Result<Vec<MemberSemantics>> {
-        if self.observes() {
+        if self.cluster.observes() {
             return Ok(Vec::new());
         }
         let mut members = self.ask_semantics(self.votes_of_members()?).await;
@@ -87,7 +87,7 @@ impl Core {
             return Ok(members);
         }
         // A member without an address may have a connection with the leader only.
-        let mut live = self.live().await?;
+        let mut live = self.cluster.live(None).await?;
         live.members.retain(|_, seen| seen.heard_ms_ago.is_some_and(|ms| ms < SILENT_MS_MAX));
         for member in members.iter_mut().filter(|member| !member.answers) {
             let health = live.members.remove(&member.id).and_then(|seen| seen.health);
@@ -99,8 +99,8 @@ impl Core {
     /// Whether the binary of member `id` runs the number in force.
     pub(super) async fn follows_semantics(&self, id: u64) -> Result<bool> {
         let number = self.store.view().semantics().map_err(internal)?;
-        Ok(number == SEMANTICS_FIRST
-            || health::of(self, id, ANSWER_WAIT).await.is_ok_and(|said| said.semantics >= number))
+        let health = health::of(&self.cluster, id, ANSWER_WAIT);
+        Ok(number == SEMANTICS_FIRST || health.await.is_ok_and(|said| said.semantics >= number))
     }
 
     fn votes_of_members(&self) -> Result<BTreeMap<u64, bool>> {
@@ -121,7 +121,7 @@ impl Core {
             return self.health();
         }
         loop {
-            match health::of(self, id, ANSWER_WAIT).await {
+            match health::of(&self.cluster, id, ANSWER_WAIT).await {
                 Ok(health) => return health,
                 Err(_) => sleep(ASK_AGAIN).await,
             }

@@ -1,7 +1,7 @@
 //! Dispatches the requests of other nodes.
 
 use super::{
-    ballot, bulk, divergence, images, join,
+    Cluster, ballot, bulk, divergence, images, join,
     kind::{self, FOR_STRANGERS, OF_THE_LOG},
     links::exchange_here,
     peer_service, reseed, roster, snapshots,
@@ -73,14 +73,14 @@ impl Handler for Service {
             if kind == kind::SUPPLY {
                 return core.contents.serve(pipe).await;
             }
-            let Ok((log, id)) = core.cluster.log().and_then(|log| Ok((log, core.member(&from)?)))
+            let Ok((log, id)) = core.cluster.log().and_then(|log| Ok((log, core.cluster.member(&from)?)))
             else {
                 return;
             };
             match kind {
                 kind::APPENDS => exchange_here(&log, id, pipe).await,
                 kind::SNAPSHOT => snapshots::receive(&core, &log, id, pipe).await,
-                kind::BULK => bulk::serve(&core, pipe).await,
+                kind::BULK => bulk::serve(&core.cluster, pipe).await,
                 _ => tracing::warn!(?kind, from = id, "a member opened a connection of an unknown kind; run the same version on all nodes"),
             }
         }
@@ -88,10 +88,10 @@ impl Handler for Service {
     }
 }
 
-impl Core {
+impl Cluster {
     /// Raft id of the member with `key`.
     fn member(&self, key: &PublicKey) -> Result<u64> {
-        self.cluster.links.directory().id(key).ok_or_else(|| stranger(key))
+        self.links.directory().id(key).ok_or_else(|| stranger(key))
     }
 }
 
@@ -104,7 +104,7 @@ fn stranger(key: &PublicKey) -> Error {
 async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> Result<Bytes> {
     match kind {
         kind::RAFT => {
-            let id = core.member(&from)?;
+            let id = core.cluster.member(&from)?;
             core.cluster.pulse.speaks(id);
             core.cluster.log()?.handle_call(id, body).await
         }
@@ -120,10 +120,10 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
         kind::SEED => reseed::seed(core).await,
         kind::SEED_PART => reseed::part(core, &body).await,
         kind::HEALTH => Ok(core.health().encode_to_vec().into()),
-        kind::LIVE => Ok(core.live_told()?.encode_to_vec().into()),
-        kind::TRANSFER => core.hand_over_for(&body).await,
+        kind::LIVE => Ok(core.cluster.live_told(Some(core.health()))?.encode_to_vec().into()),
+        kind::TRANSFER => core.cluster.hand_over_for(&body).await,
         kind::MEMBERS => roster::tell(core, &body),
-        kind::SERVICE => peer_service::answer(core, body).await,
+        kind::SERVICE => peer_service::answer(&core.cluster, body).await,
         kind::JOIN => join::admit(core, &from, &body).await,
         _ => Err(Error::invalid(format!(
             "message of kind {}: unknown to this node; run the same version on all nodes",

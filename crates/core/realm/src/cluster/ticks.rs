@@ -89,7 +89,7 @@ impl Core {
     async fn tick(self: &Arc<Self>) -> Result<()> {
         self.stop.check()?;
         self.check_disk()?;
-        self.prepare_to_lead().await?;
+        self.cluster.prepare_to_lead(&self.progress).await?;
         let (answer, applied) = oneshot::channel();
         self.propose(v1::entry::Kind::Tick(v1::Tick {}), Some(answer)).await?;
         let lost = || Error::unavailable("tick: proposed, but the log reported no result");

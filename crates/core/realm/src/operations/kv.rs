@@ -138,7 +138,8 @@ fn item(realm: &Realm, view: &View, key: Vec<u8>, stored: &[u8], keys_only: bool
         true => (None, None),
         false => text::text_or_base64(pair.value.to_vec()),
     };
-    let capsule_bytes = realm.core.bulk().and_then(|bulk| bulk.size(view, &key, pair.value));
+    let capsule_bytes =
+        realm.core.cluster.bulk().and_then(|bulk| bulk.size(view, &key, pair.value));
     let (key, key_base64) = text::text_or_base64(key);
     Ok(Item { key, key_base64, value, value_base64, capsule_bytes, create, modify })
 }

@@ -172,7 +172,7 @@ impl Realm {
     }
 
     async fn members_in(self: &Arc<Self>, view: View, removed: bool) -> Result<MemberList> {
-        let live = self.core.live().await.ok();
+        let live = self.core.cluster.live(Some(self.core.health())).await.ok();
         let realm = Arc::clone(self);
         blocking(move || {
             let machine = &realm.core.machine;

@@ -69,13 +69,13 @@ async fn show(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Semanti
     let (view, unsettled) = view(&realm, context.read).await?;
     let semantics = blocking(move || view.semantics().map_err(internal)).await?;
     let members = realm.core.semantics_of_members().await?;
-    let leader = realm.core.leader_in_reach(&realm.standing()?);
+    let leader = realm.core.cluster.leader_in_reach(&realm.standing()?);
     Ok(SemanticsShown { semantics, newest: SEMANTICS, leader, members, unsettled })
 }
 
 async fn check(realm: Arc<Realm>, context: Context, input: SwitchInput) -> Result<SwitchChecked> {
     let SwitchInput { to, anyway } = input;
-    realm.core.check_decides()?;
+    realm.core.cluster.check_decides()?;
     let view = realm.view(context.read).await?;
     let from = blocking(move || view.semantics().map_err(internal)).await?;
     realm.core.machine.check_switch(from, to)?;

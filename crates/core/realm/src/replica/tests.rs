@@ -32,7 +32,7 @@ async fn parted(dir: &TempDir) -> (Arc<Realm>, std::path::PathBuf) {
 
 /// Carries the state of `from` into the directory of another node.
 async fn carry(from: &Realm, to: &Path) -> SnapshotFile {
-    let sent = from.core.outbox.offer(&from.core).await.unwrap();
+    let sent = crate::transfer::offer_state(&from.core).await.unwrap();
     let genesis = from.core.store.genesis();
     let mut receiver = Receiver::open(to, &genesis, sent.offer().clone(), u64::MAX).unwrap();
     while !receiver.is_complete() {

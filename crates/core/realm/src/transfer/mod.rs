@@ -14,6 +14,7 @@
 mod outbox;
 mod receiver;
 
+pub(crate) use outbox::offer_state;
 pub use outbox::{Outbox, Outgoing};
 pub use receiver::Receiver;
 pub(crate) use receiver::{discard, discard_old};

@@ -1,7 +1,7 @@
 //! The files of a node that sends its state.
 
 use super::{CHUNK_BYTES_MAX, Offer, at, outgoing_dir, receiver::discard_old};
-use crate::{blocking, realm::Core};
+use crate::{blocking_with, realm::Core};
 use althing_log::{Position, SnapshotFile};
 use althing_protocol::{Error, Hash, Result};
 use althing_state::{View, snapshot};
@@ -58,33 +58,6 @@ impl Outbox {
         Ok(Self { dir, files: Mutex::default(), making: tokio::sync::Mutex::default() })
     }
 
-    /// The newest offered file, or else a new snapshot of the current state.
-    ///
-    /// # Errors
-    /// `exhausted` when the disk is low, or when all files are in use and too old; the errors of the disk.
-    pub(crate) async fn offer(&self, core: &Arc<Core>) -> Result<Arc<Outgoing>> {
-        let _one_at_a_time = self.making.lock().await;
-        if let Ok(log) = core.cluster.log() {
-            self.withdraw_before(log.first_kept()?);
-        }
-        if let Some(file) = self.newest() {
-            file.touch();
-            return Ok(file);
-        }
-        self.make_room()?;
-        core.check_disk()?;
-        let (core, dir) = (Arc::clone(core), self.dir.clone());
-        let make = move || {
-            let held = core.flusher.hold(&core.store);
-            Outgoing::make(&dir, held.view()).map(Arc::new)
-        };
-        let made = blocking(make).await?;
-        let applied = &made.offer.applied;
-        tracing::info!(index = applied.index, bytes = made.offer.bytes, "snapshot for other nodes");
-        self.files().push(Arc::clone(&made));
-        Ok(made)
-    }
-
     /// The file that the log wants to be sent.
     pub fn of(&self, file: &SnapshotFile) -> Option<Arc<Outgoing>> {
         self.files().iter().find(|outgoing| Some(&outgoing.path) == file.path.as_ref()).cloned()
@@ -139,6 +112,34 @@ impl Outbox {
     fn files(&self) -> MutexGuard<'_, Vec<Arc<Outgoing>>> {
         self.files.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// The newest offered file, or else a new snapshot of the current state.
+///
+/// # Errors
+/// `exhausted` when the disk is low, or when all files are in use and too old; the errors of the disk.
+pub(crate) async fn offer_state(core: &Arc<Core>) -> Result<Arc<Outgoing>> {
+    let outbox = core.cluster.links.outbox();
+    let _one_at_a_time = outbox.making.lock().await;
+    if let Ok(log) = core.cluster.log() {
+        outbox.withdraw_before(log.first_kept()?);
+    }
+    if let Some(file) = outbox.newest() {
+        file.touch();
+        return Ok(file);
+    }
+    outbox.make_room()?;
+    core.check_disk()?;
+    let dir = outbox.dir.clone();
+    let make = move |core: &Core| {
+        let held = core.flusher.hold(&core.store);
+        Outgoing::make(&dir, held.view()).map(Arc::new)
+    };
+    let made = blocking_with(core, make).await?;
+    let applied = &made.offer.applied;
+    tracing::info!(index = applied.index, bytes = made.offer.bytes, "snapshot for other nodes");
+    outbox.files().push(Arc::clone(&made));
+    Ok(made)
 }
 
 impl Outgoing {

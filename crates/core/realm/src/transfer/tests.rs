@@ -251,11 +251,11 @@ async fn files_are_shared_found_and_gone_with_their_last_reader() {
     let dir = TempDir::new().unwrap();
     let realm = realm(&dir.path().join("realm")).await;
     put(&realm, "a", 3).await;
-    let outbox = &realm.core.outbox;
+    let outbox = realm.core.cluster.links.outbox();
     let count = || fs::read_dir(outgoing_dir(&realm.core.options.dir)).unwrap().count();
-    let first = outbox.offer(&realm.core).await.unwrap();
+    let first = offer_state(&realm.core).await.unwrap();
     put(&realm, "b", 3).await;
-    let again = outbox.offer(&realm.core).await.unwrap();
+    let again = offer_state(&realm.core).await.unwrap();
     assert_eq!(again.offer(), first.offer());
     let found = outbox.of(&first.as_file()).unwrap();
     assert_eq!(found.offer(), first.offer());
@@ -263,11 +263,11 @@ async fn files_are_shared_found_and_gone_with_their_last_reader() {
 
     // An expired file still serves its readers, but new requests get a newer file.
     first.age();
-    let second = outbox.offer(&realm.core).await.unwrap();
+    let second = offer_state(&realm.core).await.unwrap();
     assert!(second.offer().applied.index > first.offer().applied.index);
     assert_eq!(outbox.needed_from().unwrap(), second.offer().position());
     second.age();
-    let busy = outbox.offer(&realm.core).await.map(|_| ()).unwrap_err();
+    let busy = offer_state(&realm.core).await.map(|_| ()).unwrap_err();
     assert_eq!(busy.kind, Kind::Exhausted, "{busy}");
     assert_eq!(count(), 2);
     assert_eq!(first.chunk(0, 8).unwrap(), "althsnap");
@@ -275,7 +275,7 @@ async fn files_are_shared_found_and_gone_with_their_last_reader() {
     drop((first, again, found));
     assert_eq!(outbox.needed_from(), None);
     assert_eq!(count(), 1);
-    let third = outbox.offer(&realm.core).await.unwrap();
+    let third = offer_state(&realm.core).await.unwrap();
     drop((second, third));
     assert_eq!((outbox.needed_from().is_some(), count()), (true, 1));
     realm.shutdown().await.unwrap();
@@ -287,7 +287,7 @@ async fn a_file_that_a_cut_of_the_log_has_overtaken_is_not_offered() {
     let realm = realm(&dir.path().join("realm")).await;
     let core = &realm.core;
     put(&realm, "a", 3).await;
-    let overtaken = core.outbox.offer(core).await.unwrap();
+    let overtaken = offer_state(core).await.unwrap();
     // The cut knows nothing of a file that is still being made.
     overtaken.age();
     put(&realm, "b", 3).await;
@@ -297,7 +297,7 @@ async fn a_file_that_a_cut_of_the_log_has_overtaken_is_not_offered() {
     assert!(first_kept > overtaken.offer().applied.index + 1);
     overtaken.chunk(0, 8).unwrap();
 
-    let offered = core.outbox.offer(core).await.unwrap();
+    let offered = offer_state(core).await.unwrap();
     assert!(offered.offer().applied.index + 1 >= first_kept);
     realm.shutdown().await.unwrap();
 }

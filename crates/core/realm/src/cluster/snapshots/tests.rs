@@ -8,7 +8,7 @@ async fn a_transfer_that_was_cut_is_shown_no_more() {
     let dir = TempDir::new().unwrap();
     let realm = realm(&dir.path().join("realm")).await;
     put(&realm, "a", 3).await;
-    let sent = realm.core.outbox.offer(&realm.core).await.unwrap();
+    let sent = crate::transfer::offer_state(&realm.core).await.unwrap();
     let (to, genesis) = (dir.path().join("to"), realm.core.store.genesis());
     let receiver = || Receiver::open(&to, &genesis, sent.offer().clone(), u64::MAX).unwrap();
     let (bytes, received) = (sent.offer().bytes, watch::Sender::new(None));

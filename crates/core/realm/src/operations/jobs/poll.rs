@@ -63,7 +63,7 @@ async fn poll(polls: Arc<Polls>, context: Context, input: PollInput) -> Result<P
     if asked.worker.0 != context.caller.key {
         context.allow(&need_sys(jobs::READ)?).await?;
     }
-    polls.realm.core.check_decides()?;
+    polls.realm.core.cluster.check_decides()?;
     polls.realm.queue(context.read).await?;
     timeout_at(asked.ends, polls.realm.core.progress.reach(asked.seen)).await.map_err(|_| {
         let seen = asked.seen;
@@ -119,7 +119,8 @@ impl Polls {
 
     /// A node that is cut off hears of no job, so its silence must not pass as an empty queue.
     fn check_in_touch(&self) -> Result<()> {
-        self.realm.core.leader_in_reach(&self.realm.standing()?).map(drop).ok_or_else(|| {
+        let leader = self.realm.core.cluster.leader_in_reach(&self.realm.standing()?);
+        leader.map(drop).ok_or_else(|| {
             Error::unavailable("jobs: this node reaches no leader; ask another node, or ask again")
         })
     }

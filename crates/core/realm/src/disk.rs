@@ -3,10 +3,11 @@
 //! The log is cut shorter before the low-water mark is reached (`compaction.rs`). Below the mark, only
 //! instructions that free space are taken.
 
-use crate::realm::Core;
+use crate::cluster::Cluster;
+use althing_machine::Machine;
 use althing_protocol::{Batch, Error, Result};
 use std::{
-    path::Path,
+    path::{Path, PathBuf},
     sync::atomic::{AtomicU64, Ordering},
 };
 
@@ -16,13 +17,14 @@ const HAND_OVER_RETRY_MS: u64 = 500;
 /// How much is free, as of the last look.
 #[derive(Debug)]
 pub(crate) struct Disk {
+    dir: PathBuf,
     free_bytes: AtomicU64,
     low_water_bytes: u64,
 }
 
 impl Disk {
-    pub(crate) fn new(low_water_bytes: u64) -> Self {
-        Self { free_bytes: AtomicU64::new(u64::MAX), low_water_bytes }
+    pub(crate) fn new(dir: PathBuf, low_water_bytes: u64) -> Self {
+        Self { dir, free_bytes: AtomicU64::new(u64::MAX), low_water_bytes }
     }
 
     fn is_below(&self, bytes: u64) -> bool {
@@ -57,18 +59,16 @@ impl Disk {
             _ => {}
         }
     }
-}
 
-impl Core {
     /// # Errors
     /// `exhausted` while less than the low-water mark is free; `unavailable` instead if this node can hand the
     /// leadership to another.
-    pub(crate) fn check_disk(&self) -> Result<()> {
-        if !self.disk.is_low() {
+    pub(crate) fn check(&self, cluster: &Cluster) -> Result<()> {
+        if !self.is_low() {
             return Ok(());
         }
-        let (dir, mark) = (self.options.dir.display(), self.options.disk_low_water_bytes);
-        if !self.cluster.heirs().is_empty() {
+        let (dir, mark) = (self.dir.display(), self.low_water_bytes);
+        if !cluster.heirs().is_empty() {
             return Err(Error::unavailable(format!(
                 "disk under {dir}: less than {mark} bytes are free, so this node hands the leadership \
                  over; ask again"
@@ -81,26 +81,31 @@ impl Core {
         )))
     }
 
-    /// As `check_disk`, but a batch that only frees space passes until the disk is full.
+    /// As `check`, but a batch that only frees space passes until the disk is full.
     ///
     /// # Errors
-    /// As [`check_disk`](Self::check_disk).
-    pub(crate) fn check_disk_for(&self, batch: &Batch) -> Result<()> {
-        let frees = |instruction| self.machine.handling(instruction).frees_space;
-        if !self.disk.is_full() && batch.instructions.iter().all(frees) {
+    /// As [`check`](Self::check).
+    pub(crate) fn check_for(
+        &self,
+        batch: &Batch,
+        machine: &Machine,
+        cluster: &Cluster,
+    ) -> Result<()> {
+        let frees = |instruction| machine.handling(instruction).frees_space;
+        if !self.is_full() && batch.instructions.iter().all(frees) {
             return Ok(());
         }
-        self.check_disk()
+        self.check(cluster)
     }
 
     /// Free space of the realm's file system, in bytes; none if the system does not say.
-    pub(crate) fn disk_free_bytes(&self) -> Option<u64> {
-        free_bytes(&self.options.dir)
+    pub(crate) fn free_bytes(&self) -> Option<u64> {
+        free_bytes(&self.dir)
     }
 
-    pub(crate) fn look_at_disk(&self) {
-        if let Some(free) = self.disk_free_bytes() {
-            self.disk.look(free);
+    pub(crate) fn refresh(&self) {
+        if let Some(free) = self.free_bytes() {
+            self.look(free);
         }
     }
 }
@@ -117,13 +122,13 @@ mod tests {
 
     #[test]
     fn it_runs_short_before_it_is_low_and_full() {
-        let disk = Disk::new(100);
+        let disk = Disk::new(PathBuf::new(), 100);
         let states = [200, 199, 100, 99, 25, 24].map(|free| {
             disk.look(free);
             [disk.is_short(), disk.is_low(), disk.is_full()]
         });
         let expected = [0, 1, 1, 2, 2, 3].map(|count| [count > 0, count > 1, count > 2]);
         assert_eq!(states, expected);
-        assert!(!Disk::new(u64::MAX).is_low(), "nobody has looked");
+        assert!(!Disk::new(PathBuf::new(), u64::MAX).is_low(), "nobody has looked");
     }
 }

@@ -136,7 +136,7 @@ fn check_signatures(group: Vec<Arrival>) -> Vec<(Arrival, Result<()>)> {
 
 fn admit(core: &Core, batch: &Batch) -> Result<Admission> {
     core.stop.check()?;
-    core.check_disk_for(batch)?;
+    core.disk.check_for(batch, &core.machine, &core.cluster)?;
     let view = core.store.view();
     let now_us = core.clock.now_us().max(view.applied().timestamp_us);
     core.machine.admit(&view, batch, now_us).map_err(internal)?

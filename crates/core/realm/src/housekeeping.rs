@@ -77,7 +77,7 @@ pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {
                 tracing::warn!(%error, "removing unused files failed");
             }
         }
-        core.look_at_disk();
+        core.disk.refresh();
         if let Err(error) = compact(&core, &log).await {
             tracing::warn!(%error, "compaction");
         }

@@ -130,7 +130,7 @@ impl Parts {
             stop: Stop::default(),
             explaining: Arc::new(Semaphore::new(1)),
             flusher: FlusherHandle::default(),
-            disk: Disk::new(options.disk_low_water_bytes),
+            disk: Disk::new(options.dir.clone(), options.disk_low_water_bytes),
             clock: LogClock::new(last_us),
             progress: ApplyProgress::new(applied_index),
             cluster,

@@ -208,7 +208,7 @@ impl Realm {
             failures,
             fuel,
             log_flushes: log.flush.flushes,
-            disk_free_bytes: core.disk_free_bytes(),
+            disk_free_bytes: core.disk.free_bytes(),
             is_disk_low: core.disk.is_low(),
             guests: core.guests(),
             actors: core.machine.actor_queue(&view).ok().map(Actors::from),

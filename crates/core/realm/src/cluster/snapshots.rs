@@ -82,7 +82,7 @@ async fn receive_file(
     })?;
     let (bytes, applied) = (offer.bytes, offer.applied.clone());
     let index = applied.index;
-    let free = core.disk_free_bytes().unwrap_or(u64::MAX);
+    let free = core.disk.free_bytes().unwrap_or(u64::MAX);
     let open =
         move |core: &Core| Receiver::open(&core.options.dir, &core.store.genesis(), offer, free);
     let receiver = blocking_with(core, open).await?;

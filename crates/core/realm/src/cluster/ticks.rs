@@ -88,7 +88,7 @@ impl Core {
     /// Returns when a tick is applied here.
     async fn tick(self: &Arc<Self>) -> Result<()> {
         self.stop.check()?;
-        self.check_disk()?;
+        self.disk.check(&self.cluster)?;
         self.cluster.prepare_to_lead(&self.progress).await?;
         let (answer, applied) = oneshot::channel();
         self.propose(v1::entry::Kind::Tick(v1::Tick {}), Some(answer)).await?;

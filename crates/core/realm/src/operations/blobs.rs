@@ -31,7 +31,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 }
 
 async fn put(realm: Arc<Realm>, _: Context, input: blob::PutInput) -> Result<blob::Progress> {
-    realm.core.check_disk()?;
+    realm.core.disk.check(&realm.core.cluster)?;
     blocking(move || receive(realm.blobs(), &input)).await
 }
 

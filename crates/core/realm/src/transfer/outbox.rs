@@ -129,7 +129,7 @@ pub(crate) async fn offer_state(core: &Arc<Core>) -> Result<Arc<Outgoing>> {
         return Ok(file);
     }
     outbox.make_room()?;
-    core.check_disk()?;
+    core.disk.check(&core.cluster)?;
     let dir = outbox.dir.clone();
     let make = move |core: &Core| {
         let held = core.flusher.hold(&core.store);

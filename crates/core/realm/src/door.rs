@@ -83,11 +83,11 @@ pub(crate) fn passed(
 /// signatures and a flush. So the door then waits briefly, until the group has a part of them.
 async fn gather(core: &Core, arrivals: &mut mpsc::Receiver<Arrival>) -> Option<Vec<Arrival>> {
     let mut group = vec![arrivals.recv().await?];
-    if core.queue.waiting() > 1 {
+    if core.intake.waiting() > 1 {
         // The tasks of other writers may have envelopes ready.
         tokio::task::yield_now().await;
     }
-    let wanted = (core.queue.waiting() / GROUPS_IN_FLIGHT).min(GROUP_MAX);
+    let wanted = (core.intake.waiting() / GROUPS_IN_FLIGHT).min(GROUP_MAX);
     let until = Instant::now() + GATHER_WAIT;
     while group.len() < wanted
         && let Ok(Some(next)) = timeout_at(until, arrivals.recv()).await
@@ -188,7 +188,7 @@ impl Core {
                 althing_protocol::limits::ENVELOPE_BYTES_MAX
             )));
         }
-        let permits = self.queue.enter(bytes)?;
+        let permits = self.intake.enter(bytes)?;
         let batch = Batch::decode(&envelope)?;
         let mut prepared = None;
         if self.is_prepared(&batch) {
@@ -205,7 +205,7 @@ impl Core {
         let (answer, outcomes) = oneshot::channel();
         let arrival =
             Arrival { envelope, batch, origin: origin.clone(), prepared, answer, permits };
-        let arrivals = self.arrivals.get().ok_or_else(|| self.gone())?;
+        let arrivals = self.intake.arrivals().ok_or_else(|| self.gone())?;
         arrivals.send(arrival).await.map_err(|_| self.gone())?;
         drop(arrivals);
         outcomes.await.map_err(|_| self.gone())?

@@ -13,7 +13,6 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// How often the disk and the length of the log are looked at.
 const TICK: Duration = Duration::from_secs(1);
@@ -22,43 +21,6 @@ const FILES_TICK: Duration = Duration::from_secs(3_600);
 /// A blob that no owner holds is removed at this age. Until then, its uploader may still stage it. Staging resets the
 /// age.
 const BLOB_AGE: Duration = Duration::from_secs(7 * 24 * 3_600);
-/// The retry delay for callers when the queue is full, in milliseconds.
-const QUEUE_RETRY_MS: u64 = 50;
-
-/// Bounds the number and bytes of the envelopes between the door and their outcome.
-#[derive(Debug)]
-pub(crate) struct Queue {
-    envelopes: Arc<Semaphore>,
-    bytes: Arc<Semaphore>,
-    envelopes_max: usize,
-}
-
-impl Queue {
-    pub(crate) fn new(envelopes_max: usize, bytes_max: usize) -> Self {
-        Self {
-            envelopes: Arc::new(Semaphore::new(envelopes_max)),
-            bytes: Arc::new(Semaphore::new(bytes_max)),
-            envelopes_max,
-        }
-    }
-
-    /// # Errors
-    /// `exhausted` when the queue is full. The caller is refused at once instead of waiting.
-    pub(crate) fn enter(&self, bytes: usize) -> Result<[OwnedSemaphorePermit; 2]> {
-        let full = |_| {
-            Error::exhausted("queue of the realm: full; send again a little later")
-                .retry_after_ms(QUEUE_RETRY_MS)
-        };
-        let bytes = u32::try_from(bytes).map_err(internal)?;
-        let one = Arc::clone(&self.envelopes).try_acquire_owned().map_err(full)?;
-        let bytes = Arc::clone(&self.bytes).try_acquire_many_owned(bytes).map_err(full)?;
-        Ok([one, bytes])
-    }
-
-    pub(crate) fn waiting(&self) -> usize {
-        self.envelopes_max.saturating_sub(self.envelopes.available_permits())
-    }
-}
 
 /// Runs until it is aborted.
 pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {

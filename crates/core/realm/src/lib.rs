@@ -36,6 +36,7 @@ mod halt;
 mod housekeeping;
 mod identity;
 mod images;
+mod intake;
 pub mod kv;
 mod light;
 mod log_clock;

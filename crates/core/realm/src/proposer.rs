@@ -3,10 +3,9 @@
 
 use crate::{
     door::{Answer, GROUP_MAX, reply},
-    realm::Core,
     replica::{Ran, RealmLog},
 };
-use althing_protocol::{Error, Result, v1};
+use althing_protocol::{Error, Result};
 use futures::{
     FutureExt, Stream, StreamExt,
     future::{BoxFuture, Fuse, FusedFuture},
@@ -22,23 +21,6 @@ pub(crate) struct Proposal {
     pub(crate) answer: Option<Answer>,
     /// Given back when the outcome is known.
     pub(crate) _permits: Option<[OwnedSemaphorePermit; 2]>,
-}
-
-impl Core {
-    /// Proposes an entry of the realm's own.
-    ///
-    /// # Errors
-    /// `unavailable` when the realm ends on this node.
-    pub(crate) async fn propose(
-        &self,
-        kind: v1::entry::Kind,
-        answer: Option<Answer>,
-    ) -> Result<()> {
-        let proposal = Proposal { entry: self.entry(kind), answer, _permits: None };
-        let closed = || Error::unavailable("realm: is shutting down on this node");
-        let proposals = self.proposals.get().ok_or_else(closed)?;
-        proposals.send(proposal).await.map_err(|_| closed())
-    }
 }
 
 /// Runs until the door is gone and all proposals are answered.

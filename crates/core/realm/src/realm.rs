@@ -3,21 +3,19 @@
 use crate::{
     Founding, Options,
     access::JoinCache,
-    authors::Authors,
     blocking,
     cluster::Cluster,
     disk::Disk,
-    door::{self, Arrival, Origin},
+    door::{self, Origin},
     flusher::FlusherHandle,
     halt::{Stop, internal},
-    housekeeping::Queue,
     identity,
     images::NodeImages,
+    intake::Intake,
     light::Observer,
     log_clock::LogClock,
     logs::Logs,
     progress::ApplyProgress,
-    proposer::Proposal,
     queries::Queries,
     replica::{LogReplica, RealmLog},
     start::Parts,
@@ -40,10 +38,7 @@ use std::{
     thread::JoinHandle,
     time::Duration,
 };
-use tokio::{
-    sync::{Semaphore, mpsc},
-    time::timeout,
-};
+use tokio::{sync::Semaphore, time::timeout};
 
 /// How long a shutdown waits for this node's proposals to be decided.
 const DECIDE_WAIT: Duration = Duration::from_secs(5);
@@ -80,7 +75,6 @@ pub(crate) struct Core {
     pub(crate) observer: Observer,
     pub(crate) contents: Arc<NodeContents>,
     pub(crate) stop: Stop,
-    pub(crate) queue: Queue,
     pub(crate) queries: Queries,
     /// Lets only one replay run at a time.
     pub(crate) explaining: Arc<Semaphore>,
@@ -90,9 +84,7 @@ pub(crate) struct Core {
     pub(crate) progress: ApplyProgress,
     /// The other nodes.
     pub(crate) cluster: Cluster,
-    pub(crate) authors: Authors,
-    pub(crate) arrivals: Gate<mpsc::Sender<Arrival>>,
-    pub(crate) proposals: Gate<mpsc::Sender<Proposal>>,
+    pub(crate) intake: Intake,
 }
 
 /// A running realm. It runs until [`shutdown`](Self::shutdown).
@@ -239,7 +231,7 @@ impl Realm {
         key: &SecretKey,
         instructions: Vec<v1::Instruction>,
     ) -> Result<Vec<v1::Outcome>> {
-        self.naming_switch(self.core.authors.enqueue(&self.core, key, instructions).await).await
+        self.naming_switch(self.core.submit_as(key, instructions).await).await
     }
 
     /// Content-addressed files of this node.
@@ -265,7 +257,7 @@ impl Realm {
             // The task holds the core until it has ended.
             let _ = task.await;
         }
-        self.core.arrivals.close();
+        self.core.intake.close_arrivals();
         self.core.queries.close();
         // Apply and queries may wait for an image that no node has, and nothing else would wake them. Entries that
         // apply no longer runs stay in the log.
@@ -274,7 +266,7 @@ impl Realm {
         for query in running.queries {
             join(query).await?;
         }
-        self.core.proposals.close();
+        self.core.intake.close_proposals();
         match timeout(DECIDE_WAIT, &mut running.proposer).await {
             Ok(ended) => ended.map_err(internal)?,
             // Too few voters answer. Waiting callers get `unavailable`: the outcome is unknown.

@@ -2,16 +2,16 @@
 
 use crate::{
     Options, apply,
-    authors::Authors,
     cluster::{self, Cluster},
     disk::Disk,
     divergence::Divergence,
     door::{self, Arrival},
     flusher::{self, FlusherHandle},
     halt::{Stop, internal},
-    housekeeping::{self, Queue, images_in_use},
+    housekeeping::{self, images_in_use},
     identity,
     images::{KeptImages, NodeImages},
+    intake::Intake,
     light::{Light, Observer},
     log_clock::LogClock,
     logs::Logs,
@@ -44,11 +44,6 @@ use std::{
     time::Duration,
 };
 use tokio::sync::{Semaphore, mpsc};
-
-/// Envelopes between the queue's permits and the door.
-const ARRIVALS_MAX: usize = 1_024;
-/// Ticks and checkpoints that wait for the proposer.
-const OWN_PROPOSALS_MAX: usize = 64;
 
 /// The opened parts of a realm that has not started yet.
 pub(crate) struct Parts {
@@ -103,8 +98,7 @@ impl Parts {
             withheld_upto: Recovery::of(&view).map_err(internal)?.map(|recovery| recovery.index),
             ..LogConfig::new(dir.join("log"), cluster.me)
         };
-        let (arrivals_in, arrivals) = mpsc::channel(ARRIVALS_MAX);
-        let (proposals_in, proposals) = mpsc::channel(OWN_PROPOSALS_MAX);
+        let (intake, arrivals, proposals) = Intake::new(&options);
         let (applied_index, last_us, membership) = {
             let applied = store.view().applied().clone();
             (applied.index, applied.timestamp_us, applied.membership)
@@ -115,7 +109,6 @@ impl Parts {
             false => applied_index,
         };
         let core = Core {
-            queue: Queue::new(options.queue_envelopes_max, options.queue_bytes_max),
             queries: Queries::new(images.engine().query_instances_max(), options.query_deadline_ms),
             genesis,
             id,
@@ -134,9 +127,7 @@ impl Parts {
             clock: LogClock::new(last_us),
             progress: ApplyProgress::new(applied_index),
             cluster,
-            authors: Authors::default(),
-            arrivals: Gate::new(arrivals_in),
-            proposals: Gate::new(proposals_in),
+            intake,
             store,
             options,
         };

@@ -203,7 +203,7 @@ impl Realm {
             entry_chain: applied.entry_chain.to_string(),
             result_chain: applied.result_chain.to_string(),
             state_hash: core.store.state_hash_durable().to_string(),
-            queued: core.queue.waiting() as u64,
+            queued: core.intake.waiting() as u64,
             instructions,
             failures,
             fuel,

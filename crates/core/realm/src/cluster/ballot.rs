@@ -82,7 +82,7 @@ impl Core {
                 continue;
             }
             let checkpoint = self.collect(index).await?;
-            self.propose(v1::entry::Kind::Checkpoint(checkpoint), None).await?;
+            self.intake.propose(self.entry(v1::entry::Kind::Checkpoint(checkpoint)), None).await?;
             // Retry on timeout: a change of voters can invalidate the entry, and the log may lose its queue.
             if timeout(DECIDE_WAIT, decided.wait_for(|decided| *decided >= index)).await.is_ok() {
                 return Ok(());

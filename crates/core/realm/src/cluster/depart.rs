@@ -37,7 +37,7 @@ impl Realm {
         {
             tracing::warn!(%error, "handing over the leadership before leaving failed");
         }
-        let left = core.authors.enqueue(core, &identity.key, vec![sys::member_leave()]).await;
+        let left = core.submit_as(&identity.key, vec![sys::member_leave()]).await;
         let outcome = match left {
             Ok(mut outcomes) => outcomes.pop(),
             // The others refuse a removed member, so it may never get the outcome.

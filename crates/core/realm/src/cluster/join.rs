@@ -126,7 +126,7 @@ pub(super) async fn admit(core: &Arc<Core>, from: &PublicKey, body: &[u8]) -> Re
     }
     check_invited(core, &join).await?;
     let instruction = sys::member_join(&join);
-    let outcomes = core.authors.enqueue(core, &identity.key, vec![instruction]).await?;
+    let outcomes = core.submit_as(&identity.key, vec![instruction]).await?;
     let outcome = outcomes.into_iter().next().ok_or_else(|| internal("no outcome"))?;
     let member: v1::Member = match outcome.result {
         Some(v1::outcome::Result::Output(output)) => decode("member", &output)?,

@@ -60,7 +60,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 async fn report(core: &Arc<Core>) -> Result<()> {
     let Some(identity) = &core.cluster.identity else { return Ok(()) };
     let Some(said) = news(core)? else { return Ok(()) };
-    core.authors.enqueue(core, &identity.key, vec![sys::member_report(&said)]).await?;
+    core.submit_as(&identity.key, vec![sys::member_report(&said)]).await?;
     Ok(())
 }
 
@@ -143,7 +143,7 @@ mod tests {
                 tokio::spawn(async move { realm.submit_as(&key(1), stage).await })
             })
             .collect();
-        let is_full = || core.queue.waiting() >= waiting.len();
+        let is_full = || core.intake.waiting() >= waiting.len();
         until("a full queue", is_full).await;
         // Closing the links changes the address that the node must report.
         core.cluster.links.close().await;

@@ -91,7 +91,7 @@ impl Core {
         self.disk.check(&self.cluster)?;
         self.cluster.prepare_to_lead(&self.progress).await?;
         let (answer, applied) = oneshot::channel();
-        self.propose(v1::entry::Kind::Tick(v1::Tick {}), Some(answer)).await?;
+        self.intake.propose(self.entry(v1::entry::Kind::Tick(v1::Tick {})), Some(answer)).await?;
         let lost = || Error::unavailable("tick: proposed, but the log reported no result");
         let applied = timeout(APPLY_WAIT, applied).await.map_err(|_| lost())?;
         applied.map_err(|_| stopped("it is shutting down"))?.map(drop)

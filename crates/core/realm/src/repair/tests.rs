@@ -19,7 +19,12 @@ fn applied(realm: &Realm) -> u64 {
 /// Proposes `count` empty ticks on `realm`, which must lead.
 async fn tick(realm: &Realm, count: u64) {
     for _ in 0..count {
-        realm.core.propose(v1::entry::Kind::Tick(v1::Tick {}), None).await.unwrap();
+        realm
+            .core
+            .intake
+            .propose(realm.core.entry(v1::entry::Kind::Tick(v1::Tick {})), None)
+            .await
+            .unwrap();
     }
 }
 

@@ -1,0 +1,101 @@
+//! The ways into the log on this node, and their bounds.
+
+use crate::{
+    Options,
+    authors::Authors,
+    door::{Answer, Arrival},
+    halt::internal,
+    proposer::Proposal,
+    realm::{Core, Gate},
+};
+use althing_protocol::{Error, Result, SecretKey, v1};
+use std::sync::Arc;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+
+/// Envelopes between the queue's permits and the door.
+const ARRIVALS_MAX: usize = 1_024;
+/// Ticks and checkpoints that wait for the proposer.
+const OWN_PROPOSALS_MAX: usize = 64;
+/// The retry delay for callers when the queue is full, in milliseconds.
+const QUEUE_RETRY_MS: u64 = 50;
+
+/// Bounds the number and bytes of the envelopes between the door and their outcome. A closed way never opens again.
+pub(crate) struct Intake {
+    envelopes: Arc<Semaphore>,
+    bytes: Arc<Semaphore>,
+    envelopes_max: usize,
+    authors: Authors,
+    arrivals: Gate<mpsc::Sender<Arrival>>,
+    proposals: Gate<mpsc::Sender<Proposal>>,
+}
+
+impl Intake {
+    /// Also gives the ends that the door and the proposer read.
+    pub(crate) fn new(
+        options: &Options,
+    ) -> (Self, mpsc::Receiver<Arrival>, mpsc::Receiver<Proposal>) {
+        let (arrivals_in, arrivals) = mpsc::channel(ARRIVALS_MAX);
+        let (proposals_in, proposals) = mpsc::channel(OWN_PROPOSALS_MAX);
+        let intake = Self {
+            envelopes: Arc::new(Semaphore::new(options.queue_envelopes_max)),
+            bytes: Arc::new(Semaphore::new(options.queue_bytes_max)),
+            envelopes_max: options.queue_envelopes_max,
+            authors: Authors::default(),
+            arrivals: Gate::new(arrivals_in),
+            proposals: Gate::new(proposals_in),
+        };
+        (intake, arrivals, proposals)
+    }
+
+    /// # Errors
+    /// `exhausted` when the queue is full. The caller is refused at once instead of waiting.
+    pub(crate) fn enter(&self, bytes: usize) -> Result<[OwnedSemaphorePermit; 2]> {
+        let full = |_| {
+            Error::exhausted("queue of the realm: full; send again a little later")
+                .retry_after_ms(QUEUE_RETRY_MS)
+        };
+        let bytes = u32::try_from(bytes).map_err(internal)?;
+        let one = Arc::clone(&self.envelopes).try_acquire_owned().map_err(full)?;
+        let bytes = Arc::clone(&self.bytes).try_acquire_many_owned(bytes).map_err(full)?;
+        Ok([one, bytes])
+    }
+
+    pub(crate) fn waiting(&self) -> usize {
+        self.envelopes_max.saturating_sub(self.envelopes.available_permits())
+    }
+
+    /// The way to the door; none once the realm shuts down.
+    pub(crate) fn arrivals(&self) -> Option<mpsc::Sender<Arrival>> {
+        self.arrivals.get()
+    }
+
+    /// Proposes an entry of the realm's own.
+    ///
+    /// # Errors
+    /// `unavailable` when the realm ends on this node.
+    pub(crate) async fn propose(&self, entry: Vec<u8>, answer: Option<Answer>) -> Result<()> {
+        let proposal = Proposal { entry, answer, _permits: None };
+        let closed = || Error::unavailable("realm: is shutting down on this node");
+        let proposals = self.proposals.get().ok_or_else(closed)?;
+        proposals.send(proposal).await.map_err(|_| closed())
+    }
+
+    pub(crate) fn close_arrivals(&self) {
+        self.arrivals.close();
+    }
+
+    pub(crate) fn close_proposals(&self) {
+        self.proposals.close();
+    }
+}
+
+impl Core {
+    /// Signs `instructions` with a key that this node keeps, and brings them into the log.
+    pub(crate) fn submit_as(
+        self: &Arc<Self>,
+        key: &SecretKey,
+        instructions: Vec<v1::Instruction>,
+    ) -> impl Future<Output = Result<Vec<v1::Outcome>>> {
+        self.intake.authors.enqueue(self, key, instructions)
+    }
+}

@@ -95,7 +95,7 @@ impl Realm {
                 "explain: this observer runs no entries; ask a member of the realm",
             ));
         }
-        let Ok(alone) = Arc::clone(&self.core.explaining).try_acquire_owned() else {
+        let Some(alone) = self.core.execution.begin_replay() else {
             return Err(Error::exhausted(
                 "explain: this node is explaining another entry; try again when it is done",
             )
@@ -246,7 +246,7 @@ impl Replay {
             }
         };
         let machine = Machine::new(core.id, Arc::new(OwnImages::new(realm)?), Vec::new())
-            .with_contents(Arc::clone(&core.contents) as _);
+            .with_contents(Arc::clone(core.execution.contents()) as _);
         Ok(Self { machine, tip: store.tip(), flusher: store.flusher() })
     }
 
@@ -339,7 +339,7 @@ struct OwnImages {
 impl OwnImages {
     fn new(realm: &Realm) -> Result<Self> {
         let core = &realm.core;
-        let engine = core.images.engine();
+        let engine = core.execution.images().engine();
         let options = EngineOptions {
             backend: engine.backend(),
             pooling: false,

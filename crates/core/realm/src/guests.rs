@@ -1,10 +1,6 @@
 //! Programs as the node itself uses them: for mounts, and for placement. No grant is checked. All functions block.
 
-use crate::{
-    Realm,
-    halt::{internal, outcome},
-    realm::Core,
-};
+use crate::{Realm, halt::internal};
 use althing_protocol::{Hash, PublicKey, Result, v1};
 use althing_sandbox::{Deadline, Image};
 use althing_state::View;
@@ -24,8 +20,8 @@ impl Realm {
     /// # Errors
     /// `not-found` if the image is not on this node. The node then fetches the image in the background.
     pub fn image(&self, hash: &Hash) -> Result<Arc<Image>> {
-        self.core.images.here(hash).inspect_err(|_| {
-            self.core.images.prepare_from_anywhere(hash).ok();
+        self.core.execution.images().here(hash).inspect_err(|_| {
+            self.core.execution.images().prepare_from_anywhere(hash).ok();
         })
     }
 
@@ -37,7 +33,7 @@ impl Realm {
         &self,
         work: impl FnOnce(Deadline) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        futures::executor::block_on(self.core.queries.run(work))
+        futures::executor::block_on(self.core.execution.queries().run(work))
     }
 
     /// The answer of a contract to a query of this node.
@@ -49,24 +45,8 @@ impl Realm {
         let node = core.cluster.identity.as_ref().map_or(PublicKey([0; 32]), |me| me.key.public());
         let (program, method, args) = (program.to_owned(), method.to_owned(), args.to_vec());
         self.run_guest(move |deadline| {
-            Ok(core.query(view, node, (&program, &method), &args, deadline)?.0)
+            let method = (program.as_str(), method.as_str());
+            Ok(core.execution.query(&core.machine, view, node, method, &args, deadline)?.0)
         })
-    }
-}
-
-impl Core {
-    /// Runs a query on the calling thread. Gives the answer and the fuel.
-    pub(crate) fn query(
-        &self,
-        view: View,
-        caller: PublicKey,
-        (program, method): (&str, &str),
-        args: &[u8],
-        deadline: Deadline,
-    ) -> Result<(Vec<u8>, u64)> {
-        let asked = self.machine.query(view, caller, program, method, args, deadline);
-        let (output, fuel, lines) = asked.map_err(outcome)?;
-        self.logs.extend(lines);
-        Ok((output, fuel))
     }
 }

@@ -28,6 +28,7 @@ mod divergence;
 mod door;
 mod dropped;
 mod examine;
+mod execution;
 mod explain;
 mod fingerprint;
 mod flusher;

@@ -61,7 +61,7 @@ impl Core {
         let check = move |core: &Core| {
             // Resets the blob's age, so that housekeeping keeps it until long after the entry is applied.
             core.blobs.touch(&hash).map_err(Error::from)?;
-            core.images.here(&hash)
+            core.execution.images().here(&hash)
         };
         let image = blocking_with(self, check).await?;
         let view = self.store.view();

@@ -7,19 +7,16 @@ use crate::{
     cluster::Cluster,
     disk::Disk,
     door::{self, Origin},
+    execution::Execution,
     flusher::FlusherHandle,
     halt::{Stop, internal},
     identity,
-    images::NodeImages,
     intake::Intake,
     light::Observer,
     log_clock::LogClock,
-    logs::Logs,
     progress::ApplyProgress,
-    queries::Queries,
     replica::{LogReplica, RealmLog},
     start::Parts,
-    supply::NodeContents,
     uploads::Uploads,
     verifier::Verified,
 };
@@ -38,7 +35,7 @@ use std::{
     thread::JoinHandle,
     time::Duration,
 };
-use tokio::{sync::Semaphore, time::timeout};
+use tokio::time::timeout;
 
 /// How long a shutdown waits for this node's proposals to be decided.
 const DECIDE_WAIT: Duration = Duration::from_secs(5);
@@ -67,17 +64,11 @@ pub(crate) struct Core {
     pub(crate) id: RealmId,
     pub(crate) store: Store,
     pub(crate) machine: Machine,
-    pub(crate) images: Arc<NodeImages>,
+    pub(crate) execution: Execution,
     pub(crate) blobs: Arc<Blobs>,
-    pub(crate) logs: Logs,
-    pub(crate) joins: JoinCache,
     pub(crate) verified: Verified,
     pub(crate) observer: Observer,
-    pub(crate) contents: Arc<NodeContents>,
     pub(crate) stop: Stop,
-    pub(crate) queries: Queries,
-    /// Lets only one replay run at a time.
-    pub(crate) explaining: Arc<Semaphore>,
     pub(crate) flusher: FlusherHandle,
     pub(crate) disk: Disk,
     pub(crate) clock: LogClock,
@@ -92,10 +83,11 @@ pub struct Realm {
     pub(crate) core: Arc<Core>,
     pub(crate) log: RealmLog,
     pub(crate) replica: Arc<LogReplica>,
+    pub(crate) joins: JoinCache,
     pub(crate) running: Mutex<Option<Running>>,
 }
 
-crate::prove_send_sync!(Realm { core, log, replica, running });
+crate::prove_send_sync!(Realm { core, log, replica, joins, running });
 
 /// A realm whose files are open, and whose log is not replayed yet.
 pub struct Opening(pub(crate) Parts);
@@ -111,7 +103,7 @@ impl Opening {
 
     /// Takes images while the realm opens.
     pub fn uploads(&self) -> Uploads {
-        Uploads::new(&self.0.core.blobs, &self.0.core.images)
+        Uploads::new(&self.0.core.blobs, self.0.core.execution.images())
     }
 
     /// Replays the entries that the state lacks, and waits until the realm takes writes.
@@ -258,11 +250,7 @@ impl Realm {
             let _ = task.await;
         }
         self.core.intake.close_arrivals();
-        self.core.queries.close();
-        // Apply and queries may wait for an image that no node has, and nothing else would wake them. Entries that
-        // apply no longer runs stay in the log.
-        self.core.images.close();
-        self.core.contents.waits.close();
+        self.core.execution.close();
         for query in running.queries {
             join(query).await?;
         }

@@ -6,6 +6,7 @@ use crate::{
     disk::Disk,
     divergence::Divergence,
     door::{self, Arrival},
+    execution::Execution,
     flusher::{self, FlusherHandle},
     halt::{Stop, internal},
     housekeeping::{self, images_in_use},
@@ -14,10 +15,8 @@ use crate::{
     intake::Intake,
     light::{Light, Observer},
     log_clock::LogClock,
-    logs::Logs,
     progress::ApplyProgress,
     proposer::{self, Proposal},
-    queries::Queries,
     realm::{Core, Gate, Realm, Running, state_path},
     replica::{LogReplica, RealmLog},
     snapshot,
@@ -39,11 +38,11 @@ use althing_state::Store;
 use std::{
     collections::BTreeSet,
     path::Path,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, PoisonError},
     thread::JoinHandle,
     time::Duration,
 };
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::mpsc;
 
 /// The opened parts of a realm that has not started yet.
 pub(crate) struct Parts {
@@ -109,19 +108,14 @@ impl Parts {
             false => applied_index,
         };
         let core = Core {
-            queries: Queries::new(images.engine().query_instances_max(), options.query_deadline_ms),
             genesis,
             id,
             machine,
-            images,
+            execution: Execution::new(images, contents, options.query_deadline_ms),
             blobs,
-            logs: Logs::default(),
-            joins: Default::default(),
             verified: Verified::new(checked_to),
             observer: Observer::new(light),
-            contents,
             stop: Stop::default(),
-            explaining: Arc::new(Semaphore::new(1)),
             flusher: FlusherHandle::default(),
             disk: Disk::new(options.dir.clone(), options.disk_low_water_bytes),
             clock: LogClock::new(last_us),
@@ -174,8 +168,9 @@ impl Parts {
         let passed = door::passed(Arc::clone(&core), self.arrivals);
         let proposer = task::spawn(proposer::run(log.clone(), passed, self.proposals));
         let housekeeping = task::spawn(housekeeping::run(Arc::clone(&core), log.clone()));
-        let queries = core.queries.start()?;
-        let realm = Arc::new(Realm { core, log, replica, running: Mutex::default() });
+        let queries = core.execution.queries().start()?;
+        let (joins, running) = Default::default();
+        let realm = Arc::new(Realm { core, log, replica, joins, running });
         let core = &realm.core;
         let cluster = match core.cluster.observes() {
             // An observer has no peers.

@@ -20,19 +20,6 @@ impl crate::realm::Core {
         }
         self.unfit().map(|why| format!("being fit to lead: {why}"))
     }
-
-    fn guests(&self) -> Guests {
-        let engine = self.images.engine();
-        let (ready, preparing) = self.images.counts();
-        Guests {
-            backend: engine.backend().to_string(),
-            memory: engine.allocation().to_string(),
-            images_ready: ready as u64,
-            images_preparing: preparing as u64,
-            query_threads: self.queries.threads() as u64,
-            queries_waiting: self.queries.waiting() as u64,
-        }
-    }
 }
 
 /// A realm on this node, at one moment.
@@ -210,14 +197,14 @@ impl Realm {
             log_flushes: log.flush.flushes,
             disk_free_bytes: core.disk.free_bytes(),
             is_disk_low: core.disk.is_low(),
-            guests: core.guests(),
+            guests: core.execution.status(),
             actors: core.machine.actor_queue(&view).ok().map(Actors::from),
         })
     }
 
     /// Images of active programs that are not ready since the realm was opened.
     pub fn images_unprepared(&self) -> usize {
-        self.core.images.unprepared()
+        self.core.execution.images().unprepared()
     }
 }
 

@@ -147,7 +147,7 @@ impl Follower {
         let Self { core, replica, apply, flusher } = self;
         replica.work.close();
         apply.join().unwrap();
-        core.images.close();
+        core.execution.images().close();
         core.flusher.close();
         flusher.join().unwrap();
     }

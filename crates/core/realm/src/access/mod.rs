@@ -82,7 +82,7 @@ impl ReadCheck {
         let has_role = (self.table.live_grants(Subject::Key(&self.key), self.now_us))
             .any(|(_, grant)| grant.subject.starts_with("role:"));
         if has_role && !self.reads_log && !self.is_exempt {
-            self.joins = realm.core.joins.of(realm, &self.key, from).await?;
+            self.joins = realm.joins.of(realm, &self.key, from).await?;
             return Ok(self.surveyed());
         }
         Ok(self)

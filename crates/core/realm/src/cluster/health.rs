@@ -155,8 +155,7 @@ impl Core {
         if self.disk.is_low() {
             return Some("too little of its disk is free".into());
         }
-        let waits = self.images.waits_for().or_else(|| self.contents.waits.waits_for());
-        waits.or_else(|| self.cluster.pulse.clock())
+        self.execution.waits_for().or_else(|| self.cluster.pulse.clock())
     }
 
     pub(crate) fn health(&self) -> Health {

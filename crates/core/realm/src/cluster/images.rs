@@ -57,7 +57,8 @@ pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
 /// Answers whether an image is ready here, and starts to prepare it if not.
 pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let hash = Hash::try_from(body)?;
-    let status = blocking_with(&core.images, move |it| it.prepare_from_anywhere(&hash)).await?;
+    let status =
+        blocking_with(core.execution.images(), move |it| it.prepare_from_anywhere(&hash)).await?;
     // A refused image counts as ready, because apply does not wait for it.
     let is_ready = matches!(status.state, ImageState::Ready | ImageState::Refused);
     Ok(Bytes::copy_from_slice(&[u8::from(is_ready)]))
@@ -78,7 +79,7 @@ impl Core {
     }
 
     async fn fetch_out_of_turn(self: &Arc<Self>, hash: &Hash) -> Result<()> {
-        let _claim = self.images.claims.claim(hash).await;
+        let _claim = self.execution.images().claims.claim(hash).await;
         if self.blobs.size(hash)?.is_some() {
             return Ok(());
         }
@@ -106,7 +107,7 @@ impl Core {
         }
         // Weak, because the core owns `images`, which keeps the closure.
         let (core, runtime) = (Arc::downgrade(self), tokio::runtime::Handle::current());
-        self.images.come_from(Box::new(move |hash, lane| {
+        self.execution.images().come_from(Box::new(move |hash, lane| {
             let core = core.upgrade().ok_or_else(|| internal("the realm has ended"))?;
             match lane {
                 Lane::Apply => runtime.block_on(core.fetch_out_of_turn(hash)),

@@ -41,10 +41,10 @@ pub struct ImageInput {
 
 async fn prepare(realm: Arc<Realm>, _: Context, input: ImageInput) -> Result<ImageStatus> {
     let hash = text::hash("image", &input.image)?;
-    blocking(move || realm.core.images.prepare(&hash)).await
+    blocking(move || realm.core.execution.images().prepare(&hash)).await
 }
 
 async fn status(realm: Arc<Realm>, _: Context, input: ImageInput) -> Result<ImageStatus> {
     let hash = text::hash("image", &input.image)?;
-    blocking(move || Ok(realm.core.images.status(&hash))).await
+    blocking(move || Ok(realm.core.execution.images().status(&hash))).await
 }

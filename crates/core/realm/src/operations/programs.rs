@@ -80,7 +80,7 @@ async fn describe(
         Kind::Actor => actors::description(realm, view, program.clone()).await?,
         Kind::Contract | Kind::Placement => {
             let hash = Hash::try_from(image.image.as_slice())?;
-            let json = blocking(move || realm.core.images.description(&hash)).await?;
+            let json = blocking(move || realm.core.execution.images().description(&hash)).await?;
             json.and_then(|json| serde_json::from_str(&json).ok())
         }
     };
@@ -144,7 +144,8 @@ async fn query(realm: Arc<Realm>, context: Context, input: QueryInput) -> Result
     let core = Arc::clone(&realm.core);
     let ask = move |deadline| {
         let method = (input.program.as_str(), input.method.as_str());
-        let (output, fuel) = realm.core.query(view, caller, method, &args, deadline)?;
+        let (execution, machine) = (&realm.core.execution, &realm.core.machine);
+        let (output, fuel) = execution.query(machine, view, caller, method, &args, deadline)?;
         Ok(match serde_json::from_slice(&output) {
             Ok(json) => Answer { output: Some(json), output_base64: None, fuel, index },
             Err(_) => {
@@ -153,7 +154,7 @@ async fn query(realm: Arc<Realm>, context: Context, input: QueryInput) -> Result
             }
         })
     };
-    core.queries.run(ask).await
+    core.execution.queries().run(ask).await
 }
 
 /// Lines of a program's log.
@@ -178,5 +179,5 @@ pub struct Lines {
 
 async fn logs(realm: Arc<Realm>, _: Context, input: LogsInput) -> Result<Lines> {
     let limit = page_limit(input.limit, 1_000)?;
-    Ok(Lines { lines: realm.core.logs.read(&input.program, input.after, limit) })
+    Ok(Lines { lines: realm.core.execution.logs().read(&input.program, input.after, limit) })
 }

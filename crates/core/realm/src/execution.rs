@@ -1,0 +1,100 @@
+//! The means of running guests on this node: their images, their bytes, their logs, and the threads of queries.
+
+use crate::{
+    Guests, halt::outcome, images::NodeImages, logs::Logs, queries::Queries, supply::NodeContents,
+};
+use althing_machine::Machine;
+use althing_protocol::{PublicKey, Result};
+use althing_sandbox::Deadline;
+use althing_state::View;
+use std::sync::Arc;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+/// A guest may wait for its image or for a capsule. This type treats both waits alike.
+pub(crate) struct Execution {
+    images: Arc<NodeImages>,
+    logs: Logs,
+    contents: Arc<NodeContents>,
+    queries: Queries,
+    replays: Arc<Semaphore>,
+}
+
+impl Execution {
+    pub(crate) fn new(
+        images: Arc<NodeImages>,
+        contents: Arc<NodeContents>,
+        deadline_ms: u64,
+    ) -> Self {
+        let queries = Queries::new(images.engine().query_instances_max(), deadline_ms);
+        Self { images, logs: Logs::default(), contents, queries, replays: Semaphore::new(1).into() }
+    }
+
+    pub(crate) fn images(&self) -> &Arc<NodeImages> {
+        &self.images
+    }
+
+    pub(crate) fn contents(&self) -> &Arc<NodeContents> {
+        &self.contents
+    }
+
+    pub(crate) fn logs(&self) -> &Logs {
+        &self.logs
+    }
+
+    pub(crate) fn queries(&self) -> &Queries {
+        &self.queries
+    }
+
+    /// Marks the calling thread as the apply thread, which waits where other threads fail.
+    pub(crate) fn apply_is_here(&self) {
+        self.images.apply_is_here();
+        self.contents.apply_is_here();
+    }
+
+    /// Names the image or the capsule that apply waits for, if any.
+    pub(crate) fn waits_for(&self) -> Option<String> {
+        self.images.waits_for().or_else(|| self.contents.waits.waits_for())
+    }
+
+    /// Refuses queries, and ends all waits. Apply and queries may wait for an image that no node has, and nothing
+    /// else would wake them. Entries that apply no longer runs stay in the log.
+    pub(crate) fn close(&self) {
+        self.queries.close();
+        self.images.close();
+        self.contents.waits.close();
+    }
+
+    /// Lets only one replay run at a time.
+    pub(crate) fn begin_replay(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.replays).try_acquire_owned().ok()
+    }
+
+    /// Runs a query on the calling thread. Gives the answer and the fuel.
+    pub(crate) fn query(
+        &self,
+        machine: &Machine,
+        view: View,
+        caller: PublicKey,
+        (program, method): (&str, &str),
+        args: &[u8],
+        deadline: Deadline,
+    ) -> Result<(Vec<u8>, u64)> {
+        let asked = machine.query(view, caller, program, method, args, deadline);
+        let (output, fuel, lines) = asked.map_err(outcome)?;
+        self.logs.extend(lines);
+        Ok((output, fuel))
+    }
+
+    pub(crate) fn status(&self) -> Guests {
+        let engine = self.images.engine();
+        let (ready, preparing) = self.images.counts();
+        Guests {
+            backend: engine.backend().to_string(),
+            memory: engine.allocation().to_string(),
+            images_ready: ready as u64,
+            images_preparing: preparing as u64,
+            query_threads: self.queries.threads() as u64,
+            queries_waiting: self.queries.waiting() as u64,
+        }
+    }
+}

@@ -5,7 +5,7 @@ mod in_place;
 use crate::{
     audit,
     checked::Checked,
-    checkpoint::{COPIED, vouched},
+    checkpoint::{COPIED, voter_keys, vouched},
     divergence::Divergence,
     housekeeping::images_in_use,
     realm::Core,
@@ -291,7 +291,8 @@ impl Applier {
 
     /// Halts if this node's values differ from the checkpoint. Ignores a checkpoint that too few voters signed.
     fn compare(&self, claimed: &v1::Checkpoint) -> Result<(), Halt> {
-        let voters = self.core.voters(&self.tip.view()).map_err(|e| Halt(e.to_string()))?;
+        let voters =
+            voter_keys(&self.core.machine, &self.tip.view()).map_err(|e| Halt(e.to_string()))?;
         let (claimed, signers) = match vouched(&self.core.id, claimed, &voters) {
             Ok(vouched) => vouched,
             Err(error) => {

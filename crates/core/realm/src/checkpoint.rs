@@ -4,10 +4,10 @@
 //! values, they become an entry. A node that computed other values stops, even the leader. Values with fewer signatures
 //! stop no node. A realm's only voter needs no signature, because it alone writes the log.
 
-use crate::{halt::internal, realm::Core};
-use althing_machine::Halt;
+use crate::halt::internal;
+use althing_machine::{Halt, Machine};
 use althing_protocol::{CheckpointValues, Error, PublicKey, RealmId, Result, SecretKey, v1};
-use althing_state::View;
+use althing_state::{Store, View};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -17,49 +17,48 @@ use std::{
 /// little endian. This node did not find them, so it does not vouch for them.
 pub(crate) const COPIED: &str = "copied";
 
-impl Core {
-    /// The keys of the voters in `view`.
-    pub(crate) fn voters(&self, view: &View) -> Result<BTreeSet<PublicKey>, Halt> {
-        let members = self.machine.members(view)?;
-        let keys = members.iter().filter(|member| member.is_voter());
-        let keys = keys.map(|member| PublicKey::try_from(member.key.as_slice()));
-        keys.collect::<Result<_>>().map_err(|error| Halt::new(format!("state: {error}")))
-    }
+/// The keys of the voters in `view`.
+pub(crate) fn voter_keys(machine: &Machine, view: &View) -> Result<BTreeSet<PublicKey>, Halt> {
+    let members = machine.members(view)?;
+    let keys = members.iter().filter(|member| member.is_voter());
+    let keys = keys.map(|member| PublicKey::try_from(member.key.as_slice()));
+    keys.collect::<Result<_>>().map_err(|error| Halt::new(format!("state: {error}")))
+}
 
-    /// Whether the values at `index` are another node's.
-    ///
-    /// # Errors
-    /// When the disk fails.
-    pub(crate) fn is_copied(&self, index: u64) -> Result<bool> {
-        let copied = self.store.meta_get(COPIED).map_err(internal)?;
-        Ok(copied.is_some_and(|copied| copied == index.to_le_bytes()))
-    }
+/// Whether the values at `index` are another node's.
+///
+/// # Errors
+/// When the disk fails.
+pub(crate) fn is_copied(store: &Store, index: u64) -> Result<bool> {
+    let copied = store.meta_get(COPIED).map_err(internal)?;
+    Ok(copied.is_some_and(|copied| copied == index.to_le_bytes()))
+}
 
-    /// This node's values at `index`, signed with `node`. `None` if they are not computed yet, were pruned, or were
-    /// copied from another node.
-    ///
-    /// # Errors
-    /// When the disk fails.
-    pub(crate) fn vouch(
-        &self,
-        index: u64,
-        node: &SecretKey,
-    ) -> Result<Option<(CheckpointValues, v1::CheckpointSignature)>> {
-        if self.is_copied(index)? {
-            return Ok(None);
-        }
-        let values = self.store.checkpoint_get(index).map_err(internal)?;
-        Ok(values.map(|values| (values, values.sign(&self.id, node))))
+/// This node's values at `index`, signed with `node`. `None` if they are not computed yet, were pruned, or were
+/// copied from another node.
+///
+/// # Errors
+/// When the disk fails.
+pub(crate) fn vouch(
+    store: &Store,
+    id: &RealmId,
+    index: u64,
+    node: &SecretKey,
+) -> Result<Option<(CheckpointValues, v1::CheckpointSignature)>> {
+    if is_copied(store, index)? {
+        return Ok(None);
     }
+    let values = store.checkpoint_get(index).map_err(internal)?;
+    Ok(values.map(|values| (values, values.sign(id, node))))
+}
 
-    /// A ballot on the checkpoint at `index` among the current voters.
-    ///
-    /// # Errors
-    /// When the disk fails.
-    pub(crate) fn ballot(&self, index: u64) -> Result<Ballot> {
-        let voters = self.voters(&self.store.view()).map_err(internal)?;
-        Ok(Ballot { realm: self.id, index, voters, votes: BTreeMap::new() })
-    }
+/// A ballot on the checkpoint at `index` among the current voters.
+///
+/// # Errors
+/// When the disk fails.
+pub(crate) fn ballot(id: RealmId, machine: &Machine, store: &Store, index: u64) -> Result<Ballot> {
+    let voters = voter_keys(machine, &store.view()).map_err(internal)?;
+    Ok(Ballot { realm: id, index, voters, votes: BTreeMap::new() })
 }
 
 /// The voters' signed values at an index, one vote each.

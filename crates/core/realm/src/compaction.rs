@@ -56,7 +56,7 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
         core.flusher.request_flush();
     }
     let newest_part = log.first_within(bytes_keep / NOTES)?;
-    let known = blocking_with(core, move |core| core.note_state(newest_part)).await?;
+    let known = blocking_with(core, move |core| note_state(core, newest_part)).await?;
     let first = log.first_kept()?;
     let Some(cut) = keep.cut(&known).filter(|cut| *cut > first) else { return Ok(()) };
     let first_kept = log.compact(cut).await?;
@@ -85,22 +85,20 @@ pub(crate) async fn note_new_beginning(core: &Arc<Core>, log: &RealmLog) -> Resu
     spawn_blocking(note).await.map_err(internal)?.map_err(internal)
 }
 
-impl Core {
-    /// Keeps the chains of the state on disk, if the newest that are kept are of an entry before
-    /// `newest_part`. Gives all entries whose chains are kept, and which the state has on disk.
-    fn note_state(&self, newest_part: u64) -> Result<Vec<u64>> {
-        let (durable, state_hash) = self.store.durable_values();
-        let mut known = self.store.checkpoints().map_err(internal)?;
-        let newest = known.last().copied().unwrap_or(0);
-        if newest < newest_part && newest < durable.index {
-            self.store.checkpoint_put(&durable.checkpoint(state_hash)).map_err(internal)?;
-            known.push(durable.index);
-        }
-        // The log would move a later cut back to the snapshot that is offered, and no chains are kept there.
-        let offered = self.cluster.links.outbox().needed_from().map_or(u64::MAX, |file| file.index);
-        known.retain(|index| *index <= durable.index.min(offered));
-        Ok(known)
+/// Keeps the chains of the state on disk, if the newest that are kept are of an entry before
+/// `newest_part`. Gives all entries whose chains are kept, and which the state has on disk.
+fn note_state(core: &Core, newest_part: u64) -> Result<Vec<u64>> {
+    let (durable, state_hash) = core.store.durable_values();
+    let mut known = core.store.checkpoints().map_err(internal)?;
+    let newest = known.last().copied().unwrap_or(0);
+    if newest < newest_part && newest < durable.index {
+        core.store.checkpoint_put(&durable.checkpoint(state_hash)).map_err(internal)?;
+        known.push(durable.index);
     }
+    // The log would move a later cut back to the snapshot that is offered, and no chains are kept there.
+    let offered = core.cluster.links.outbox().needed_from().map_or(u64::MAX, |file| file.index);
+    known.retain(|index| *index <= durable.index.min(offered));
+    Ok(known)
 }
 
 #[cfg(test)]
@@ -117,7 +115,7 @@ mod tests {
         let write_and_note = async || {
             put(&realm, "key", 3).await;
             flush(core).await;
-            core.note_state(u64::MAX).unwrap()
+            note_state(core, u64::MAX).unwrap()
         };
         let before = write_and_note().await;
         assert_eq!(before.len(), 1);

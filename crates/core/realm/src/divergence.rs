@@ -322,7 +322,7 @@ mod tests {
         let realm = testing::realm(&dir).await;
         testing::put(&realm, "a", 3).await;
         let index = realm.core.progress.applied();
-        let own = realm.core.fingerprint(index).unwrap().unwrap();
+        let own = realm.core.store.view().fingerprint(index).unwrap().unwrap();
         let theirs = Fingerprint { result_chain: Hash([7; 32]), ..own };
         let difference = Difference { index, is_first: true, own, theirs };
         let nothing = Arc::clone(&realm).keep_difference(&difference, "node 2").await;

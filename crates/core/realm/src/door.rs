@@ -3,7 +3,12 @@
 //! The door takes the envelopes that wait, checks their signatures as one batch, and asks the machine. The proposer
 //! gets those that passed, in the order in which they came. Under load the groups grow by themselves.
 
-use crate::{halt::internal, proposer::Proposal, realm::Core};
+use crate::{
+    halt::internal,
+    prepare::{is_prepared, prepare},
+    proposer::Proposal,
+    realm::Core,
+};
 use althing_machine::Admission;
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{Batch, Error, Result, v1, verify, verify_all};
@@ -191,7 +196,7 @@ impl Core {
         let permits = self.intake.enter(bytes)?;
         let batch = Batch::decode(&envelope)?;
         let mut prepared = None;
-        if self.is_prepared(&batch) {
+        if is_prepared(&self.machine, &batch) {
             // Preparation is slow and asks other nodes, so check the signature and the grants first.
             if origin.needs_check() {
                 verify(&envelope, &batch.author)?;
@@ -200,7 +205,7 @@ impl Core {
                 return Ok(outcomes);
             }
             // Boxed: few envelopes need preparation, and the future of the others should stay small.
-            prepared = self.prepare(&batch).boxed().await?;
+            prepared = prepare(self, &batch).boxed().await?;
         }
         let (answer, outcomes) = oneshot::channel();
         let arrival =

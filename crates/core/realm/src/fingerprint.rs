@@ -1,6 +1,5 @@
 //! Finds the first entry after which the chains of two nodes differ.
 
-use crate::{halt::internal, realm::Core};
 use althing_protocol::Result;
 use althing_state::Fingerprint;
 use std::{future::Future, ops::RangeInclusive};
@@ -16,17 +15,6 @@ pub(crate) struct Difference {
     pub(crate) own: Fingerprint,
     /// The other node's.
     pub(crate) theirs: Fingerprint,
-}
-
-impl Core {
-    /// Both chains after the entry at `index`; none when it is not applied here, or its result not
-    /// kept. A realm that stopped answers too.
-    ///
-    /// # Errors
-    /// When the disk fails.
-    pub(crate) fn fingerprint(&self, index: u64) -> Result<Option<Fingerprint>> {
-        self.store.view().fingerprint(index).map_err(internal)
-    }
 }
 
 /// Binary search for the first entry of `range` after which the chains from `own` and `ask` differ. `None` if no

@@ -6,6 +6,7 @@
 
 use crate::{
     Opening, Options, Realm, blocking,
+    checkpoint::is_copied,
     cluster::{self, Cluster},
     halt::internal,
     light::Light,
@@ -150,7 +151,7 @@ impl Realm {
     /// # Errors
     /// When the disk fails.
     pub fn head_at(&self, index: u64) -> Result<Option<Head>> {
-        let found = self.core.fingerprint(index)?;
+        let found = self.core.store.view().fingerprint(index).map_err(internal)?;
         let head = |chains: althing_state::Fingerprint| Head {
             index,
             entry_chain: chains.entry_chain,
@@ -181,7 +182,7 @@ impl Realm {
         let identity = identity.ok_or_else(|| Error::conflict("state: this node is no member"))?;
         let outgoing = offer_state(core).await?;
         let values = outgoing.offer().values();
-        if core.is_copied(values.index)? {
+        if is_copied(&core.store, values.index)? {
             return Err(Error::unavailable(
                 "state: this node has it from another one, and has decided nothing since; ask again later, or \
                  ask another node",

@@ -78,6 +78,20 @@ pub(crate) struct Core {
     pub(crate) intake: Intake,
 }
 
+impl Core {
+    /// Why the realm stopped on this node, with all that is known by now.
+    pub(crate) fn why_stopped(&self) -> Option<String> {
+        let diverged = self.cluster.diverged.borrow();
+        let found = diverged.as_ref().map(|found| found.reason(&self.options.dir));
+        found.or_else(|| self.stop.reason().map(str::to_owned))
+    }
+
+    /// All members there ever were, in the current state.
+    pub(crate) fn members(&self) -> Result<Vec<v1::Member>> {
+        self.machine.members(&self.store.view()).map_err(internal)
+    }
+}
+
 /// A running realm. It runs until [`shutdown`](Self::shutdown).
 pub struct Realm {
     pub(crate) core: Arc<Core>,

@@ -110,23 +110,21 @@ impl Realm {
     }
 }
 
-impl Core {
-    /// Saves the snapshot `before-semantics-N`. It replaces the file of a switch that was cut short.
-    pub(crate) async fn save_before_switch(self: &Arc<Self>, to: u32) -> Result<()> {
-        let save = move |core: &Core| {
-            let held = core.flusher.hold_to_save(&core.store);
-            // If another switch came first, its snapshot is the only way back.
-            if held.view().semantics().map_err(internal)? >= to {
-                return Ok(());
-            }
-            let dir = core.options.dir.join("snapshots");
-            let path = dir.join(format!("before-semantics-{to}.snapshot"));
-            let made = fs::create_dir_all(&dir).and_then(|()| sync(&core.options.dir));
-            made.map_err(|error| unsaved(&path, &error))?;
-            save(held.view(), &path, |temp| temp.persist(&path)).map(drop)
-        };
-        blocking_with(self, save).await
-    }
+/// Saves the snapshot `before-semantics-N`. It replaces the file of a switch that was cut short.
+pub(crate) async fn save_before_switch(core: &Arc<Core>, to: u32) -> Result<()> {
+    let save = move |core: &Core| {
+        let held = core.flusher.hold_to_save(&core.store);
+        // If another switch came first, its snapshot is the only way back.
+        if held.view().semantics().map_err(internal)? >= to {
+            return Ok(());
+        }
+        let dir = core.options.dir.join("snapshots");
+        let path = dir.join(format!("before-semantics-{to}.snapshot"));
+        let made = fs::create_dir_all(&dir).and_then(|()| sync(&core.options.dir));
+        made.map_err(|error| unsaved(&path, &error))?;
+        save(held.view(), &path, |temp| temp.persist(&path)).map(drop)
+    };
+    blocking_with(core, save).await
 }
 
 /// Writes `view` beside `path`. `rename` gives the finished file its name.

@@ -154,8 +154,8 @@ impl Parts {
             staged: staged_in,
             appended: Gate::new(appended),
         });
-        core.meet().await?;
-        core.fetch_images();
+        cluster::meet(&core).await?;
+        cluster::fetch_images(&core);
         let log = open_log(self.log, Arc::clone(&replica)).await;
         let log = log.map_err(|e| core.stop.reason().map_or(e, crate::halt::stopped))?;
         let replayed = match log.membership().voters.len() {

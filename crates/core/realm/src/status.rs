@@ -1,25 +1,23 @@
 //! The status of a realm, for operators.
 
-use crate::{Realm, cluster::Cluster};
+use crate::{Realm, cluster::Cluster, realm::Core};
 use althing_log::Leadership;
 use althing_protocol::{Result, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-impl crate::realm::Core {
-    fn waits_for(&self, standing: &Leadership) -> Option<String> {
-        if let Some((have, all)) = *self.cluster.received.borrow() {
-            return Some(format!("a snapshot, {have} of {all} bytes are here"));
-        }
-        if !self.cluster.observes() && self.cluster.leader_in_reach(standing).is_none() {
-            return Some(match self.cluster.pulse.refusal() {
-                Some(refusal) => format!("a leader; another member says: {refusal}"),
-                None if self.cluster.role(standing) == "none" => "the leader to add it".into(),
-                None => "a leader; too few voters reach each other".into(),
-            });
-        }
-        self.unfit().map(|why| format!("being fit to lead: {why}"))
+fn waits_for(core: &Core, standing: &Leadership) -> Option<String> {
+    if let Some((have, all)) = *core.cluster.received.borrow() {
+        return Some(format!("a snapshot, {have} of {all} bytes are here"));
     }
+    if !core.cluster.observes() && core.cluster.leader_in_reach(standing).is_none() {
+        return Some(match core.cluster.pulse.refusal() {
+            Some(refusal) => format!("a leader; another member says: {refusal}"),
+            None if core.cluster.role(standing) == "none" => "the leader to add it".into(),
+            None => "a leader; too few voters reach each other".into(),
+        });
+    }
+    core.unfit().map(|why| format!("being fit to lead: {why}"))
 }
 
 /// A realm on this node, at one moment.
@@ -172,7 +170,7 @@ impl Realm {
             founder: data_encoding::HEXLOWER.encode(&core.genesis.founder),
             semantics: view.semantics().map_err(crate::halt::internal)?,
             stopped: self.stopped(),
-            waits_for: core.waits_for(&standing),
+            waits_for: waits_for(core, &standing),
             went_light: core.observer.light().and_then(|light| light.reason()).map(str::to_owned),
             member: core.cluster.me,
             role: core.cluster.role(&standing).to_owned(),

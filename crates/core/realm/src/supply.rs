@@ -156,12 +156,10 @@ impl Contents for NodeContents {
     }
 }
 
-impl Core {
-    /// Waits until a quorum of the voters has `capsules` and the realm keys.
-    pub(crate) async fn quorum_reads(&self, capsules: Vec<Capsule>) -> Result<v1::Prepared> {
-        let ids = capsules.iter().map(|capsule| capsule.id.0.to_vec()).collect();
-        let voters = self.cluster.standing()?.members.voters.into_iter().collect();
-        let key = self.execution.contents().supply()?.prepare(capsules, voters).await?;
-        Ok(v1::Prepared { capsules: ids, key })
-    }
+/// Waits until a quorum of the voters has `capsules` and the realm keys.
+pub(crate) async fn quorum_reads(core: &Core, capsules: Vec<Capsule>) -> Result<v1::Prepared> {
+    let ids = capsules.iter().map(|capsule| capsule.id.0.to_vec()).collect();
+    let voters = core.cluster.standing()?.members.voters.into_iter().collect();
+    let key = core.execution.contents().supply()?.prepare(capsules, voters).await?;
+    Ok(v1::Prepared { capsules: ids, key })
 }

@@ -18,7 +18,7 @@ impl Realm {
     /// # Errors
     /// `conflict`, with the command for the switch and the members that cannot follow.
     pub async fn check_switched(&self, family: &str, view: &View) -> Result<()> {
-        self.core.check_switched(family, view).await
+        check_switched(&self.core, family, view).await
     }
 
     /// Passes `answer` on, unless the door refused a method that the switch would bring.
@@ -30,25 +30,23 @@ impl Realm {
     }
 }
 
-impl Core {
-    /// As [`Realm::check_switched`], for any `thing`.
-    pub(crate) async fn check_switched(&self, thing: &str, view: &View) -> Result<()> {
-        // The table is cached, so this check seldom reads the disk.
-        let number = self.machine.grants(view).map_err(internal)?.semantics();
-        if number >= SINCE {
-            return Ok(());
-        }
-        let members = self.semantics_of_members().boxed().await.unwrap_or_default();
-        let ready = match left_behind(&members, SINCE, false) {
-            Ok(_) if members.is_empty() => "`althing semantics` shows the members that can".into(),
-            Ok(_) => "all members can switch".into(),
-            Err(obstacles) => format!("not all members are ready for {}", obstacles.message),
-        };
-        Err(Error::conflict(format!(
-            "{thing}: this realm runs semantics {number}; `althing semantics {SINCE}` switches it; \
-             {ready}"
-        )))
+/// As [`Realm::check_switched`], for any `thing`.
+pub(crate) async fn check_switched(core: &Core, thing: &str, view: &View) -> Result<()> {
+    // The table is cached, so this check seldom reads the disk.
+    let number = core.machine.grants(view).map_err(internal)?.semantics();
+    if number >= SINCE {
+        return Ok(());
     }
+    let members = core.semantics_of_members().boxed().await.unwrap_or_default();
+    let ready = match left_behind(&members, SINCE, false) {
+        Ok(_) if members.is_empty() => "`althing semantics` shows the members that can".into(),
+        Ok(_) => "all members can switch".into(),
+        Err(obstacles) => format!("not all members are ready for {}", obstacles.message),
+    };
+    Err(Error::conflict(format!(
+        "{thing}: this realm runs semantics {number}; `althing semantics {SINCE}` switches it; \
+         {ready}"
+    )))
 }
 
 fn unknown_family(error: &Error) -> Option<&'static str> {

@@ -11,7 +11,9 @@ mod records;
 
 pub use rebuild::Rebuild;
 
-use crate::{Realm, flusher::HeldView, halt::internal, housekeeping::images_in_use};
+use crate::{
+    Realm, cluster::fetch_blob, flusher::HeldView, halt::internal, housekeeping::images_in_use,
+};
 use althing_log::{Id, Record};
 use althing_protocol::{Error, Hash, Result};
 use althing_state::{View, snapshot};
@@ -112,7 +114,7 @@ impl Moment<'_> {
         let core = &self.realm.core;
         let needed = images_in_use(&core.machine, self.view())?;
         for image in &needed {
-            if let Err(error) = self.runtime.block_on(core.fetch_blob(image)) {
+            if let Err(error) = self.runtime.block_on(fetch_blob(core, image)) {
                 tracing::warn!(%image, %error, "an image for a backup");
             }
         }

@@ -5,8 +5,12 @@
 //! repeats the ballot. After a restart, the leader repeats the ballot on its newest checkpoint. That is harmless: two
 //! entries about one checkpoint have the same values.
 
-use super::kind;
-use crate::{checkpoint::Ballot, halt::internal, realm::Core};
+use super::{Cluster, kind};
+use crate::{
+    checkpoint::{self, Ballot, is_copied, voter_keys, vouch},
+    halt::internal,
+    realm::Core,
+};
 use althing_protocol::{
     CheckpointValues, Error, PublicKey, Result, decode, limits::CHECKPOINT_INTERVAL, v1,
 };
@@ -32,10 +36,10 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut found = core.progress.watch_checkpoint();
     loop {
         let newest = *found.borrow();
-        let undecided = if standing.now().leads { core.undecided(newest) } else { None };
+        let undecided = if standing.now().leads { undecided(&core, newest) } else { None };
         let ballot = async {
             if let Some(index) = undecided {
-                match timeout(BALLOT_WAIT, core.hold_ballot(index)).await {
+                match timeout(BALLOT_WAIT, hold_ballot(&core, index)).await {
                     Ok(Ok(())) => {}
                     Ok(Err(error)) => {
                         tracing::error!(index, %error, "the ballot on a checkpoint failed")
@@ -54,112 +58,110 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-impl Core {
-    /// The newest checkpoint of which this node has seen no entry.
-    fn undecided(&self, found: Option<u64>) -> Option<u64> {
-        let newest = found.or_else(|| self.found_before())?;
-        (newest > *self.cluster.decided.borrow()).then_some(newest)
-    }
+/// The newest checkpoint of which this node has seen no entry.
+fn undecided(core: &Core, found: Option<u64>) -> Option<u64> {
+    let newest = found.or_else(|| found_before(core))?;
+    (newest > *core.cluster.decided.borrow()).then_some(newest)
+}
 
-    /// The newest checkpoint computed before the restart. A realm's only voter does not repeat the ballot.
-    fn found_before(&self) -> Option<u64> {
-        if self.voters(&self.store.view()).ok()?.len() <= 1 {
-            return None;
+/// The newest checkpoint computed before the restart. A realm's only voter does not repeat the ballot.
+fn found_before(core: &Core) -> Option<u64> {
+    if voter_keys(&core.machine, &core.store.view()).ok()?.len() <= 1 {
+        return None;
+    }
+    let kept = core.store.checkpoint_last().ok()??.index;
+    let is_own = kept.is_multiple_of(CHECKPOINT_INTERVAL) && !is_copied(&core.store, kept).ok()?;
+    is_own.then_some(kept)
+}
+
+/// Returns when the checkpoint is decided.
+async fn hold_ballot(core: &Core, index: u64) -> Result<()> {
+    let mut decided = core.cluster.decided.subscribe();
+    loop {
+        // A checkpoint entry has a timestamp too, so the leader's clock must be checked first.
+        if let Err(error) = core.cluster.prepare_to_lead(&core.progress).await {
+            tracing::debug!(index, %error, "a ballot waits");
+            sleep(PAUSE).await;
+            continue;
         }
-        let kept = self.store.checkpoint_last().ok()??.index;
-        let is_own = kept.is_multiple_of(CHECKPOINT_INTERVAL) && !self.is_copied(kept).ok()?;
-        is_own.then_some(kept)
+        let checkpoint = collect(core, index).await?;
+        core.intake.propose(core.entry(v1::entry::Kind::Checkpoint(checkpoint)), None).await?;
+        // Retry on timeout: a change of voters can invalidate the entry, and the log may lose its queue.
+        if timeout(DECIDE_WAIT, decided.wait_for(|decided| *decided >= index)).await.is_ok() {
+            return Ok(());
+        }
     }
+}
 
-    /// Returns when the checkpoint is decided.
-    async fn hold_ballot(self: &Arc<Self>, index: u64) -> Result<()> {
-        let mut decided = self.cluster.decided.subscribe();
-        loop {
-            // A checkpoint entry has a timestamp too, so the leader's clock must be checked first.
-            if let Err(error) = self.cluster.prepare_to_lead(&self.progress).await {
-                tracing::debug!(index, %error, "a ballot waits");
-                sleep(PAUSE).await;
+/// Asks until most voters agree.
+async fn collect(core: &Core, index: u64) -> Result<v1::Checkpoint> {
+    let mut ballot = checkpoint::ballot(core.id, &core.machine, &core.store, index)?;
+    if ballot.is_of_one() {
+        let values = core.store.checkpoint_get(index).map_err(internal)?;
+        let values = values.ok_or_else(|| internal("a checkpoint is not kept any more"))?;
+        return Ok(values.with(Vec::new()));
+    }
+    loop {
+        if let Some(decided) = ask_voters(core, &mut ballot).await {
+            return Ok(decided);
+        }
+        if ballot.missing().next().is_none() {
+            return Err(Error::internal(format!(
+                "checkpoint {index}: no majority of the voters agrees, so nobody knows which \
+                 nodes are wrong: {ballot}; compare them with `althing status`"
+            )));
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+/// Asks the voters that have not voted.
+async fn ask_voters(core: &Core, ballot: &mut Ballot) -> Option<v1::Checkpoint> {
+    let index = ballot.index();
+    let asked = ballot.missing().map(|voter| ask_voter(core, *voter, index));
+    let mut asked: FuturesUnordered<_> = asked.collect();
+    while let Some((voter, answer)) = asked.next().await {
+        let counted = match answer {
+            Ok(Some((values, signature))) => ballot.add(values, signature),
+            Ok(None) => continue,
+            Err(error) => {
+                tracing::debug!(index, %voter, %error, "asking a voter for a checkpoint");
                 continue;
             }
-            let checkpoint = self.collect(index).await?;
-            self.intake.propose(self.entry(v1::entry::Kind::Checkpoint(checkpoint)), None).await?;
-            // Retry on timeout: a change of voters can invalidate the entry, and the log may lose its queue.
-            if timeout(DECIDE_WAIT, decided.wait_for(|decided| *decided >= index)).await.is_ok() {
-                return Ok(());
-            }
-        }
-    }
-
-    /// Asks until most voters agree.
-    async fn collect(&self, index: u64) -> Result<v1::Checkpoint> {
-        let mut ballot = self.ballot(index)?;
-        if ballot.is_of_one() {
-            let values = self.store.checkpoint_get(index).map_err(internal)?;
-            let values = values.ok_or_else(|| internal("a checkpoint is not kept any more"))?;
-            return Ok(values.with(Vec::new()));
-        }
-        loop {
-            if let Some(decided) = self.ask_voters(&mut ballot).await {
-                return Ok(decided);
-            }
-            if ballot.missing().next().is_none() {
-                return Err(Error::internal(format!(
-                    "checkpoint {index}: no majority of the voters agrees, so nobody knows which \
-                     nodes are wrong: {ballot}; compare them with `althing status`"
-                )));
-            }
-            sleep(PAUSE).await;
-        }
-    }
-
-    /// Asks the voters that have not voted.
-    async fn ask_voters(&self, ballot: &mut Ballot) -> Option<v1::Checkpoint> {
-        let index = ballot.index();
-        let asked = ballot.missing().map(|voter| self.ask_voter(*voter, index));
-        let mut asked: FuturesUnordered<_> = asked.collect();
-        while let Some((voter, answer)) = asked.next().await {
-            let counted = match answer {
-                Ok(Some((values, signature))) => ballot.add(values, signature),
-                Ok(None) => continue,
-                Err(error) => {
-                    tracing::debug!(index, %voter, %error, "asking a voter for a checkpoint");
-                    continue;
-                }
-            };
-            match counted {
-                Ok(Some(decided)) => return Some(decided),
-                Ok(None) => {}
-                Err(error) => {
-                    tracing::warn!(index, %voter, %error, "ignoring an invalid vote on a checkpoint")
-                }
-            }
-        }
-        None
-    }
-
-    async fn ask_voter(&self, voter: PublicKey, index: u64) -> (PublicKey, Result<Option<Vote>>) {
-        let own = self.cluster.identity.as_ref().filter(|own| own.key.public() == voter);
-        let answer = match own {
-            Some(own) => self.vouch(index, &own.key),
-            None => self.ask_for_vote(voter, index).await,
         };
-        (voter, answer)
-    }
-
-    async fn ask_for_vote(&self, voter: PublicKey, index: u64) -> Result<Option<Vote>> {
-        let id = self.cluster.links.directory().id(&voter);
-        let id = id.ok_or_else(|| Error::unavailable("its address is not known here yet"))?;
-        let body = Bytes::copy_from_slice(&index.to_le_bytes());
-        let answer = self.cluster.links.ask(id, kind::VOUCH, body, ANSWER_WAIT).await?;
-        if answer.is_empty() {
-            return Ok(None);
+        match counted {
+            Ok(Some(decided)) => return Some(decided),
+            Ok(None) => {}
+            Err(error) => {
+                tracing::warn!(index, %voter, %error, "ignoring an invalid vote on a checkpoint")
+            }
         }
-        let vote: v1::Checkpoint = decode("vote on a checkpoint", &answer)?;
-        let values = CheckpointValues::try_from(&vote)?;
-        let signature = vote.signatures.into_iter().next();
-        let signature = signature.ok_or_else(|| Error::invalid("a vote without a signature"))?;
-        Ok(Some((values, signature)))
     }
+    None
+}
+
+async fn ask_voter(core: &Core, voter: PublicKey, index: u64) -> (PublicKey, Result<Option<Vote>>) {
+    let own = core.cluster.identity.as_ref().filter(|own| own.key.public() == voter);
+    let answer = match own {
+        Some(own) => vouch(&core.store, &core.id, index, &own.key),
+        None => ask_for_vote(&core.cluster, voter, index).await,
+    };
+    (voter, answer)
+}
+
+async fn ask_for_vote(cluster: &Cluster, voter: PublicKey, index: u64) -> Result<Option<Vote>> {
+    let id = cluster.links.directory().id(&voter);
+    let id = id.ok_or_else(|| Error::unavailable("its address is not known here yet"))?;
+    let body = Bytes::copy_from_slice(&index.to_le_bytes());
+    let answer = cluster.links.ask(id, kind::VOUCH, body, ANSWER_WAIT).await?;
+    if answer.is_empty() {
+        return Ok(None);
+    }
+    let vote: v1::Checkpoint = decode("vote on a checkpoint", &answer)?;
+    let values = CheckpointValues::try_from(&vote)?;
+    let signature = vote.signatures.into_iter().next();
+    let signature = signature.ok_or_else(|| Error::invalid("a vote without a signature"))?;
+    Ok(Some((values, signature)))
 }
 
 type Vote = (CheckpointValues, v1::CheckpointSignature);
@@ -169,7 +171,7 @@ pub(super) fn vote(core: &Core, from: &PublicKey, body: &[u8]) -> Result<Bytes> 
     let identity = core.cluster.identity.as_ref();
     let identity = identity.ok_or_else(|| internal("a node without a key was asked"))?;
     let index = super::number("question for a vote", body)?;
-    let voters = core.voters(&core.store.view()).map_err(internal)?;
+    let voters = voter_keys(&core.machine, &core.store.view()).map_err(internal)?;
     for node in [*from, identity.key.public()] {
         if !voters.contains(&node) {
             return Err(Error::denied(format!(
@@ -177,7 +179,7 @@ pub(super) fn vote(core: &Core, from: &PublicKey, body: &[u8]) -> Result<Bytes> 
             )));
         }
     }
-    let vote = core.vouch(index, &identity.key)?;
+    let vote = vouch(&core.store, &core.id, index, &identity.key)?;
     let vote = vote.map(|(values, signature)| values.with(vec![signature]).encode_to_vec());
     Ok(vote.unwrap_or_default().into())
 }

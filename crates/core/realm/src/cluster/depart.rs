@@ -1,6 +1,6 @@
 //! The end of this node's membership: it leaves, or was removed.
 
-use super::{Cluster, kind};
+use super::{Cluster, check_votes_without, kind};
 use crate::{Realm, halt::internal, realm::Core};
 use althing_protocol::{Error, Kind, Result, sys, v1};
 use althing_state::Store;
@@ -28,7 +28,7 @@ impl Realm {
         let identity = identity.ok_or_else(|| {
             Error::conflict("member: this node runs alone, so there is no membership to end")
         })?;
-        core.check_votes_without(&BTreeSet::from([core.cluster.me]))?;
+        check_votes_without(core, &BTreeSet::from([core.cluster.me]))?;
         let standing = core.cluster.standing()?;
         // Without a handover, the realm would have no leader until the next election.
         if standing.leads
@@ -42,7 +42,7 @@ impl Realm {
             Ok(mut outcomes) => outcomes.pop(),
             // The others refuse a removed member, so it may never get the outcome.
             Err(_) if core.cluster.is_refused().await => {
-                core.end(0)?;
+                end(core, 0)?;
                 return Ok(None);
             }
             Err(error) => return Err(error),
@@ -63,29 +63,27 @@ impl Realm {
     }
 }
 
-impl Core {
-    /// Records that entry `index` ended this node's membership, and stops the realm. 0 stands for an unknown entry.
-    fn end(&self, index: u64) -> Result<()> {
-        if self.cluster.ended.borrow().is_some() {
-            return Ok(());
-        }
-        self.store.meta_put(ENDED, &index.to_le_bytes()).map_err(internal)?;
-        self.stop.end(words(self.cluster.me, index));
-        self.cluster.ended.send_replace(Some(index));
-        Ok(())
+/// Records that entry `index` ended this node's membership, and stops the realm. 0 stands for an unknown entry.
+fn end(core: &Core, index: u64) -> Result<()> {
+    if core.cluster.ended.borrow().is_some() {
+        return Ok(());
     }
+    core.store.meta_put(ENDED, &index.to_le_bytes()).map_err(internal)?;
+    core.stop.end(words(core.cluster.me, index));
+    core.cluster.ended.send_replace(Some(index));
+    Ok(())
+}
 
-    /// Ends the membership if the state has removed this node and Raft no longer needs it. Until then, the others may
-    /// need its vote to commit the removal.
-    pub(super) fn end_if_removed(&self) -> Result<()> {
-        let Some(index) = self.cluster.links.directory().removed_at(self.cluster.me) else {
-            return Ok(());
-        };
-        let standing = self.cluster.standing()?;
-        let votes = standing.members.voters.contains(&self.cluster.me);
-        let is_needed = standing.leads || (votes && self.cluster.pulse.refusal().is_none());
-        if is_needed { Ok(()) } else { self.end(index) }
-    }
+/// Ends the membership if the state has removed this node and Raft no longer needs it. Until then, the others may
+/// need its vote to commit the removal.
+pub(super) fn end_if_removed(core: &Core) -> Result<()> {
+    let Some(index) = core.cluster.links.directory().removed_at(core.cluster.me) else {
+        return Ok(());
+    };
+    let standing = core.cluster.standing()?;
+    let votes = standing.members.voters.contains(&core.cluster.me);
+    let is_needed = standing.leads || (votes && core.cluster.pulse.refusal().is_none());
+    if is_needed { Ok(()) } else { end(core, index) }
 }
 
 /// # Errors

@@ -6,6 +6,7 @@ use crate::{
     Realm, blocking,
     divergence::Divergence,
     fingerprint::{Difference, first_difference},
+    halt::internal,
     realm::Core,
 };
 use althing_protocol::{Error, Hash, PublicKey, Result, decode};
@@ -50,7 +51,7 @@ impl Chains {
 /// Answers with this node's chains after an entry, also after the realm has stopped.
 pub(super) fn chains(core: &Core, body: &[u8]) -> Result<Bytes> {
     let index = super::number("question for chains", body)?;
-    let known = core.fingerprint(index)?;
+    let known = core.store.view().fingerprint(index).map_err(internal)?;
     let chain = |of: fn(&Fingerprint) -> Hash| known.as_ref().map(|k| of(k).0.to_vec());
     let chains = Chains {
         entry: chain(|known| known.entry_chain).unwrap_or_default(),
@@ -119,33 +120,29 @@ pub(crate) fn answer(bytes: &[u8]) -> Result<Chains> {
     decode("chains of a node", bytes)
 }
 
-impl Core {
-    /// Why the realm stopped on this node, with all that is known by now.
-    pub(crate) fn why_stopped(&self) -> Option<String> {
-        let diverged = self.cluster.diverged.borrow();
-        let found = diverged.as_ref().map(|found| found.reason(&self.options.dir));
-        found.or_else(|| self.stop.reason().map(str::to_owned))
+/// The first entry after which this node differs from member `id`; none when they agree up to
+/// the checkpoint.
+///
+/// # Errors
+/// When that member does not answer or has diverged itself, or either node lacks the chains.
+async fn compare_with(core: &Core, id: u64, checkpoint: u64) -> Result<Option<Difference>> {
+    let unknown = || Error::not_found(format!("entry {checkpoint}: its chains are not kept"));
+    let chains = core.cluster.ask_chains(id, checkpoint).await?;
+    if chains.is_wrong {
+        return Err(Error::conflict("it differs from the voters itself"));
     }
-
-    /// The first entry after which this node differs from member `id`; none when they agree up to
-    /// the checkpoint.
-    ///
-    /// # Errors
-    /// When that member does not answer or has diverged itself, or either node lacks the chains.
-    async fn compare_with(&self, id: u64, checkpoint: u64) -> Result<Option<Difference>> {
-        let unknown = || Error::not_found(format!("entry {checkpoint}: its chains are not kept"));
-        let chains = self.cluster.ask_chains(id, checkpoint).await?;
-        if chains.is_wrong {
-            return Err(Error::conflict("it differs from the voters itself"));
-        }
-        let theirs = chains.known()?.ok_or_else(unknown)?;
-        let own = self.fingerprint(checkpoint)?.ok_or_else(unknown)?;
-        if own == theirs {
-            return Ok(None);
-        }
-        let ask = |index| async move { self.cluster.ask_chains(id, index).await?.known() };
-        first_difference(0..=checkpoint, |index| self.fingerprint(index), ask).await
+    let theirs = chains.known()?.ok_or_else(unknown)?;
+    let own = core.store.view().fingerprint(checkpoint).map_err(internal)?.ok_or_else(unknown)?;
+    if own == theirs {
+        return Ok(None);
     }
+    let ask = |index| async move { core.cluster.ask_chains(id, index).await?.known() };
+    first_difference(
+        0..=checkpoint,
+        |index| core.store.view().fingerprint(index).map_err(internal),
+        ask,
+    )
+    .await
 }
 
 /// Waits for a divergence, then searches for the first entry that differs. Runs until the search succeeds, the task is
@@ -177,7 +174,7 @@ async fn find(realm: &Arc<Realm>) -> Result<bool> {
     let Some(found) = core.cluster.diverged.borrow().clone() else { return Ok(false) };
     for id in core.cluster.witnesses(&found) {
         let peer = format!("member {id}");
-        let kept = match core.compare_with(id, found.checkpoint).await {
+        let kept = match compare_with(core, id, found.checkpoint).await {
             Ok(Some(difference)) => Arc::clone(realm).keep_difference(&difference, peer).await?,
             Ok(None) => {
                 let (kept, dir) = (found.agreeing(peer), core.options.dir.clone());

@@ -64,124 +64,122 @@ pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     Ok(Bytes::copy_from_slice(&[u8::from(is_ready)]))
 }
 
-impl Core {
-    /// Brings a blob here from another node, unless it is here. Such transfers take turns.
-    ///
-    /// # Errors
-    /// `not-found` when no node that answers has it.
-    pub(crate) async fn fetch_blob(self: &Arc<Self>, hash: &Hash) -> Result<()> {
-        if self.blobs.size(hash)?.is_some() {
-            return Ok(());
-        }
-        // The turn comes before the claim: apply never waits for a claim whose transfer still queues.
-        let _turn = self.cluster.fetching.lock().await;
-        self.fetch_out_of_turn(hash).await
+/// Brings a blob here from another node, unless it is here. Such transfers take turns.
+///
+/// # Errors
+/// `not-found` when no node that answers has it.
+pub(crate) async fn fetch_blob(core: &Arc<Core>, hash: &Hash) -> Result<()> {
+    if core.blobs.size(hash)?.is_some() {
+        return Ok(());
     }
+    // The turn comes before the claim: apply never waits for a claim whose transfer still queues.
+    let _turn = core.cluster.fetching.lock().await;
+    fetch_out_of_turn(core, hash).await
+}
 
-    async fn fetch_out_of_turn(self: &Arc<Self>, hash: &Hash) -> Result<()> {
-        let _claim = self.execution.images().claims.claim(hash).await;
-        if self.blobs.size(hash)?.is_some() {
-            return Ok(());
-        }
-        let mut asked = 0_u32;
-        for id in self.cluster.others_that_answer_first() {
-            match self.fetch_from(id, hash).await {
-                Ok(true) => {
-                    tracing::info!(%hash, from = id, "an image came from another node");
-                    return Ok(());
-                }
-                Ok(false) => asked += 1,
-                Err(error) => tracing::debug!(%hash, from = id, %error, "asking for an image"),
-            }
-        }
-        Err(Error::not_found(format!(
-            "image {hash}: not on this node, nor on the {asked} others that answered; upload it with \
-             `althing deploy`"
-        )))
+async fn fetch_out_of_turn(core: &Arc<Core>, hash: &Hash) -> Result<()> {
+    let _claim = core.execution.images().claims.claim(hash).await;
+    if core.blobs.size(hash)?.is_some() {
+        return Ok(());
     }
-
-    /// Lets images that are not here come from other nodes, if there may be any.
-    pub(crate) fn fetch_images(self: &Arc<Self>) {
-        if self.cluster.identity.is_none() {
-            return;
-        }
-        // Weak, because the core owns `images`, which keeps the closure.
-        let (core, runtime) = (Arc::downgrade(self), tokio::runtime::Handle::current());
-        self.execution.images().come_from(Box::new(move |hash, lane| {
-            let core = core.upgrade().ok_or_else(|| internal("the realm has ended"))?;
-            match lane {
-                Lane::Apply => runtime.block_on(core.fetch_out_of_turn(hash)),
-                Lane::Background => runtime.block_on(core.fetch_blob(hash)),
-            }
-        }));
-    }
-
-    /// Fetches a blob from member `id`, resuming a partial transfer. False if the member lacks the blob.
-    async fn fetch_from(self: &Arc<Self>, id: u64, hash: &Hash) -> Result<bool> {
-        let mut offset = self.blobs.stat(hash).map_err(Error::from)?.received;
-        loop {
-            let wanted = PartWanted { hash: hash.0.to_vec(), offset }.encode_to_vec();
-            let answer = self.cluster.links.ask(id, kind::BLOB, wanted.into(), PART_WAIT).await?;
-            let part: Part = decode("part of a blob", &answer)?;
-            if part.size == 0 || part.bytes.is_empty() {
-                return Ok(false);
-            }
-            let hash = *hash;
-            let keep = move |blobs: &Blobs| {
-                let chunk = Chunk { offset, bytes: &part.bytes, hash: Hash::of(&part.bytes) };
-                Ok(blobs.receive_fetched(&hash, part.size, chunk)?)
-            };
-            let received = blocking_with(&self.blobs, keep).await?;
-            if received.complete {
-                return Ok(true);
-            }
-            offset = received.received;
-        }
-    }
-
-    /// Waits until a quorum of the voters can run an image.
-    ///
-    /// # Errors
-    /// `unavailable`, naming the voters that are not ready.
-    pub(crate) async fn quorum_has(self: &Arc<Self>, hash: &Hash) -> Result<()> {
-        let until = Instant::now() + QUORUM_WAIT;
-        loop {
-            let voters = self.cluster.standing()?.members.voters;
-            // A single voter waits for no other node, and apply reports a bad image.
-            if voters.len() <= 1 {
+    let mut asked = 0_u32;
+    for id in core.cluster.others_that_answer_first() {
+        match fetch_from(core, id, hash).await {
+            Ok(true) => {
+                tracing::info!(%hash, from = id, "an image came from another node");
                 return Ok(());
             }
-            let asked = join_all(voters.iter().map(|id| self.is_ready_on(*id, hash))).await;
-            let waiting: Vec<String> = asked.into_iter().filter_map(Result::err).collect();
-            let ready = voters.len() - waiting.len();
-            if ready > voters.len() / 2 {
-                return Ok(());
-            }
-            if Instant::now() >= until {
-                return Err(Error::unavailable(format!(
-                    "image {hash}: {ready} of {} voters are ready to run it, more than half must \
-                     be: {}; try again",
-                    voters.len(),
-                    waiting.join(", ")
-                ))
-                .retry_after_ms(5_000));
-            }
-            sleep(ASK_AGAIN).await;
+            Ok(false) => asked += 1,
+            Err(error) => tracing::debug!(%hash, from = id, %error, "asking for an image"),
         }
     }
+    Err(Error::not_found(format!(
+        "image {hash}: not on this node, nor on the {asked} others that answered; upload it with \
+         `althing deploy`"
+    )))
+}
 
-    /// The error says why the image is not ready on member `id`.
-    async fn is_ready_on(self: &Arc<Self>, id: u64, hash: &Hash) -> Result<(), String> {
-        let body = Bytes::copy_from_slice(&hash.0);
-        let answer = match id == self.cluster.me {
-            true => readiness(self, &body).await,
-            false => self.cluster.links.ask(id, kind::READINESS, body, STATE_WAIT).await,
+/// Lets images that are not here come from other nodes, if there may be any.
+pub(crate) fn fetch_images(core: &Arc<Core>) {
+    if core.cluster.identity.is_none() {
+        return;
+    }
+    // Weak, because the core owns `images`, which keeps the closure.
+    let (weak, runtime) = (Arc::downgrade(core), tokio::runtime::Handle::current());
+    core.execution.images().come_from(Box::new(move |hash, lane| {
+        let core = weak.upgrade().ok_or_else(|| internal("the realm has ended"))?;
+        match lane {
+            Lane::Apply => runtime.block_on(fetch_out_of_turn(&core, hash)),
+            Lane::Background => runtime.block_on(fetch_blob(&core, hash)),
+        }
+    }));
+}
+
+/// Fetches a blob from member `id`, resuming a partial transfer. False if the member lacks the blob.
+async fn fetch_from(core: &Arc<Core>, id: u64, hash: &Hash) -> Result<bool> {
+    let mut offset = core.blobs.stat(hash).map_err(Error::from)?.received;
+    loop {
+        let wanted = PartWanted { hash: hash.0.to_vec(), offset }.encode_to_vec();
+        let answer = core.cluster.links.ask(id, kind::BLOB, wanted.into(), PART_WAIT).await?;
+        let part: Part = decode("part of a blob", &answer)?;
+        if part.size == 0 || part.bytes.is_empty() {
+            return Ok(false);
+        }
+        let hash = *hash;
+        let keep = move |blobs: &Blobs| {
+            let chunk = Chunk { offset, bytes: &part.bytes, hash: Hash::of(&part.bytes) };
+            Ok(blobs.receive_fetched(&hash, part.size, chunk)?)
         };
-        match answer {
-            Ok(answer) if answer[..] == [1] => Ok(()),
-            Ok(_) => Err(format!("member {id} fetches or compiles it")),
-            Err(error) => Err(format!("member {id}: {error}")),
+        let received = blocking_with(&core.blobs, keep).await?;
+        if received.complete {
+            return Ok(true);
         }
+        offset = received.received;
+    }
+}
+
+/// Waits until a quorum of the voters can run an image.
+///
+/// # Errors
+/// `unavailable`, naming the voters that are not ready.
+pub(crate) async fn quorum_has(core: &Arc<Core>, hash: &Hash) -> Result<()> {
+    let until = Instant::now() + QUORUM_WAIT;
+    loop {
+        let voters = core.cluster.standing()?.members.voters;
+        // A single voter waits for no other node, and apply reports a bad image.
+        if voters.len() <= 1 {
+            return Ok(());
+        }
+        let asked = join_all(voters.iter().map(|id| is_ready_on(core, *id, hash))).await;
+        let waiting: Vec<String> = asked.into_iter().filter_map(Result::err).collect();
+        let ready = voters.len() - waiting.len();
+        if ready > voters.len() / 2 {
+            return Ok(());
+        }
+        if Instant::now() >= until {
+            return Err(Error::unavailable(format!(
+                "image {hash}: {ready} of {} voters are ready to run it, more than half must \
+                 be: {}; try again",
+                voters.len(),
+                waiting.join(", ")
+            ))
+            .retry_after_ms(5_000));
+        }
+        sleep(ASK_AGAIN).await;
+    }
+}
+
+/// The error says why the image is not ready on member `id`.
+async fn is_ready_on(core: &Arc<Core>, id: u64, hash: &Hash) -> Result<(), String> {
+    let body = Bytes::copy_from_slice(&hash.0);
+    let answer = match id == core.cluster.me {
+        true => readiness(core, &body).await,
+        false => core.cluster.links.ask(id, kind::READINESS, body, STATE_WAIT).await,
+    };
+    match answer {
+        Ok(answer) if answer[..] == [1] => Ok(()),
+        Ok(_) => Err(format!("member {id} fetches or compiles it")),
+        Err(error) => Err(format!("member {id}: {error}")),
     }
 }
 

@@ -134,7 +134,7 @@ pub(super) async fn admit(core: &Arc<Core>, from: &PublicKey, body: &[u8]) -> Re
         None => return Err(internal("a member joined without an outcome")),
     };
     core.progress.reach(outcome.index).await?;
-    let members = Some(core.members_here()?);
+    let members = Some(super::members(&core.store, &core.machine)?);
     let genesis = core.store.genesis().to_vec();
     tracing::info!(id = member.id, address = member.address, key = %from, "a member joins");
     Ok(Joined { member: Some(member), genesis, members }.encode_to_vec().into())

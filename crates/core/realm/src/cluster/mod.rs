@@ -52,6 +52,7 @@ pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
 pub(crate) use divergence::run as compare;
 pub(crate) use health::run as watch_health;
+pub(crate) use images::{fetch_blob, fetch_images, quorum_has};
 pub(crate) use join::begin;
 pub use lines::OtherHistory;
 pub(crate) use lines::{Answer, knock, run as watch_lines};
@@ -59,6 +60,7 @@ pub(crate) use links::Links;
 pub(crate) use live::{InLog, Live, LiveMember, SILENT_MS_MAX};
 pub use peer_service::PeerService;
 pub(crate) use prefetch::{APPENDED_MAX, may_stage, run as prefetch};
+pub(crate) use quorum::check_votes_without;
 pub(crate) use reconcile::run as reconcile;
 pub(crate) use report::run as report;
 pub(crate) use roster::{keep as keep_directory, learn as learn_members};
@@ -253,19 +255,17 @@ impl Cluster {
     }
 }
 
-impl Core {
-    /// Starts the connections to other nodes, if this node has an identity.
-    pub(crate) async fn meet(self: &Arc<Self>) -> Result<()> {
-        let Some(identity) = &self.cluster.identity else { return Ok(()) };
-        let config = PeersConfig { listen: identity.listen };
-        let service = Arc::new(service::Service(Arc::clone(self)));
-        let peers = Peers::start(config, &identity.key, service).await?;
-        if let Some(address) = peers.local_addr() {
-            tracing::info!(%address, member = self.cluster.me, "listening for other nodes");
-        }
-        self.cluster.links.connect(peers);
-        Ok(())
+/// Starts the connections to other nodes, if this node has an identity.
+pub(crate) async fn meet(core: &Arc<Core>) -> Result<()> {
+    let Some(identity) = &core.cluster.identity else { return Ok(()) };
+    let config = PeersConfig { listen: identity.listen };
+    let service = Arc::new(service::Service(Arc::clone(core)));
+    let peers = Peers::start(config, &identity.key, service).await?;
+    if let Some(address) = peers.local_addr() {
+        tracing::info!(%address, member = core.cluster.me, "listening for other nodes");
     }
+    core.cluster.links.connect(peers);
+    Ok(())
 }
 
 impl Realm {
@@ -287,7 +287,7 @@ impl Realm {
     /// # Errors
     /// When this node's disk fails.
     pub fn members(&self) -> Result<Vec<v1::Member>> {
-        let members = self.core.machine.members(&self.core.store.view()).map_err(internal)?;
+        let members = self.core.members()?;
         Ok(members.into_iter().filter(v1::Member::is_current).collect())
     }
 }

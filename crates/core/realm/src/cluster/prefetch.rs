@@ -111,7 +111,7 @@ async fn bring_missing(core: &Arc<Core>) -> Result<bool> {
     };
     let mut is_all_here = true;
     for hash in blocking_with(core, look).await? {
-        if let Err(error) = core.fetch_blob(&hash).await {
+        if let Err(error) = super::fetch_blob(core, &hash).await {
             tracing::debug!(%hash, %error, "an image that a program has is not here");
             is_all_here = false;
         }

@@ -2,24 +2,22 @@
 //! undo the removal. So the leader checks before it proposes.
 
 use super::live::{InLog, Live, SILENT_MS_MAX};
-use crate::{halt::internal, realm::Core};
+use crate::realm::Core;
 use althing_protocol::{Error, Result};
 use std::collections::BTreeSet;
 
-impl Core {
-    /// # Errors
-    /// `conflict` when without the votes of `gone` no quorum answers.
-    pub(crate) fn check_votes_without(&self, gone: &BTreeSet<u64>) -> Result<()> {
-        if !self.cluster.standing()?.leads {
-            // The log refuses a follower's proposal, and the real leader runs this check.
-            return Ok(());
-        }
-        let live = self.cluster.live_here(None)?;
-        let members = self.machine.members(&self.store.view()).map_err(internal)?;
-        let voters = members.iter().filter(|member| member.is_voter()).map(|member| member.id);
-        let voters: BTreeSet<u64> = voters.collect();
-        check(&voters, gone, &live)
+/// # Errors
+/// `conflict` when without the votes of `gone` no quorum answers.
+pub(crate) fn check_votes_without(core: &Core, gone: &BTreeSet<u64>) -> Result<()> {
+    if !core.cluster.standing()?.leads {
+        // The log refuses a follower's proposal, and the real leader runs this check.
+        return Ok(());
     }
+    let live = core.cluster.live_here(None)?;
+    let members = core.members()?;
+    let voters = members.iter().filter(|member| member.is_voter()).map(|member| member.id);
+    let voters: BTreeSet<u64> = voters.collect();
+    check(&voters, gone, &live)
 }
 
 /// Checks that a majority of the remaining voters answers. A future voter does not count until it has caught up and

@@ -4,7 +4,7 @@
 //! The next leader can repeat any step.
 
 use super::live::SILENT_MS_MAX;
-use crate::{halt::internal, realm::Core, tasks::every};
+use crate::{realm::Core, tasks::every};
 use althing_log::{Leadership, Progress};
 use althing_protocol::{Result, v1};
 use std::{
@@ -52,7 +52,7 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
     // Asking takes seconds, so the facts for the decision are read afterwards.
     let able = able_candidates(core).await?;
     let standing = log.standing();
-    let mut members = core.machine.members(&core.store.view()).map_err(internal)?;
+    let mut members = core.members()?;
     members.retain(v1::Member::is_current);
     let (mut progress, me) = (log.progress(), core.cluster.me);
     let last = log.last()?.unwrap_or(0);
@@ -81,7 +81,7 @@ fn is_candidate(member: &v1::Member, standing: &Leadership) -> bool {
 async fn able_candidates(core: &Core) -> Result<BTreeSet<u64>> {
     let log = core.cluster.log()?;
     let (standing, progress, last) = (log.standing(), log.progress(), log.last()?.unwrap_or(0));
-    let members = core.machine.members(&core.store.view()).map_err(internal)?;
+    let members = core.members()?;
     let mut able = BTreeSet::new();
     for member in members {
         if is_candidate(&member, &standing)

@@ -67,7 +67,7 @@ async fn report(core: &Arc<Core>) -> Result<()> {
 /// This node's report, if it differs from the state.
 fn news(core: &Core) -> Result<Option<v1::MemberReport>> {
     let Some(identity) = &core.cluster.identity else { return Ok(None) };
-    let members = core.machine.members(&core.store.view()).map_err(crate::halt::internal)?;
+    let members = core.members()?;
     let own = members.iter().find(|member| member.id == core.cluster.me && member.is_current());
     let Some(own) = own else { return Ok(None) };
     let labels = with_changing(core, identity.labels.clone(), &own.labels);
@@ -152,7 +152,7 @@ mod tests {
             let key = key(id).public();
             let member = v1::Member { id: id.into(), key: key.0.to_vec(), ..v1::Member::default() };
             let told = Members { as_of: u64::from(id) << 32, members: vec![member] };
-            core.hear_of_members(told).await.unwrap();
+            crate::cluster::roster::hear_of_members(core, told).await.unwrap();
             let knows = || core.cluster.links.directory().id(&key) == Some(id.into());
             until("what was told in the book", knows).await;
         }

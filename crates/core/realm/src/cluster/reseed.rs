@@ -2,7 +2,6 @@
 
 use crate::{
     blocking,
-    halt::internal,
     realm::Core,
     transfer::{CHUNK_BYTES_MAX, offer_state},
 };
@@ -38,7 +37,7 @@ pub(crate) struct SeedPart {
 /// Offers a snapshot of the current state, or a recent one.
 pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
     core.stop.check()?;
-    let members = core.machine.members(&core.store.view()).map_err(internal)?;
+    let members = core.members()?;
     let file = offer_state(core).await?;
     let (genesis, offer) = (core.store.genesis().to_vec(), file.offer().encode());
     Ok(Seed { genesis, offer, members }.encode_to_vec().into())

@@ -4,7 +4,7 @@
 //! introduce that key. So it asks the known members for their lists while it hears no leader, and after an unknown key
 //! has sent a Raft message.
 
-use super::{directory, kind, members, message::Members, number};
+use super::{depart::end_if_removed, directory, kind, members, message::Members, number};
 use crate::{blocking, halt::internal, realm::Core, tasks::every};
 use althing_log::Leadership;
 use althing_machine::Recovery;
@@ -36,11 +36,11 @@ pub(crate) async fn keep(core: Arc<Core>) {
         core.cluster.leads.store(now.leads, Ordering::Relaxed);
         is_old |= !core.cluster.links.directory().is_of(&all(&now));
         if std::mem::take(&mut is_old)
-            && let Err(error) = core.look_up_members(all(&now))
+            && let Err(error) = look_up_members(&core, all(&now))
         {
             tracing::error!(%error, "reading the members failed");
         }
-        if let Err(error) = core.end_if_removed() {
+        if let Err(error) = end_if_removed(&core) {
             tracing::error!(%error, "recording that this node's membership has ended failed");
         }
         tokio::select! {
@@ -63,7 +63,7 @@ pub(crate) async fn learn(core: Arc<Core>) {
         let is_lost =
             core.cluster.leader_in_reach(&standing).is_none() || (has_knocked && !standing.leads);
         if is_lost {
-            core.ask_for_members().await;
+            ask_for_members(&core).await;
         }
     }
 }
@@ -71,7 +71,7 @@ pub(crate) async fn learn(core: Arc<Core>) {
 /// Answers with the list of members, or with no bytes if the asking node's list is at least as new.
 pub(super) fn tell(core: &Core, body: &[u8]) -> Result<Bytes> {
     let known = number("question for members", body)?;
-    let here = core.members_here()?;
+    let here = members(&core.store, &core.machine)?;
     let is_news = here.as_of > known;
     Ok(if is_news { here.encode_to_vec().into() } else { Bytes::new() })
 }
@@ -82,59 +82,52 @@ fn all(standing: &Leadership) -> BTreeSet<u64> {
     members.voters.union(&members.learners).copied().collect()
 }
 
-impl Core {
-    /// All members there ever were, as of now.
-    pub(super) fn members_here(&self) -> Result<Members> {
-        members(&self.store, &self.machine)
-    }
+/// Rebuilds the directory, and rereads the last recovery.
+fn look_up_members(core: &Core, in_log: BTreeSet<u64>) -> Result<()> {
+    core.cluster.lines.own_is(Recovery::of(&core.store.view()).map_err(internal)?);
+    core.cluster.links.members_are(directory(&core.store, &core.machine, in_log)?);
+    Ok(())
+}
 
-    /// Rebuilds the directory, and rereads the last recovery.
-    fn look_up_members(&self, in_log: BTreeSet<u64>) -> Result<()> {
-        self.cluster.lines.own_is(Recovery::of(&self.store.view()).map_err(internal)?);
-        self.cluster.links.members_are(directory(&self.store, &self.machine, in_log)?);
-        Ok(())
-    }
+/// The last entry as of which this node knows the members.
+fn members_known(core: &Core) -> u64 {
+    core.cluster.links.directory().as_of().max(core.store.view().applied().index)
+}
 
-    /// The last entry as of which this node knows the members.
-    fn members_known(&self) -> u64 {
-        self.cluster.links.directory().as_of().max(self.store.view().applied().index)
-    }
-
-    async fn ask_for_members(self: &Arc<Self>) {
-        let asked = self.cluster.others().into_iter().map(|id| async move {
-            let known = Bytes::copy_from_slice(&self.members_known().to_le_bytes());
-            let answer = self.cluster.links.ask(id, kind::MEMBERS, known, ANSWER_WAIT).await;
-            (id, answer.and_then(|bytes| decode("members, as another says", &bytes)))
-        });
-        let mut asked: FuturesUnordered<_> = asked.collect();
-        while let Some((id, answer)) = asked.next().await {
-            let heard = match answer {
-                Ok(told) => self.hear_of_members(told).await,
-                Err(error) => Err(error),
-            };
-            if let Err(error) = heard {
-                tracing::debug!(id, %error, "asking who the members are");
-            }
+async fn ask_for_members(core: &Arc<Core>) {
+    let asked = core.cluster.others().into_iter().map(|id| async move {
+        let known = Bytes::copy_from_slice(&members_known(core).to_le_bytes());
+        let answer = core.cluster.links.ask(id, kind::MEMBERS, known, ANSWER_WAIT).await;
+        (id, answer.and_then(|bytes| decode("members, as another says", &bytes)))
+    });
+    let mut asked: FuturesUnordered<_> = asked.collect();
+    while let Some((id, answer)) = asked.next().await {
+        let heard = match answer {
+            Ok(told) => hear_of_members(core, told).await,
+            Err(error) => Err(error),
+        };
+        if let Err(error) = heard {
+            tracing::debug!(id, %error, "asking who the members are");
         }
     }
+}
 
-    /// Saves another member's list if it is newer and differs. After a restart, the list may be the only way to reach
-    /// the others.
-    pub(super) async fn hear_of_members(self: &Arc<Self>, told: Members) -> Result<()> {
-        if told.members.len() > MEMBERS_MAX {
-            return Err(Error::invalid(format!(
-                "{} members, at most {MEMBERS_MAX}",
-                told.members.len()
-            )));
-        }
-        if told.as_of <= self.members_known() || !self.cluster.links.directory().differs(&told) {
-            return Ok(());
-        }
-        let (store, told) = (self.store.clone(), told.encode_to_vec());
-        blocking(move || store.meta_put(super::TOLD, &told).map_err(internal)).await?;
-        self.cluster.members_changed.send_replace(());
-        Ok(())
+/// Saves another member's list if it is newer and differs. After a restart, the list may be the only way to reach
+/// the others.
+pub(super) async fn hear_of_members(core: &Arc<Core>, told: Members) -> Result<()> {
+    if told.members.len() > MEMBERS_MAX {
+        return Err(Error::invalid(format!(
+            "{} members, at most {MEMBERS_MAX}",
+            told.members.len()
+        )));
     }
+    if told.as_of <= members_known(core) || !core.cluster.links.directory().differs(&told) {
+        return Ok(());
+    }
+    let (store, told) = (core.store.clone(), told.encode_to_vec());
+    blocking(move || store.meta_put(super::TOLD, &told).map_err(internal)).await?;
+    core.cluster.members_changed.send_replace(());
+    Ok(())
 }
 
 #[cfg(test)]
@@ -150,7 +143,7 @@ mod tests {
     }
 
     fn knows(core: &Core, id: u64) -> bool {
-        core.look_up_members(BTreeSet::new()).unwrap();
+        look_up_members(core, BTreeSet::new()).unwrap();
         core.cluster.links.directory().id(&key(id as u8).public()) == Some(id)
     }
 
@@ -163,7 +156,7 @@ mod tests {
         drop(realm);
         let follower = Follower::open(dir.path());
         let core = &follower.core;
-        let known = core.members_known();
+        let known = members_known(core);
         let of = |as_of, id| Members { as_of, members: vec![member(id)] };
 
         let ask = |known: u64| Members::decode(tell(core, &known.to_le_bytes()).unwrap()).unwrap();
@@ -173,18 +166,18 @@ mod tests {
         assert!(tell(core, &[1]).is_err());
 
         // As old as the state.
-        core.hear_of_members(of(known, 7)).await.unwrap();
+        hear_of_members(core, of(known, 7)).await.unwrap();
         assert!(!knows(core, 7));
         let mut changed = core.cluster.members_changed.subscribe();
-        core.hear_of_members(of(known + 9, 8)).await.unwrap();
+        hear_of_members(core, of(known + 9, 8)).await.unwrap();
         assert!(changed.has_changed().unwrap(), "the book is told");
         changed.mark_unchanged();
         assert!(knows(core, 8));
-        core.hear_of_members(of(known + 8, 7)).await.unwrap();
-        core.hear_of_members(of(known + 10, 8)).await.unwrap();
+        hear_of_members(core, of(known + 8, 7)).await.unwrap();
+        hear_of_members(core, of(known + 10, 8)).await.unwrap();
         assert!(!changed.has_changed().unwrap(), "both say nothing that is not known");
         let many = Members { as_of: known + 99, members: vec![member(9); MEMBERS_MAX + 1] };
-        assert!(core.hear_of_members(many).await.is_err());
+        assert!(hear_of_members(core, many).await.is_err());
         assert!(!knows(core, 7) && !knows(core, 9));
         follower.close();
 

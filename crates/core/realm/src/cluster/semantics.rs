@@ -7,7 +7,7 @@ use super::{
     health::{self, Health},
     live::SILENT_MS_MAX,
 };
-use crate::{halt::internal, realm::Core};
+use crate::{halt::internal, realm::Core, snapshot::save_before_switch};
 use althing_log::Members;
 use althing_protocol::{Error, Kind, Result, SEMANTICS_FIRST, v1};
 use futures::future::join_all;
@@ -66,7 +66,7 @@ impl Core {
     pub(crate) async fn prepare_switch(self: &Arc<Self>, switch: &v1::Semantics) -> Result<()> {
         let &v1::Semantics { to, anyway } = switch;
         self.check_members_run(to, anyway).await?;
-        self.save_before_switch(to).await?;
+        save_before_switch(self, to).await?;
         // A large state takes minutes to save. A voter may have come or gone meanwhile.
         self.check_members_run(to, true).await
     }
@@ -104,7 +104,7 @@ impl Core {
     }
 
     fn votes_of_members(&self) -> Result<BTreeMap<u64, bool>> {
-        let in_state = self.machine.members(&self.store.view()).map_err(internal)?;
+        let in_state = self.members()?;
         Ok(votes(&in_state, &self.cluster.standing()?.members))
     }
 

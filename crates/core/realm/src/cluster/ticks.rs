@@ -35,7 +35,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         // Marked first, so that an entry applied during the check causes another check.
         applied.mark_unchanged();
         let wait = match standing.now().leads {
-            true => core.do_what_is_due().await,
+            true => do_what_is_due(&core).await,
             false => None,
         };
         let waited = async {
@@ -56,46 +56,43 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-impl Core {
-    /// Proposes ticks while something is due. Says when to look again, if time alone can make a
-    /// difference.
-    async fn do_what_is_due(self: &Arc<Self>) -> Option<Duration> {
-        loop {
-            let failed = match self.due().await {
-                Ok(Due::Now) => self.tick().await,
-                Ok(Due::At(due_us)) => {
-                    let ahead = Duration::from_micros(due_us.saturating_sub(self.clock.now_us()));
-                    return Some(ahead.min(SLEEP_MAX));
-                }
-                Ok(Due::Never) => return None,
-                Err(error) => Err(error),
-            };
-            if let Err(error) = failed {
-                tracing::debug!(%error, "a tick waits");
-                return Some(PAUSE);
+/// Proposes ticks while something is due. Says when to look again, if time alone can make a
+/// difference.
+async fn do_what_is_due(core: &Arc<Core>) -> Option<Duration> {
+    loop {
+        let failed = match due(core).await {
+            Ok(Due::Now) => tick(core).await,
+            Ok(Due::At(due_us)) => {
+                let ahead = Duration::from_micros(due_us.saturating_sub(core.clock.now_us()));
+                return Some(ahead.min(SLEEP_MAX));
             }
+            Ok(Due::Never) => return None,
+            Err(error) => Err(error),
+        };
+        if let Err(error) = failed {
+            tracing::debug!(%error, "a tick waits");
+            return Some(PAUSE);
         }
     }
+}
 
-    /// Runs on a blocking thread, because the machine may read the disk.
-    async fn due(self: &Arc<Self>) -> Result<Due> {
-        let read = |core: &Core| {
-            core.machine.due(&core.store.view(), core.clock.now_us()).map_err(internal)
-        };
-        blocking_with(self, read).await
-    }
+/// Runs on a blocking thread, because the machine may read the disk.
+async fn due(core: &Arc<Core>) -> Result<Due> {
+    let read =
+        |core: &Core| core.machine.due(&core.store.view(), core.clock.now_us()).map_err(internal);
+    blocking_with(core, read).await
+}
 
-    /// Returns when a tick is applied here.
-    async fn tick(self: &Arc<Self>) -> Result<()> {
-        self.stop.check()?;
-        self.disk.check(&self.cluster)?;
-        self.cluster.prepare_to_lead(&self.progress).await?;
-        let (answer, applied) = oneshot::channel();
-        self.intake.propose(self.entry(v1::entry::Kind::Tick(v1::Tick {})), Some(answer)).await?;
-        let lost = || Error::unavailable("tick: proposed, but the log reported no result");
-        let applied = timeout(APPLY_WAIT, applied).await.map_err(|_| lost())?;
-        applied.map_err(|_| stopped("it is shutting down"))?.map(drop)
-    }
+/// Returns when a tick is applied here.
+async fn tick(core: &Arc<Core>) -> Result<()> {
+    core.stop.check()?;
+    core.disk.check(&core.cluster)?;
+    core.cluster.prepare_to_lead(&core.progress).await?;
+    let (answer, applied) = oneshot::channel();
+    core.intake.propose(core.entry(v1::entry::Kind::Tick(v1::Tick {})), Some(answer)).await?;
+    let lost = || Error::unavailable("tick: proposed, but the log reported no result");
+    let applied = timeout(APPLY_WAIT, applied).await.map_err(|_| lost())?;
+    applied.map_err(|_| stopped("it is shutting down"))?.map(drop)
 }
 
 #[cfg(test)]

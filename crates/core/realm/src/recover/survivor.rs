@@ -73,7 +73,7 @@ impl Opening {
         }
         let running = Arc::clone(&core);
         let stuck = crate::blocking(move || run_rest(&running)).await?;
-        let mut others = core.machine.members(&core.store.view()).map_err(internal)?;
+        let mut others = core.members()?;
         others.retain(|member| member.is_current() && member.id != core.cluster.me);
         let answers = cluster::knock(&key, &core.id, &others).await?;
         let answering = check_lost(&core, &others, answers)?;

@@ -141,7 +141,8 @@ async fn a_node_that_differs_says_where_and_comes_back_equal() {
     Store::open(&state_path(&previous)).unwrap();
 
     let third = Realm::open(options).await.unwrap();
-    let copied = third.core.vouch(done.index, &key(103)).unwrap();
+    let copied =
+        crate::checkpoint::vouch(&third.core.store, &third.core.id, done.index, &key(103)).unwrap();
     assert_eq!(copied, None, "it signs what it found itself");
     put(&third, "again", 3).await;
     same(&third, &three.first).await;

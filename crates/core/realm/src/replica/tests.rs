@@ -76,7 +76,8 @@ async fn a_snapshot_takes_the_place_of_the_state_and_entries_follow_it() {
     assert_eq!(core.progress.applied(), at.index);
     assert_eq!(core.store.durable().index, at.index);
     assert_eq!(core.store.checkpoint_last().unwrap().unwrap().index, at.index);
-    assert_eq!(core.vouch(at.index, &key(2)).unwrap(), None, "what was copied was not found here");
+    let copied = crate::checkpoint::vouch(&core.store, &core.id, at.index, &key(2)).unwrap();
+    assert_eq!(copied, None, "what was copied was not found here");
     same_state(core, &first.core);
     assert!(may_put(core), "the table of grants is that of the new state");
     assert!(!path.exists(), "the file has served");
@@ -89,7 +90,7 @@ async fn a_snapshot_takes_the_place_of_the_state_and_entries_follow_it() {
     let last = follower.replica.applied().index;
     for index in at.index..=last {
         let own = core.store.view().fingerprint(index).unwrap();
-        let known = first.core.fingerprint(index).unwrap();
+        let known = first.core.store.view().fingerprint(index).unwrap();
         assert_eq!(own, known.filter(|_| index > at.index), "{index}");
     }
     follower.close();

@@ -172,7 +172,7 @@ async fn none_is_proposed_while_the_disk_is_low() {
     let low = Options { disk_low_water_bytes: u64::MAX, ..options(dir.path()) };
     let realm = Realm::open(low).await.unwrap();
     until("a look at the disk", async || realm.core.disk.check(&realm.core.cluster).is_err()).await;
-    assert_eq!(realm.core.tick().await.unwrap_err().kind, Kind::Exhausted);
+    assert_eq!(super::tick(&realm.core).await.unwrap_err().kind, Kind::Exhausted);
     end(realm).await;
 }
 

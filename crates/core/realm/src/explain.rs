@@ -8,7 +8,7 @@ use crate::{
     LogEntry, Realm,
     halt::internal,
     show::{ShownExplanation, show_explanation},
-    tasks::spawn_thread,
+    tasks::{lock, spawn_thread},
 };
 use althing_blobs::Blobs;
 use althing_machine::{Applied as Ran, EntryAt, Granted, Halt, Images, Machine, genesis_writes};
@@ -24,7 +24,7 @@ use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     fs::{self, File},
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex},
 };
 use tokio::{runtime::Handle, sync::oneshot};
 
@@ -363,7 +363,7 @@ impl Images for OwnImages {
     }
 
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>>, Halt> {
-        let mut ready = self.ready.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ready = lock(&self.ready);
         if let Some(image) = ready.get(hash) {
             return Ok(Ok(Arc::clone(image)));
         }

@@ -1,12 +1,12 @@
 //! The flusher thread: makes frozen state durable, records checkpoints, and closes old views.
 
-use crate::realm::Core;
+use crate::{realm::Core, tasks::lock};
 use althing_protocol::limits;
 use althing_state::{Flushed, Flusher, Store, View};
 use std::{
     collections::{BTreeMap, VecDeque},
     sync::{
-        Condvar, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard,
+        Condvar, Mutex, PoisonError, RwLock, RwLockReadGuard,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
@@ -38,7 +38,7 @@ impl HeldView<'_> {
 
 impl Drop for HeldView<'_> {
     fn drop(&mut self) {
-        let mut signals = self.flusher.lock();
+        let mut signals = lock(&self.flusher.signals);
         if let Some(count) = signals.held.get_mut(&self.view.generation()) {
             *count -= 1;
             signals.held.retain(|_, count| *count > 0);
@@ -59,7 +59,7 @@ pub(crate) struct FlusherHandle {
 impl FlusherHandle {
     /// Signals that frozen writes wait for a flush.
     pub(crate) fn wake(&self) {
-        self.lock().has_work = true;
+        lock(&self.signals).has_work = true;
         self.changed.notify_all();
     }
 
@@ -68,7 +68,7 @@ impl FlusherHandle {
     /// # Errors
     /// Why flushing failed.
     pub(crate) fn wait_idle(&self) -> Result<(), String> {
-        let mut signals = self.lock();
+        let mut signals = lock(&self.signals);
         while (signals.has_work || signals.is_busy) && signals.failed.is_none() {
             signals = self.changed.wait(signals).unwrap_or_else(PoisonError::into_inner);
         }
@@ -78,7 +78,7 @@ impl FlusherHandle {
     /// A view of the current state that does not expire while it is held.
     pub(crate) fn hold(&self, store: &Store) -> HeldView<'_> {
         let view = store.view();
-        *self.lock().held.entry(view.generation()).or_default() += 1;
+        *lock(&self.signals).held.entry(view.generation()).or_default() += 1;
         HeldView { flusher: self, view, _saving: None }
     }
 
@@ -108,17 +108,17 @@ impl FlusherHandle {
     }
 
     fn oldest_held(&self) -> Option<u64> {
-        self.lock().held.first_key_value().map(|(generation, _)| *generation)
+        lock(&self.signals).held.first_key_value().map(|(generation, _)| *generation)
     }
 
     /// Ends the thread once nothing is left to flush.
     pub(crate) fn close(&self) {
-        self.lock().is_closed = true;
+        lock(&self.signals).is_closed = true;
         self.changed.notify_all();
     }
 
     fn next(&self) -> bool {
-        let mut signals = self.lock();
+        let mut signals = lock(&self.signals);
         signals.is_busy = false;
         self.changed.notify_all();
         while !signals.has_work && !signals.is_closed {
@@ -135,12 +135,8 @@ impl FlusherHandle {
     }
 
     fn fail(&self, reason: String) {
-        self.lock().failed = Some(reason);
+        lock(&self.signals).failed = Some(reason);
         self.changed.notify_all();
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Signals> {
-        self.signals.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

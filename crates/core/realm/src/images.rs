@@ -12,7 +12,7 @@ mod kept;
 pub(crate) use fetch::Lane;
 pub(crate) use kept::KeptImages;
 
-use crate::tasks::spawn_thread;
+use crate::tasks::{lock, spawn_thread};
 use althing_blobs::{Blobs, Owner};
 use althing_machine::{Halt, Images};
 use althing_protocol::{Error, Hash, Result};
@@ -315,7 +315,7 @@ impl NodeImages {
     }
 
     fn image_cache(&self) -> MutexGuard<'_, ImageCache> {
-        self.image_cache.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.image_cache)
     }
 }
 

@@ -3,7 +3,9 @@
 //! The results are in the chain of results, and the voters sign that chain. So a small machine without room for
 //! programs can still compare the results.
 
-use crate::{FetchResults, LogEntry, changed_keys, halt::internal, supply::NodeContents};
+use crate::{
+    FetchResults, LogEntry, changed_keys, halt::internal, supply::NodeContents, tasks::lock,
+};
 use althing_machine::{
     Applied, EntryAt, Halt,
     sys::{Pair, decode_pair, encode_pair},
@@ -13,7 +15,7 @@ use althing_state::{Key, Store, View, Writes};
 use bytes::Bytes;
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Mutex, OnceLock},
 };
 
 /// Key of the store's local table: the prefixes of a light observer, with zeros between them.
@@ -121,7 +123,7 @@ impl Light {
 
     /// Takes the results out of records, before the log has their entries.
     pub(crate) fn told(&self, records: &mut [v1::LogRecord]) {
-        let mut told = self.lock();
+        let mut told = lock(&self.told);
         for record in records {
             if let Some(v1::log_record::Body::Entry(_)) = record.body {
                 told.insert(record.index, std::mem::take(&mut record.result));
@@ -187,17 +189,12 @@ impl Light {
     }
 
     fn take(&self, index: u64) -> Option<Vec<u8>> {
-        let mut told = self.lock();
+        let mut told = lock(&self.told);
         // Apply never asks for an earlier result.
         while told.first_key_value().is_some_and(|(first, _)| *first < index) {
             told.pop_first();
         }
         told.remove(&index)
-    }
-
-    // A value is whole at all times, so a panic elsewhere leaves nothing half done.
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Vec<u8>>> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

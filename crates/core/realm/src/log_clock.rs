@@ -5,13 +5,10 @@
 //! If it stood still instead, timers would not fire, and grants would not end, until the machine's clock
 //! had caught up.
 
-use crate::{Realm, door::now_us, halt::internal};
+use crate::{Realm, door::now_us, halt::internal, tasks::lock};
 use althing_protocol::{Error, Result};
 use althing_state::Store;
-use std::{
-    sync::{Mutex, PoisonError},
-    time::Instant,
-};
+use std::{sync::Mutex, time::Instant};
 
 /// Entries are applied a little after their timestamp, so a lead up to this is ignored. In microseconds.
 const LAG_US_MAX: u64 = 5_000_000;
@@ -106,12 +103,13 @@ impl LogClock {
 
     /// The time now: the later of the machine's clock and the log's.
     pub(crate) fn now_us(&self) -> u64 {
-        self.anchor().now_us().max(now_us())
+        let log_us = lock(&self.0).now_us();
+        log_us.max(now_us())
     }
 
     /// An entry of this time was applied.
     pub(crate) fn saw(&self, entry_us: u64) {
-        let mut anchor = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut anchor = lock(&self.0);
         if entry_us > anchor.now_us() {
             *anchor = Anchor { us: entry_us, at: Instant::now() };
         }
@@ -119,12 +117,8 @@ impl LogClock {
 
     /// The lead over the machine's clock, in microseconds. 0 for a lead within `LAG_US_MAX`.
     pub(crate) fn ahead_us(&self) -> u64 {
-        let ahead = self.anchor().now_us().saturating_sub(now_us());
+        let ahead = lock(&self.0).now_us().saturating_sub(now_us());
         if ahead > LAG_US_MAX { ahead } else { 0 }
-    }
-
-    fn anchor(&self) -> Anchor {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

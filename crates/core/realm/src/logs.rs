@@ -1,12 +1,13 @@
 //! The log lines of guests: in memory, bounded, on this node only, lost at a restart.
 
+use crate::tasks::lock;
 use althing_machine::LogLine;
 use althing_protocol::v1;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::{Mutex, PoisonError},
+    sync::Mutex,
 };
 
 /// Lines kept per program.
@@ -47,7 +48,7 @@ impl Logs {
         if lines.is_empty() {
             return;
         }
-        let mut rings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut rings = lock(&self.0);
         for line in lines {
             let LogLine { index, program, actor, level, text } = line;
             rings.entry(program).or_default().push(index, actor, level, text);
@@ -79,7 +80,7 @@ impl Logs {
         limit: usize,
         is_wanted: impl Fn(&LoggedLine) -> bool,
     ) -> Vec<LoggedLine> {
-        let rings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let rings = lock(&self.0);
         let lines = rings.get(program).map(|ring| ring.lines.iter());
         lines
             .into_iter()

@@ -1,12 +1,15 @@
 //! Runs the queries of guests on dedicated threads with enough stack for nested guests. The threads never outnumber the
 //! instances for queries, and have a low priority. So a write never waits for a query.
 
-use crate::{halt::internal, tasks::spawn_thread};
+use crate::{
+    halt::internal,
+    tasks::{lock, spawn_thread},
+};
 use althing_protocol::{Error, Result};
 use althing_sandbox::{Deadline, limits::THREAD_STACK_BYTES};
 use std::{
     collections::VecDeque,
-    sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Condvar, Mutex, PoisonError},
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
@@ -67,7 +70,7 @@ impl Queries {
 
     /// Refuses new and waiting queries. A running query goes on, up to its deadline.
     pub(crate) fn close(&self) {
-        let mut waiting = self.shared.waiting();
+        let mut waiting = lock(&self.shared.waiting);
         waiting.is_closed = true;
         waiting.jobs.clear();
         drop(waiting);
@@ -79,7 +82,7 @@ impl Queries {
     }
 
     pub(crate) fn waiting(&self) -> usize {
-        self.shared.waiting().jobs.len()
+        lock(&self.shared.waiting).jobs.len()
     }
 
     /// Runs `ask` on one of the threads, and waits for its answer. `ask` must keep to its deadline, which starts when
@@ -120,12 +123,8 @@ fn busy(why: &str) -> Error {
 }
 
 impl Shared {
-    fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn push(&self, job: Job) -> Result<()> {
-        let mut waiting = self.waiting();
+        let mut waiting = lock(&self.waiting);
         if waiting.is_closed {
             return Err(internal("query: the realm has ended"));
         }
@@ -141,7 +140,7 @@ impl Shared {
     fn work(&self) {
         yield_to_others();
         loop {
-            let mut waiting = self.waiting();
+            let mut waiting = lock(&self.waiting);
             let (since, job) = loop {
                 if let Some(next) = waiting.jobs.pop_front() {
                     break next;

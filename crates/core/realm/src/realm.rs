@@ -17,6 +17,7 @@ use crate::{
     progress::ApplyProgress,
     replica::{LogReplica, RealmLog},
     start::Parts,
+    tasks::lock,
     uploads::Uploads,
     verifier::Verified,
 };
@@ -255,7 +256,7 @@ impl Realm {
     /// # Errors
     /// When the last flush failed. No acknowledged write is lost, because the log has it.
     pub async fn shutdown(&self) -> Result<()> {
-        let running = self.running.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let running = lock(&self.running).take();
         let Some(mut running) = running else { return Ok(()) };
         self.core.cluster.step_aside().await;
         for task in running.cluster {

@@ -21,7 +21,7 @@ use crate::{
     replica::{LogReplica, RealmLog},
     snapshot,
     supply::NodeContents,
-    tasks::spawn_thread,
+    tasks::{lock, spawn_thread},
     transfer::Outbox,
     verifier::{self, Verified},
 };
@@ -35,13 +35,7 @@ use althing_sandbox::{
     limits::{RESERVED_INSTANCES, THREAD_STACK_BYTES},
 };
 use althing_state::Store;
-use std::{
-    collections::BTreeSet,
-    path::Path,
-    sync::{Arc, PoisonError},
-    thread::JoinHandle,
-    time::Duration,
-};
+use std::{collections::BTreeSet, path::Path, sync::Arc, thread::JoinHandle, time::Duration};
 use tokio::sync::mpsc;
 
 /// The opened parts of a realm that has not started yet.
@@ -190,7 +184,7 @@ impl Parts {
         };
         let running =
             Running { apply, verifier, flusher, queries, proposer, housekeeping, cluster };
-        *realm.running.lock().unwrap_or_else(PoisonError::into_inner) = Some(running);
+        *lock(&realm.running) = Some(running);
         Ok(realm)
     }
 }

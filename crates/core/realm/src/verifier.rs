@@ -1,13 +1,13 @@
 //! Signatures are checked once on each node, in batches, off the apply thread: at the door of the
 //! node that proposes, and on the others when an entry comes into their log.
 
-use crate::realm::Core;
+use crate::{realm::Core, tasks::lock};
 use althing_protocol::{Batch, Hash, decode, v1, verify_all};
 use bytes::Bytes;
 use std::{
     collections::{BTreeMap, HashSet},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc, Mutex,
         atomic::{AtomicU64, AtomicUsize, Ordering},
         mpsc::{Receiver, SyncSender, sync_channel},
     },
@@ -55,13 +55,9 @@ impl Verified {
         index <= self.checked_to.load(Ordering::Acquire)
     }
 
-    fn names(&self) -> MutexGuard<'_, Names> {
-        self.names.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records an envelope that the door checked.
     pub(crate) fn add(&self, envelope: &v1::Envelope) {
-        let mut names = self.names();
+        let mut names = lock(&self.names);
         let [newer, older] = &mut names.at_door;
         if newer.len() >= AT_DOOR_MAX / 2 {
             *older = std::mem::take(newer);
@@ -71,7 +67,7 @@ impl Verified {
 
     /// Records an envelope that was checked when it came into the log at `index`.
     fn add_appended(&self, index: u64, envelope: &v1::Envelope) {
-        let mut names = self.names();
+        let mut names = lock(&self.names);
         if index > names.applied && names.appended.len() < APPENDED_MAX {
             names.appended.insert(index, name(envelope));
         }
@@ -80,7 +76,7 @@ impl Verified {
     /// Whether the envelope of entry `index`, which is applied now, was checked.
     pub(crate) fn take(&self, index: u64, envelope: &v1::Envelope) -> bool {
         let name = name(envelope);
-        let mut names = self.names();
+        let mut names = lock(&self.names);
         names.applied = names.applied.max(index);
         let later = names.appended.split_off(&index.saturating_add(1));
         let appended = std::mem::replace(&mut names.appended, later);
@@ -195,7 +191,7 @@ mod tests {
         let count = 2 * AT_DOOR_MAX as u32;
         for n in 0..count {
             verified.add(&numbered(n));
-            let held: usize = verified.names().at_door.iter().map(HashSet::len).sum();
+            let held: usize = lock(&verified.names).at_door.iter().map(HashSet::len).sum();
             assert!(held <= AT_DOOR_MAX);
         }
         assert!(!verified.take(1, &numbered(0)), "it was lost long ago");
@@ -211,7 +207,7 @@ mod tests {
         }
         assert!(!verified.take(10, &envelope(2)));
         verified.add_appended(9, &envelope(1));
-        assert!(verified.names().appended.is_empty());
+        assert!(lock(&verified.names).appended.is_empty());
     }
 
     #[test]

@@ -6,7 +6,7 @@
 mod merged_calls;
 mod session;
 
-use crate::{door::reply, halt::internal, realm::Core};
+use crate::{door::reply, halt::internal, realm::Core, tasks::lock};
 use althing_operations::task::spawn;
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey, limits, v1};
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
@@ -14,7 +14,7 @@ use merged_calls::{Call, MergedCalls};
 use session::Signer;
 use std::{
     collections::{HashMap, VecDeque},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex},
     time::Instant,
 };
 use tokio::{
@@ -77,7 +77,7 @@ impl Authors {
     }
 
     fn author(&self, key: &SecretKey) -> Arc<Author> {
-        let mut authors = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut authors = lock(&self.0);
         Arc::clone(authors.entry(key.public()).or_insert_with(|| {
             let in_flight = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
             Arc::new(Author { signer: Signer::default(), in_flight, queue: Mutex::default() })
@@ -86,19 +86,15 @@ impl Authors {
 }
 
 impl Author {
-    fn queue(&self) -> MutexGuard<'_, Queue> {
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Says whether a task serves the queue already.
     fn push(&self, call: Call) -> bool {
-        let mut queue = self.queue();
+        let mut queue = lock(&self.queue);
         queue.calls.push(call);
         std::mem::replace(&mut queue.is_served, true)
     }
 
     fn take_waiting(&self) -> Option<Vec<Call>> {
-        let mut queue = self.queue();
+        let mut queue = lock(&self.queue);
         queue.is_served = !queue.calls.is_empty();
         queue.is_served.then(|| std::mem::take(&mut queue.calls))
     }
@@ -174,7 +170,7 @@ impl Author {
         if let Err(error @ Error { kind: Kind::Unavailable, .. }) = &result
             && !merged_calls.is_apart
         {
-            self.queue().unavailable = Some((sent, error.clone()));
+            lock(&self.queue).unavailable = Some((sent, error.clone()));
         }
         merged_calls.answer(result)
     }
@@ -183,7 +179,7 @@ impl Author {
     /// gets that error. Otherwise, without a quorum, the waiting times of a long queue would add up.
     fn drop_hopeless(&self, calls: &mut Vec<Call>) {
         calls.retain(|call| !call.answer.is_closed());
-        if let Some((sent, error)) = &self.queue().unavailable {
+        if let Some((sent, error)) = &lock(&self.queue).unavailable {
             for call in calls.extract_if(.., |call| call.came < *sent) {
                 reply(call.answer, Err(error.clone()));
             }

@@ -7,14 +7,18 @@
 //! has another clock, because entries get the leader's time.
 
 use super::{Cluster, clock, kind};
-use crate::{door::now_us, realm::Core, tasks::every};
+use crate::{
+    door::now_us,
+    realm::Core,
+    tasks::{every, lock},
+};
 use althing_protocol::{Error, Kind, Result, SEMANTICS, decode, v1};
 use bytes::Bytes;
 use futures::future::join_all;
 use prost::Message;
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
 
@@ -81,14 +85,14 @@ pub(crate) struct Pulse {
 impl Pulse {
     /// Answers that are fresh, by member.
     pub(crate) fn fresh(&self) -> BTreeMap<u64, Heard> {
-        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let heard = lock(&self.heard);
         let fresh = heard.iter().filter(|(_, heard)| heard.at.elapsed() <= FRESH);
         fresh.map(|(id, heard)| (*id, heard.clone())).collect()
     }
 
     /// The last answers, by member, however old.
     pub(crate) fn heard(&self) -> BTreeMap<u64, Heard> {
-        self.heard.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.heard).clone()
     }
 
     /// For how long this node has asked the others, in milliseconds; none while another one does.
@@ -103,45 +107,45 @@ impl Pulse {
 
     /// Records a Raft call from member `id`. A leader sends them all the time.
     pub(super) fn speaks(&self, id: u64) {
-        self.spoke.lock().unwrap_or_else(PoisonError::into_inner).insert(id, Instant::now());
+        lock(&self.spoke).insert(id, Instant::now());
     }
 
     /// Whether a Raft call from member `id` arrived within the last `wait`.
     pub(super) fn spoke_within(&self, id: u64, wait: Duration) -> bool {
-        let spoke = self.spoke.lock().unwrap_or_else(PoisonError::into_inner);
+        let spoke = lock(&self.spoke);
         spoke.get(&id).is_some_and(|at| at.elapsed() <= wait)
     }
 
     /// Why others do not let this node in, if they do not.
     pub(crate) fn refusal(&self) -> Option<String> {
-        self.refusal.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.refusal).clone()
     }
 
     fn refusal_is(&self, refusal: Option<String>) {
-        *self.refusal.lock().unwrap_or_else(PoisonError::into_inner) = refusal;
+        *lock(&self.refusal) = refusal;
     }
 
     fn note(&self, id: u64, heard: Heard) {
-        self.heard.lock().unwrap_or_else(PoisonError::into_inner).insert(id, heard);
+        lock(&self.heard).insert(id, heard);
     }
 
     pub(super) fn clock(&self) -> Option<String> {
-        self.clock.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.clock).clone()
     }
 
     pub(super) fn clock_is(&self, verdict: Option<String>) {
-        *self.clock.lock().unwrap_or_else(PoisonError::into_inner) = verdict;
+        *lock(&self.clock) = verdict;
     }
 }
 
 /// Keeps in `since` the time at which `is_so` became true, and clears it when `is_so` is false.
 fn note_since(since: &Mutex<Option<Instant>>, is_so: bool) {
-    let mut since = since.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut since = lock(since);
     *since = is_so.then(|| since.unwrap_or_else(Instant::now));
 }
 
 fn ms_since(since: &Mutex<Option<Instant>>) -> Option<u64> {
-    let since = *since.lock().unwrap_or_else(PoisonError::into_inner);
+    let since = *lock(since);
     since.map(|at| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX))
 }
 

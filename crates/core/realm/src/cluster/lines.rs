@@ -5,7 +5,7 @@
 //! their addresses, because two survivors that have removed each other would never meet.
 
 use super::{health::Health, kind, service::UNKNOWN};
-use crate::{Realm, door::now_us, realm::Core};
+use crate::{Realm, door::now_us, realm::Core, tasks::lock};
 use althing_machine::Recovery;
 use althing_peers::{Peer, Peers};
 use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey, decode, v1};
@@ -14,7 +14,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard},
     time::{Duration, Instant},
 };
 use tokio::{sync::Notify, time::timeout};
@@ -110,7 +110,7 @@ impl Lines {
     }
 
     fn others(&self) -> MutexGuard<'_, BTreeMap<Vec<u8>, (OtherHistory, Instant)>> {
-        let mut others = self.others.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut others = lock(&self.others);
         others.retain(|_, (_, heard)| heard.elapsed() < KNOWN_FOR);
         others
     }

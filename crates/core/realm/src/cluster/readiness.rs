@@ -5,13 +5,13 @@
 //! back: one entry from a clock far ahead would expire grants and invitations early.
 
 use super::{Cluster, clock::DIFFERENCE_US_MAX, forward::no_leader};
-use crate::{door::now_us, log_clock::LogClock, progress::ApplyProgress};
+use crate::{door::now_us, log_clock::LogClock, progress::ApplyProgress, tasks::lock};
 use althing_log::Leadership;
 use althing_protocol::{Error, Result};
 use futures::FutureExt;
 use std::{
     sync::{
-        Mutex, PoisonError,
+        Mutex,
         atomic::{AtomicU64, Ordering},
     },
     time::Instant,
@@ -52,19 +52,19 @@ impl Taken {
 
 impl LeaderReadiness {
     fn is_taken(&self, now: &Taken) -> bool {
-        let taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
+        let taken = lock(&self.taken);
         taken.as_ref().is_some_and(|taken| taken.holds(now))
     }
 
     /// If the clock was set since the voters were asked, the time that it would show otherwise.
     fn time_before_jump_us(&self) -> Option<u64> {
-        let taken = (*self.taken.lock().unwrap_or_else(PoisonError::into_inner))?;
+        let taken = (*lock(&self.taken))?;
         let elapsed_us = || u64::try_from(taken.at.elapsed().as_micros()).unwrap_or(u64::MAX);
         (!taken.holds(&Taken::now(taken.term))).then(|| taken.wall_us.saturating_add(elapsed_us()))
     }
 
     fn take(&self, now: Taken) {
-        *self.taken.lock().unwrap_or_else(PoisonError::into_inner) = Some(now);
+        *lock(&self.taken) = Some(now);
     }
 }
 

@@ -2,10 +2,11 @@
 //! hash.
 
 use super::NodeImages;
+use crate::tasks::lock;
 use althing_protocol::{Error, Hash, Result};
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex},
 };
 
 /// Descriptions in memory, of 256 KiB at most.
@@ -22,7 +23,7 @@ impl NodeImages {
     /// `unavailable` while the image is on other nodes only.
     pub(crate) fn description(&self, hash: &Hash) -> Result<Option<Arc<str>>> {
         // The lock is held during the read, so only one component is in memory at a time.
-        let mut kept = self.descriptions.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = lock(&self.descriptions.0);
         if let Some(description) = kept.get(hash) {
             return Ok(description.clone());
         }

@@ -2,11 +2,12 @@
 //! waits for never queues behind another transfer.
 
 use super::{NodeImages, image_cache::ImageCache, missing};
+use crate::tasks::lock;
 use althing_protocol::{Error, Hash, Result};
 use std::{
     collections::HashMap,
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Mutex, Weak},
     time::Duration,
 };
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
@@ -44,7 +45,7 @@ impl Claims {
     }
 
     fn lock_of(&self, hash: &Hash) -> Arc<AsyncMutex<()>> {
-        let mut locks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut locks = lock(&self.0);
         locks.retain(|_, lock| lock.strong_count() > 0);
         let lock = locks.get(hash).and_then(Weak::upgrade).unwrap_or_default();
         locks.insert(*hash, Arc::downgrade(&lock));

@@ -1,12 +1,13 @@
 //! The images in memory: compiled, failed, or queued.
 
 use super::Loaded;
+use crate::tasks::lock;
 use althing_machine::Halt;
 use althing_protocol::{Error, Hash};
 use althing_sandbox::{Image, Progress};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex},
 };
 
 /// Compiled images in memory; beyond it those that nobody holds are dropped.
@@ -48,7 +49,7 @@ pub(super) struct Job {
 
 impl Job {
     pub(super) fn outcome(&self) -> Option<Loaded> {
-        self.outcome.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.outcome).clone()
     }
 }
 
@@ -58,7 +59,7 @@ impl ImageCache {
         self.keep(hash, &loaded);
         self.first.remove(hash);
         if let Some(job) = self.jobs.remove(hash) {
-            *job.outcome.lock().unwrap_or_else(PoisonError::into_inner) = Some(loaded);
+            *lock(&job.outcome) = Some(loaded);
         }
     }
 

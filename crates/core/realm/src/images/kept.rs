@@ -6,13 +6,14 @@
 //! may have loaded it. The table is saved before the state, and entries behind that state run again after a crash. So a
 //! crash forgets no image.
 
+use crate::tasks::lock;
 use althing_protocol::{Hash, Result, decode};
 use althing_state::{StateError, Store};
 use prost::Message;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{
-        Mutex, MutexGuard, PoisonError,
+        Mutex,
         atomic::{AtomicU64, Ordering},
     },
 };
@@ -86,7 +87,7 @@ impl KeptImages {
     /// Records that the running entry loads an image.
     pub(super) fn note(&self, hash: &Hash) {
         let need = Need::Since(self.entry.load(Ordering::Relaxed));
-        let mut needs = self.needs();
+        let mut needs = lock(&self.needs);
         if !matches!(needs.of.insert(*hash, need), Some(Need::Since(_))) {
             needs.is_unsaved = true;
         }
@@ -95,7 +96,7 @@ impl KeptImages {
     /// Records that the programs need exactly `in_use` after entry `index`. Releases the images that only entries
     /// before `first_kept` need, because no node runs those again.
     pub(crate) fn look(&self, index: u64, in_use: &BTreeSet<Hash>, first_kept: u64) {
-        let mut needs = self.needs();
+        let mut needs = lock(&self.needs);
         let before = needs.of.clone();
         for hash in in_use {
             match needs.of.get(hash) {
@@ -117,7 +118,7 @@ impl KeptImages {
     }
 
     pub(super) fn hashes(&self) -> BTreeSet<Hash> {
-        self.needs().of.keys().copied().collect()
+        lock(&self.needs).of.keys().copied().collect()
     }
 
     /// Writes the table to disk if it has changed.
@@ -125,9 +126,9 @@ impl KeptImages {
     /// # Errors
     /// When the disk fails.
     pub(crate) fn save(&self, store: &Store) -> std::result::Result<(), StateError> {
-        let _one_at_a_time = self.saving.lock().unwrap_or_else(PoisonError::into_inner);
+        let _one_at_a_time = lock(&self.saving);
         let table = {
-            let mut needs = self.needs();
+            let mut needs = lock(&self.needs);
             if !needs.is_unsaved {
                 return Ok(());
             }
@@ -135,12 +136,8 @@ impl KeptImages {
             Table { rows: needs.of.iter().map(row).collect() }
         };
         store.meta_put(KEPT, &table.encode_to_vec()).inspect_err(|_| {
-            self.needs().is_unsaved = true;
+            lock(&self.needs).is_unsaved = true;
         })
-    }
-
-    fn needs(&self) -> MutexGuard<'_, Needs> {
-        self.needs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,10 +1,13 @@
 //! How a thread waits for bytes of other nodes. Apply tries until the node stops. All other threads try once.
 
-use crate::halt::{internal, stopped};
+use crate::{
+    halt::{internal, stopped},
+    tasks::lock,
+};
 use althing_protocol::{Backoff, Error, Kind, Result};
 use std::{
     pin::pin,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, Mutex, OnceLock},
     time::Duration,
 };
 use tokio::{
@@ -49,7 +52,7 @@ impl Waits {
 
     /// Why apply stands still, if it does.
     pub(crate) fn waits_for(&self) -> Option<String> {
-        self.awaited.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.awaited).clone()
     }
 
     pub(crate) fn refusal(&self) -> Option<&Error> {
@@ -57,7 +60,7 @@ impl Waits {
     }
 
     fn say(&self, words: Option<String>) {
-        let mut awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut awaited = lock(&self.awaited);
         if let Some(why) = words.as_ref().filter(|_| *awaited != words) {
             tracing::warn!(why, "apply stands still");
         }

@@ -1,7 +1,7 @@
 //! Lists the programs with their images and managers.
 
 use super::{Nothing, blocking, need_sys, on_sys};
-use crate::{Realm, api, halt::internal};
+use crate::{Realm, api, halt::internal, show::is_zero};
 use althing_machine::capsules::holdings;
 use althing_operations::{Context, Operation, with};
 use althing_protocol::{Error, Result, v1};
@@ -69,10 +69,6 @@ pub struct Program {
     /// Bytes of their content. A capsule that is held several times counts once. Absent if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub held_bytes: u64,
-}
-
-fn is_zero(number: &u64) -> bool {
-    *number == 0
 }
 
 /// A version of a program: a component and its manifest.

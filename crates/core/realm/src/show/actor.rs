@@ -1,10 +1,7 @@
 //! Args and outputs of `actor`, which are messages that hold JSON.
 
-use super::sys::decode;
-use althing_operations::{
-    actor::{ShownActor, ShownOut, ShownStep, json as json_of},
-    text::text_or_base64,
-};
+use super::sys::{decode, fields};
+use althing_operations::actor::{ShownActor, ShownOut, ShownStep, json as json_of};
 use althing_protocol::v1;
 use data_encoding::HEXLOWER;
 use serde::Serialize;
@@ -23,11 +20,8 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
         ),
         "stop" | "remove" => decode(bytes, |args: v1::ActorName| json!({"actor": args.actor})),
         "rollback" => decode(bytes, |args: v1::ActorRollback| {
-            let mut shown = json!({"actor": args.actor, "to": args.to});
-            if let Some(state) = args.state {
-                shown["state"] = json_of(&state).unwrap_or_default();
-            }
-            shown
+            let state = args.state.map(|state| json_of(&state).unwrap_or_default());
+            fields().with("actor", args.actor).with("to", args.to).maybe("state", state).done()
         }),
         "retry" => decode(
             bytes,
@@ -75,14 +69,9 @@ pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
 }
 
 fn topic(args: v1::ActorTopic) -> Value {
-    let mut shown = json!({"actor": args.actor, "program": args.program, "topic": args.topic});
-    if !args.prefix.is_empty() {
-        match text_or_base64(args.prefix) {
-            (Some(text), _) => shown["prefix"] = text.into(),
-            (None, base64) => shown["prefix_base64"] = base64.into(),
-        }
-    }
-    shown
+    let shown = fields().with("actor", args.actor).with("program", args.program);
+    let shown = shown.with("topic", args.topic);
+    if args.prefix.is_empty() { shown.done() } else { shown.bytes("prefix", args.prefix).done() }
 }
 
 fn reply(reply: v1::ActorReply) -> Value {

@@ -1,6 +1,8 @@
 //! An explanation as JSON shows it.
 
-use super::{ShownEvent, ShownInstruction, ShownOutcome, show_args, show_event, show_outcome};
+use super::{
+    ShownEvent, ShownInstruction, ShownOutcome, is_zero, show_event, show_instruction, show_outcome,
+};
 use crate::{LogEntry, halt::internal};
 use althing_machine::{DeliveryExplained, Explained, HostCall, InstructionExplained};
 use althing_operations::{
@@ -20,7 +22,7 @@ const SHOWN_BYTES_MAX: usize = 1_024;
 const CHANGES_MAX: usize = 10_000;
 
 /// What an entry did, run again.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownExplanation {
     /// The entry.
     pub index: u64,
@@ -180,30 +182,13 @@ pub struct LogShown {
     pub text: String,
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "what serde calls")]
-fn is_zero(count: &u64) -> bool {
-    *count == 0
-}
-
 /// Turns the replay of `item` into an explanation. The consensus engine's own entries give an empty one.
 pub(crate) fn show_explanation(
     item: &LogEntry,
     replayed_from: u64,
     explained: Option<Explained>,
 ) -> Result<ShownExplanation> {
-    let mut shown = ShownExplanation {
-        index: item.index,
-        replayed_from,
-        instructions: Vec::new(),
-        deliveries: Vec::new(),
-        events: Vec::new(),
-        refused: None,
-        writes_digest: None,
-        logs: Vec::new(),
-        agrees: None,
-        recorded: Vec::new(),
-        recorded_writes_digest: None,
-    };
+    let mut shown = ShownExplanation { index: item.index, replayed_from, ..Default::default() };
     let Some(explained) = explained else { return Ok(shown) };
     let result = explained.applied.result;
     shown.writes_digest = Some(HEXLOWER.encode(&result.writes));
@@ -243,9 +228,6 @@ fn failure(outcome: &v1::Outcome) -> Option<String> {
 }
 
 fn instruction(told: InstructionExplained) -> InstructionShown {
-    let outcome = Some(show_outcome(&told.instruction, told.outcome));
-    let (args, args_base64) = show_args(&told.instruction);
-    let v1::Instruction { program_id, method, .. } = told.instruction;
     let grants = told.grants.into_iter().map(|used| GrantShown {
         need: used.need.to_string(),
         subject: used.grant.subject,
@@ -258,7 +240,7 @@ fn instruction(told: InstructionExplained) -> InstructionShown {
         session: told.session,
         sequence: told.sequence,
         ran: told.ran,
-        instruction: ShownInstruction { program: program_id, method, args, args_base64, outcome },
+        instruction: show_instruction(&told.instruction, Some(told.outcome)),
         grants: grants.collect(),
         calls: told.calls.into_iter().map(call).collect(),
         calls_dropped: told.calls_dropped,

@@ -1,9 +1,9 @@
 //! Args and outputs of the methods of `sys` that are about members.
 
-use super::sys::decode;
+use super::sys::{decode, fields};
 use althing_protocol::v1;
 use data_encoding::HEXLOWER;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
@@ -44,16 +44,9 @@ pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
 
 fn set(args: v1::MemberSet) -> Value {
     let role = args.role.is_some().then(|| args.role().to_string());
-    let mut shown = Map::from_iter([("id".to_owned(), args.id.into())]);
-    for (name, value) in [
-        ("role", role.map(Value::from)),
-        ("priority", args.priority.map(Value::from)),
-        ("address", args.address.map(Value::from)),
-        ("given", args.given.map(|given| labels(given.labels))),
-    ] {
-        shown.extend(value.map(|value| (name.to_owned(), value)));
-    }
-    shown.into()
+    let given = args.given.map(|given| labels(given.labels));
+    let shown = fields().with("id", args.id).maybe("role", role).maybe("priority", args.priority);
+    shown.maybe("address", args.address).maybe("given", given).done()
 }
 
 fn member(member: v1::Member) -> Value {

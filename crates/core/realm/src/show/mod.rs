@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// An entry, for people and programs that read JSON.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownEntry {
     /// Its index.
     pub index: u64,
@@ -86,7 +86,7 @@ pub struct ShownInstruction {
 }
 
 /// What an instruction gave.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownOutcome {
     /// Index of the entry in which it ran: for a retry, the first one.
     pub index: u64,
@@ -164,20 +164,8 @@ pub(crate) fn summary_of(instruction: &v1::Instruction, outcome: Option<v1::Outc
 
 /// All of an entry but its summary, which is made of the rest.
 fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
-    let mut shown = ShownEntry {
-        index: item.index,
-        term: item.term,
-        kind: "engine".into(),
-        summary: String::new(),
-        timestamp_us: None,
-        author: None,
-        session: None,
-        sequence: None,
-        signature: None,
-        instructions: Vec::new(),
-        outcome: None,
-        checkpoint: None,
-    };
+    let (index, term) = (item.index, item.term);
+    let mut shown = ShownEntry { index, term, kind: "engine".into(), ..Default::default() };
     let Some(bytes) = &item.entry else { return Ok(shown) };
     let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
     shown.timestamp_us = Some(entry.timestamp_us);
@@ -189,7 +177,9 @@ fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
             shown.signature = Some(HEXLOWER.encode(&envelope.signature));
             shown.author = Some(batch.author.to_string());
             (shown.session, shown.sequence) = (Some(batch.session), Some(batch.sequence));
-            shown.instructions = show_instructions(item, batch.instructions)?;
+            let mut outcomes = outcomes(item)?;
+            let show = |instruction| show_instruction(instruction, outcomes.next());
+            shown.instructions = batch.instructions.iter().map(show).collect();
         }
         Some(v1::entry::Kind::Checkpoint(checkpoint)) => {
             shown.kind = "checkpoint".into();
@@ -220,14 +210,6 @@ fn merged(mut whole: v1::Outcome, part: v1::Outcome) -> v1::Outcome {
     whole
 }
 
-fn show_instructions(
-    item: &LogEntry,
-    instructions: Vec<v1::Instruction>,
-) -> Result<Vec<ShownInstruction>> {
-    let mut outcomes = outcomes(item)?;
-    Ok(instructions.iter().map(|one| show_instruction(one, outcomes.next())).collect())
-}
-
 fn show_instruction(
     instruction: &v1::Instruction,
     outcome: Option<v1::Outcome>,
@@ -245,17 +227,9 @@ pub(crate) fn outcomes(item: &LogEntry) -> Result<impl Iterator<Item = v1::Outco
 
 /// The outcome of `instruction` as JSON shows it.
 pub fn show_outcome(instruction: &v1::Instruction, outcome: v1::Outcome) -> ShownOutcome {
-    let mut shown = ShownOutcome {
-        index: outcome.index,
-        ok: true,
-        kind: None,
-        message: None,
-        retry_after_ms: None,
-        output: None,
-        output_base64: None,
-        events: outcome.events.into_iter().map(show_event).collect(),
-        fuel: outcome.fuel,
-    };
+    let (index, fuel) = (outcome.index, outcome.fuel);
+    let events = outcome.events.into_iter().map(show_event).collect();
+    let mut shown = ShownOutcome { index, ok: true, events, fuel, ..Default::default() };
     match outcome.result {
         Some(v1::outcome::Result::Failure(failure)) => {
             let error = Error::from(&failure);
@@ -313,6 +287,10 @@ fn json_or_base64(bytes: &[u8]) -> (Option<Value>, Option<String>) {
         Ok(json) => (Some(json), None),
         Err(_) => (None, Some(text::encode_base64(bytes))),
     }
+}
+
+pub(crate) fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 #[cfg(test)]

@@ -30,11 +30,8 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
             |activate: v1::Activate| json!({"program": activate.program, "image": HEXLOWER.encode(&activate.image)}),
         ),
         "rollback" => decode(bytes, |rollback: v1::Rollback| {
-            let shown = fields().with("program", rollback.program);
-            match rollback.image {
-                Some(image) => shown.with("image", HEXLOWER.encode(&image)).done(),
-                None => shown.done(),
-            }
+            let image = rollback.image.map(|image| HEXLOWER.encode(&image));
+            fields().with("program", rollback.program).maybe("image", image).done()
         }),
         "disable" | "enable" | "remove" => {
             decode(bytes, |name: v1::ProgramName| json!({"program": name.program}))
@@ -80,26 +77,35 @@ pub(super) fn decode<M: Message + Default>(
     M::decode(bytes).ok().map(show)
 }
 
-struct Fields(Map<String, Value>);
+/// A JSON object under construction.
+pub(super) struct Fields(Map<String, Value>);
 
-fn fields() -> Fields {
+pub(super) fn fields() -> Fields {
     Fields(Map::new())
 }
 
 impl Fields {
-    fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
+    pub(super) fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
         self.0.insert(name.to_owned(), value.into());
         self
     }
 
-    fn bytes(self, name: &str, bytes: Vec<u8>) -> Self {
+    /// Leaves the field out if there is no value.
+    pub(super) fn maybe(self, name: &str, value: Option<impl Into<Value>>) -> Self {
+        match value {
+            Some(value) => self.with(name, value),
+            None => self,
+        }
+    }
+
+    pub(super) fn bytes(self, name: &str, bytes: Vec<u8>) -> Self {
         match text_or_base64(bytes) {
             (Some(text), _) => self.with(name, text),
             (None, base64) => self.with(&format!("{name}_base64"), base64),
         }
     }
 
-    fn done(self) -> Value {
+    pub(super) fn done(self) -> Value {
         self.0.into()
     }
 }
@@ -183,17 +189,14 @@ fn deleted(deleted: v1::Deleted) -> Value {
 }
 
 fn grant(grant: v1::Grant) -> Value {
-    let shown = fields()
+    fields()
         .with("subject", grant.subject)
         .with("program", grant.program)
         .with("method", grant.method)
         .bytes("prefix", grant.prefix)
-        .with("exclusive", grant.exclusive);
-    if grant.expires_us == 0 {
-        shown.done()
-    } else {
-        shown.with("expires_us", grant.expires_us).done()
-    }
+        .with("exclusive", grant.exclusive)
+        .maybe("expires_us", (grant.expires_us > 0).then_some(grant.expires_us))
+        .done()
 }
 
 fn stage(stage: v1::Stage) -> Value {
@@ -209,43 +212,32 @@ fn stage(stage: v1::Stage) -> Value {
 }
 
 fn program_rules(rules: v1::ProgramRules) -> Value {
-    let mut shown = fields().with("program", rules.program);
-    if let Some(owner) = rules.owner {
-        shown = shown.with("owner", HEXLOWER.encode(&owner));
-    }
-    if let Some(role) = rules.role {
-        shown = shown.with("role", role);
-    }
-    if let Some(publishers) = rules.publishers {
-        shown = shown.with("publishers", hex_list(&publishers.keys));
-    }
-    shown.done()
+    fields()
+        .with("program", rules.program)
+        .maybe("owner", rules.owner.map(|owner| HEXLOWER.encode(&owner)))
+        .maybe("role", rules.role)
+        .maybe("publishers", rules.publishers.map(hex_keys))
+        .done()
 }
 
 /// The fields of a program that its managers change. Images show only as hashes: `stage` shows the manifest.
 fn program(info: v1::ProgramInfo) -> Value {
-    let image = |info: &v1::ImageInfo| HEXLOWER.encode(&info.image);
-    let mut shown = fields().with("program", info.program);
-    for (name, at) in [("active", &info.active), ("staged", &info.staged)] {
-        if let Some(at) = at {
-            shown = shown.with(name, image(at));
-        }
-    }
-    if !info.versions.is_empty() {
-        shown = shown.with("versions", info.versions.iter().map(image).collect::<Vec<_>>());
-    }
-    shown = shown.with("owner", HEXLOWER.encode(&info.owner));
-    if !info.role.is_empty() {
-        shown = shown.with("role", info.role);
-    }
-    if let Some(publishers) = info.publishers {
-        shown = shown.with("publishers", hex_list(&publishers.keys));
-    }
-    shown.with("disabled", info.disabled.is_some()).done()
+    let image = |info: v1::ImageInfo| HEXLOWER.encode(&info.image);
+    let versions: Vec<_> = info.versions.into_iter().map(image).collect();
+    fields()
+        .with("program", info.program)
+        .maybe("active", info.active.map(image))
+        .maybe("staged", info.staged.map(image))
+        .maybe("versions", Some(versions).filter(|versions| !versions.is_empty()))
+        .with("owner", HEXLOWER.encode(&info.owner))
+        .maybe("role", Some(info.role).filter(|role| !role.is_empty()))
+        .maybe("publishers", info.publishers.map(hex_keys))
+        .with("disabled", info.disabled.is_some())
+        .done()
 }
 
-fn hex_list(keys: &[Vec<u8>]) -> Vec<String> {
-    keys.iter().map(|key| HEXLOWER.encode(key)).collect()
+fn hex_keys(publishers: v1::Publishers) -> Vec<String> {
+    publishers.keys.iter().map(|key| HEXLOWER.encode(key)).collect()
 }
 
 #[cfg(test)]

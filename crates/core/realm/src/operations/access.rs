@@ -1,6 +1,6 @@
 //! The rights at one path, and the rights of one key. Both come from the check that a request passes.
 
-use super::{admin::Grant, blocking, need_sys, on_sys};
+use super::{admin::Grant, blocking, need_sys, sys_query};
 use crate::{GrantTable, Realm, access::is_shown, api};
 use althing_machine::Subject;
 use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
@@ -29,11 +29,10 @@ const ZFS: &str = "zfs";
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        sys_query(
             api::ACCESS_PATH,
             "Lists the keys and programs that can read or change a path, each with its grant.",
-            on_sys("grants"),
-            |_: &PathInput| need_sys("grants"),
+            "grants",
             with(realm, of_path),
         )
         .example(json!({"path": "/photos"})),

@@ -1,7 +1,8 @@
 //! Operations for grants, roles, sessions, status, genesis and snapshots.
 
-use super::{Nothing, blocking, need_sys, on_sys};
-use crate::{Realm, RestoredSnapshot, Status, api, halt::internal};
+use super::{Nothing, blocking, need_sys, on_sys, reading, sys_query};
+use crate::{Realm, RestoredSnapshot, Status, View, api, halt::internal};
+use althing_machine::Machine;
 use althing_operations::{Context, Operation, session, text, with};
 use althing_protocol::{Result, limits};
 use schemars::JsonSchema;
@@ -11,40 +12,35 @@ use std::{path::PathBuf, sync::Arc};
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        sys_query(
             api::GRANT_LIST,
             "Lists all grants.",
-            on_sys("grants"),
-            |_: &Nothing| need_sys("grants"),
-            with(realm, grants),
+            "grants",
+            reading(realm, grants),
         ),
-        Operation::query(
+        sys_query(
             api::ROLE_LIST,
             "Lists all roles and the keys that hold them.",
-            on_sys("grants"),
-            |_: &Nothing| need_sys("grants"),
-            with(realm, roles),
+            "grants",
+            reading(realm, roles),
         ),
-        Operation::query(
+        sys_query(
             session::LIST,
             "Lists the open sessions of an author, and the sequence number that opens the next one.",
-            on_sys("sessions"),
-            |_: &session::ListInput| need_sys("sessions"),
+            "sessions",
             with(realm, sessions),
         )
         .example(json!({})),
-        Operation::query(
+        sys_query(
             api::REALM_STATUS,
             "Shows the state of the realm on this node.",
-            on_sys("status"),
-            |_: &Nothing| need_sys("status"),
+            "status",
             with(realm, status),
         ),
-        Operation::query(
+        sys_query(
             "query:genesis.show.v1",
             "Shows the genesis of the realm. The hash chains of the log begin with its hash.",
-            on_sys("status"),
-            |_: &Nothing| need_sys("status"),
+            "status",
             with(realm, genesis),
         ),
         Operation::local_action(
@@ -105,14 +101,10 @@ impl Grant {
     }
 }
 
-async fn grants(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Grants> {
-    let view = realm.view(context.read).await?;
-    blocking(move || {
-        let grants = realm.core.machine.grant_list(&view).map_err(internal)?;
-        let grants = grants.into_iter().map(|(id, grant)| Grant::new(id, grant));
-        Ok(Grants { grants: grants.collect() })
-    })
-    .await
+fn grants(machine: &Machine, view: &View, _: Nothing) -> Result<Grants> {
+    let grants = machine.grant_list(view).map_err(internal)?;
+    let grants = grants.into_iter().map(|(id, grant)| Grant::new(id, grant));
+    Ok(Grants { grants: grants.collect() })
 }
 
 /// The roles of all keys.
@@ -131,14 +123,10 @@ pub struct Member {
     pub key: String,
 }
 
-async fn roles(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Roles> {
-    let view = realm.view(context.read).await?;
-    blocking(move || {
-        let members = realm.core.machine.role_list(&view).map_err(internal)?;
-        let members = members.into_iter().map(|(role, key)| Member { role, key: key.to_string() });
-        Ok(Roles { members: members.collect() })
-    })
-    .await
+fn roles(machine: &Machine, view: &View, _: Nothing) -> Result<Roles> {
+    let members = machine.role_list(view).map_err(internal)?;
+    let members = members.into_iter().map(|(role, key)| Member { role, key: key.to_string() });
+    Ok(Roles { members: members.collect() })
 }
 
 async fn sessions(

@@ -1,6 +1,6 @@
 //! The audit: which key did what, when, under which grant.
 
-use super::{admin::Grant, need_sys, on_sys, page_limit};
+use super::{admin::Grant, need_sys, page_limit, sys_query};
 use crate::{Realm, api, audit::Search};
 use althing_operations::{Context, Operation, text, with};
 use althing_protocol::{Error, Result};
@@ -14,11 +14,10 @@ const PAGE_RECORDS_MAX: usize = 1_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        sys_query(
             api::AUDIT_LIST,
             "Lists the instructions of the log, each with its author, its time and the grants that allowed it.",
-            on_sys("log_read"),
-            |_: &AuditInput| need_sys("log_read"),
+            "log_read",
             with(realm, list),
         )
         .example(json!({"path": "/notes", "backwards": true, "limit": 10})),

@@ -1,6 +1,6 @@
 //! Uploading content-addressed files to this node, in verified chunks.
 
-use super::{blocking, need_sys, on_sys};
+use super::{blocking, need_sys, on_sys, sys_query};
 use crate::Realm;
 use althing_blobs::{BlobError, Blobs, Chunk};
 use althing_operations::{Context, Operation, blob, text, with};
@@ -19,11 +19,10 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             with(realm, put),
         )
         .example(json!({"hash": hash, "size": 2, "offset": 0, "chunk_base64": "aGk=", "chunk_hash": hash})),
-        Operation::query(
+        sys_query(
             blob::STAT,
             "Shows how much of a blob this node has.",
-            on_sys("blob_stat"),
-            |_: &blob::StatInput| need_sys("blob_stat"),
+            "blob_stat",
             with(realm, stat),
         )
         .example(json!({"hash": "00".repeat(32)})),

@@ -1,9 +1,9 @@
 //! Lists the programs with their images and managers.
 
-use super::{Nothing, blocking, need_sys, on_sys};
+use super::{Nothing, reading, sys_query};
 use crate::{Realm, api, halt::internal, show::is_zero};
-use althing_machine::capsules::holdings;
-use althing_operations::{Context, Operation, with};
+use althing_machine::{Machine, capsules::holdings};
+use althing_operations::Operation;
 use althing_protocol::{Error, Result, v1};
 use althing_state::View;
 use data_encoding::HEXLOWER;
@@ -14,19 +14,17 @@ use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        sys_query(
             api::PROGRAM_LIST,
             "Lists the programs of the realm and their images.",
-            on_sys("programs"),
-            |_: &Nothing| need_sys("programs"),
-            with(realm, list),
+            "programs",
+            reading(realm, list),
         ),
-        Operation::query(
+        sys_query(
             api::PROGRAM_SHOW,
             "Shows a program: its images, its owner and, on request, the number of its keys.",
-            on_sys("programs"),
-            |_: &ShowInput| need_sys("programs"),
-            with(realm, show),
+            "programs",
+            reading(realm, show),
         )
         .example(json!({"program": "counter"})),
     ]
@@ -144,14 +142,10 @@ fn program(view: &View, info: v1::ProgramInfo) -> Result<Program> {
     })
 }
 
-async fn list(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Programs> {
-    let view = realm.view(context.read).await?;
-    blocking(move || {
-        let programs = realm.core.machine.programs(&view).map_err(internal)?;
-        let programs = programs.into_iter().map(|info| program(&view, info));
-        Ok(Programs { programs: programs.collect::<Result<_>>()? })
-    })
-    .await
+fn list(machine: &Machine, view: &View, _: Nothing) -> Result<Programs> {
+    let programs = machine.programs(view).map_err(internal)?;
+    let programs = programs.into_iter().map(|info| program(view, info));
+    Ok(Programs { programs: programs.collect::<Result<_>>()? })
 }
 
 /// Names a program.
@@ -186,15 +180,10 @@ pub(super) fn unknown(program: &str) -> Error {
     ))
 }
 
-async fn show(realm: Arc<Realm>, context: Context, input: ShowInput) -> Result<Shown> {
-    let view = realm.view(context.read).await?;
-    blocking(move || {
-        let machine = &realm.core.machine;
-        let info = machine.program(&view, &input.program).map_err(internal)?;
-        let info = info.ok_or_else(|| unknown(&input.program))?;
-        let counted = input.count_keys.then(|| machine.program_keys(&view, &info.program));
-        let (keys, keys_more) = counted.transpose().map_err(internal)?.unzip();
-        Ok(Shown { program: program(&view, info)?, keys, keys_more })
-    })
-    .await
+fn show(machine: &Machine, view: &View, input: ShowInput) -> Result<Shown> {
+    let info = machine.program(view, &input.program).map_err(internal)?;
+    let info = info.ok_or_else(|| unknown(&input.program))?;
+    let counted = input.count_keys.then(|| machine.program_keys(view, &info.program));
+    let (keys, keys_more) = counted.transpose().map_err(internal)?.unzip();
+    Ok(Shown { program: program(view, info)?, keys, keys_more })
 }

@@ -1,6 +1,6 @@
 //! Prepares images on this node before they are staged, and reports the progress.
 
-use super::{blocking, need_sys, on_sys};
+use super::{blocking, need_sys, on_sys, sys_query};
 use crate::{Realm, api, images::ImageStatus};
 use althing_operations::{Context, Operation, text, with};
 use althing_protocol::{Hash, Result};
@@ -20,11 +20,10 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             with(realm, prepare),
         )
         .example(example.clone()),
-        Operation::query(
+        sys_query(
             api::IMAGE_STATUS,
             "Shows the state of an image on this node: absent, present, compiling, ready or refused.",
-            on_sys("programs"),
-            |_: &ImageInput| need_sys("programs"),
+            "programs",
             with(realm, status),
         )
         .example(example),

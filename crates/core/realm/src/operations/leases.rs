@@ -1,6 +1,6 @@
 //! Reading leases.
 
-use super::{blocking, need_sys, on_sys, page_limit};
+use super::{blocking, on_sys, page_limit, sys_query};
 use crate::{Realm, api, halt::internal};
 use althing_operations::{Context, Operation, sys::ShownLease, with};
 use althing_protocol::{Result, leases};
@@ -21,11 +21,10 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             with(realm, get),
         )
         .example(json!({"name": "backup"})),
-        Operation::query(
+        sys_query(
             api::LEASES_LIST,
             "Lists leases in the order of their names, a page at a time.",
-            on_sys(leases::READ),
-            |_: &ListInput| need_sys(leases::READ),
+            leases::READ,
             with(realm, list),
         )
         .example(json!({"limit": 10})),

@@ -1,6 +1,6 @@
 //! Operations that list, verify and explain the entries of the log.
 
-use super::{Nothing, need_sys, on_sys, page_limit};
+use super::{Nothing, page_limit, sys_query};
 use crate::{
     LogEntry, Realm, ShownEntry, ShownExplanation, Verified, api, show::is_upkeep, show_entry,
 };
@@ -20,26 +20,23 @@ const LOOKED_MAX: u64 = 10_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        sys_query(
             api::LOG_LIST,
             "Lists entries of the log with their outcomes.",
-            on_sys("log_read"),
-            |_: &ListInput| need_sys("log_read"),
+            "log_read",
             with(realm, list),
         )
         .example(json!({"from": 1, "limit": 10})),
-        Operation::query(
+        sys_query(
             api::LOG_VERIFY,
             "Recomputes the chains of the log, its signatures and the state hash, and compares.",
-            on_sys("log_read"),
-            |_: &Nothing| need_sys("log_read"),
+            "log_read",
             with(realm, verify),
         ),
-        Operation::query(
+        sys_query(
             api::LOG_EXPLAIN,
             "Runs an entry again on a copy of the state, and says what it did step by step.",
-            on_sys("log_explain"),
-            |_: &ExplainInput| need_sys("log_explain"),
+            "log_explain",
             with(realm, explain),
         )
         .example(json!({"index": 42})),

@@ -1,6 +1,6 @@
 //! Lists the members, their liveness and the invitations, and transfers the leadership.
 
-use super::{blocking, need_sys, on_sys};
+use super::{blocking, need_sys, on_sys, sys_query};
 use crate::{
     Freshness, Realm, View, api,
     cluster::{InLog, Live, LiveMember, SILENT_MS_MAX},
@@ -16,11 +16,10 @@ use std::{collections::BTreeMap, sync::Arc};
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        sys_query(
             api::MEMBER_LIST,
             "Lists the members of the realm, how they are, and the invitations that are open.",
-            on_sys("members"),
-            |_: &ListInput| need_sys("members"),
+            "members",
             with(realm, list),
         )
         .example(json!({})),

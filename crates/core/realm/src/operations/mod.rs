@@ -22,9 +22,13 @@ pub(crate) use blobs::receive as receive_blob;
 pub use jobs::JobTroubles;
 pub use members::{InviteShown, MemberList, MemberNow, MemberShown};
 
-use crate::{Realm, blocking};
-use althing_operations::{GrantNeeded, Need, Nothing, Operation};
+use crate::{Realm, View, blocking};
+use althing_machine::Machine;
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Op, Operation, with};
 use althing_protocol::{Error, Result, SYS};
+use futures::future::BoxFuture;
+use schemars::JsonSchema;
+use serde::{Serialize, de::DeserializeOwned};
 use std::sync::Arc;
 
 impl Realm {
@@ -64,4 +68,29 @@ fn page_limit(wanted: Option<u64>, max: usize) -> Result<usize> {
         Some(0) => Err(Error::invalid("limit 0: wants at least 1")),
         Some(limit) => Ok(usize::try_from(limit).unwrap_or(max).min(max)),
     }
+}
+
+/// Gives `read` a view as fresh as the caller wants it, off the reactor.
+fn reading<I: Send + 'static, O: Send + 'static>(
+    realm: &Arc<Realm>,
+    read: fn(&Machine, &View, I) -> Result<O>,
+) -> impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + use<I, O> {
+    with(realm, move |realm, context: Context, input: I| async move {
+        let view = realm.view(context.read).await?;
+        blocking(move || read(&realm.core.machine, &view, input)).await
+    })
+}
+
+/// A query that needs the grant for `method` of `sys`, whatever its input is.
+fn sys_query<I, O>(
+    op: impl Into<Op<I, O>>,
+    summary: &str,
+    method: &'static str,
+    run: impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + Send + Sync + 'static,
+) -> Operation
+where
+    I: DeserializeOwned + JsonSchema + Send + 'static,
+    O: Serialize + JsonSchema + 'static,
+{
+    Operation::query(op, summary, on_sys(method), move |_: &I| need_sys(method), run)
 }

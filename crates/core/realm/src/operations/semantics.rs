@@ -1,6 +1,6 @@
 //! The number of the semantics in force, and whether the members could follow a switch.
 
-use super::{Nothing, blocking, members::view, need_sys, on_sys};
+use super::{Nothing, blocking, members::view, sys_query};
 use crate::{
     Realm, api,
     cluster::{MemberSemantics, left_behind, old_leader},
@@ -15,19 +15,17 @@ use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        sys_query(
             api::SEMANTICS_SHOW,
             "Shows the number of the semantics in force, and the highest number that each member runs.",
-            on_sys("status"),
-            |_: &Nothing| need_sys("status"),
+            "status",
             with(realm, show),
         )
         .example(json!({})),
-        Operation::query(
+        sys_query(
             api::SEMANTICS_CHECK,
             "Checks whether the members can follow a switch of the semantics; changes nothing.",
-            on_sys("status"),
-            |_: &SwitchInput| need_sys("status"),
+            "status",
             with(realm, check),
         )
         .example(json!({"to": 2})),

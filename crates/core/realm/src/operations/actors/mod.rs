@@ -7,7 +7,7 @@ pub(crate) mod waiting;
 
 pub(super) use programs::description;
 
-use super::{blocking, page_limit};
+use super::{blocking, page_limit, reading};
 use crate::{
     Realm,
     access::ReadCheck,
@@ -36,17 +36,6 @@ fn on_actor(method: &str) -> GrantNeeded {
 fn need(method: &str, actor: &str) -> Result<Need> {
     ActorId::new(actor)?;
     Ok(Need::new(ACTOR, method).at(actor))
-}
-
-/// Gives `read` a view as fresh as the caller wants it, off the reactor.
-fn reading<I: Send + 'static, O: Send + 'static>(
-    realm: &Arc<Realm>,
-    read: fn(&Machine, &View, I) -> Result<O>,
-) -> impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + use<I, O> {
-    with(realm, move |realm, context: Context, input: I| async move {
-        let view = realm.view(context.read).await?;
-        blocking(move || read(&realm.core.machine, &view, input)).await
-    })
 }
 
 /// As [`reading`], for a list whose items each take `method` at their actor.

@@ -2,7 +2,7 @@
 //! `query:actor.logs.v1`.
 
 use super::{
-    super::{catalog, need_sys, on_sys},
+    super::{catalog, sys_query},
     PAGE_MAX, blocking, internal, need, on_actor, outcome, page_limit, reading,
 };
 use crate::{Realm, api, operations::programs::Lines};
@@ -21,11 +21,10 @@ use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-    Operation::query(
+    sys_query(
         api::ACTOR_UPGRADE,
         "Shows how many actors a program has, and how far their upgrade is.",
-        on_sys("programs"),
-        |_: &ProgramInput| need_sys("programs"),
+        "programs",
         reading(realm, upgrade),
     )
     .example(json!({"program": "ledger"})),

@@ -22,7 +22,7 @@ mod tests;
 
 pub use overview::JobTroubles;
 
-use super::{blocking, need_sys, on_sys};
+use super::{blocking, need_sys, sys_query};
 use crate::{Realm, api, halt::internal};
 use althing_machine::{Fault, GrantTable, jobs::JobTables};
 use althing_operations::{Context, Freshness, Need, Op, Operation, jobs::IdInput, with};
@@ -55,11 +55,10 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         query(realm, api::JOBS_GROUP, "Counts the jobs of a group by state.", overview::group)
             .example(json!({"name": "holiday"})),
         query(realm, api::JOBS_SCHEDULES, "Lists the schedules of jobs.", overview::schedules),
-        Operation::query(
+        sys_query(
             api::JOBS_CHECKPOINT,
             "Gives a worker the bytes that the next attempt of a job begins with.",
-            on_sys(jobs::CLAIM),
-            |_: &IdInput| need_sys(jobs::CLAIM),
+            jobs::CLAIM,
             with(realm, |realm, context: Context, IdInput { id }| async move {
                 let may_read =
                     context.authority.allow(&context.caller, &Need::new(SYS, jobs::READ));
@@ -83,11 +82,10 @@ where
     I: DeserializeOwned + JsonSchema + Send + 'static,
     O: Serialize + JsonSchema + Send + 'static,
 {
-    Operation::query(
+    sys_query(
         op,
         summary,
-        on_sys(jobs::READ),
-        |_: &I| need_sys(jobs::READ),
+        jobs::READ,
         with(realm, move |realm, context: Context, input| async move {
             realm.queue(context.read).await?.read(move |queue| answer(queue, input)).await
         }),

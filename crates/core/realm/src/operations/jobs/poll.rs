@@ -3,8 +3,9 @@
 //! The answer is only a hint. The claim decides, and the fence stops a late result.
 
 use super::{
-    Queue, need_sys, on_sys,
+    Queue, need_sys,
     pulse::{Beat, Pulse, WorkerId},
+    sys_query,
 };
 use crate::Realm;
 use althing_machine::Fault;
@@ -26,11 +27,10 @@ const RECHECK: Duration = Duration::from_millis(500);
 
 pub(super) fn operation(realm: &Arc<Realm>) -> Operation {
     let polls = Arc::new(Polls { realm: Arc::clone(realm), pulse: Mutex::default() });
-    Operation::query(
+    sys_query(
         POLL,
         "Waits until a worker's claim would get a job, or until an attempt of the worker is over.",
-        on_sys(jobs::CLAIM),
-        |_: &PollInput| need_sys(jobs::CLAIM),
+        jobs::CLAIM,
         with(&polls, poll),
     )
     .example(json!({"worker": "desktop", "jobs_max": 4}))

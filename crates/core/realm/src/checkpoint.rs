@@ -159,7 +159,7 @@ pub(crate) fn vouched(
     Ok((values, signers))
 }
 
-fn quorum(voters: &BTreeSet<PublicKey>) -> usize {
+pub(crate) fn quorum<T>(voters: &BTreeSet<T>) -> usize {
     voters.len() / 2 + 1
 }
 

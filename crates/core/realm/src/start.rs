@@ -92,14 +92,11 @@ impl Parts {
             ..LogConfig::new(dir.join("log"), cluster.me)
         };
         let (intake, arrivals, proposals) = Intake::new(&options);
-        let (applied_index, last_us, membership) = {
-            let applied = store.view().applied().clone();
-            (applied.index, applied.timestamp_us, applied.membership)
-        };
+        let applied = view.applied();
         // Entries from other leaders may lie in the log with unchecked signatures.
-        let checked_to = match cluster.votes_alone(&membership)? {
+        let checked_to = match cluster.votes_alone(&applied.membership)? {
             true => u64::MAX,
-            false => applied_index,
+            false => applied.index,
         };
         let core = Core {
             genesis,
@@ -112,8 +109,8 @@ impl Parts {
             stop: Stop::default(),
             flusher: FlusherHandle::default(),
             disk: Disk::new(options.dir.clone(), options.disk_low_water_bytes),
-            clock: LogClock::new(last_us),
-            progress: ApplyProgress::new(applied_index),
+            clock: LogClock::new(applied.timestamp_us),
+            progress: ApplyProgress::new(applied.index),
             cluster,
             intake,
             store,

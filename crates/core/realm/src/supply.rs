@@ -65,12 +65,7 @@ pub struct Fellows {
 impl Fellows {
     /// The numbers of the other members.
     pub fn others(&self) -> Vec<u64> {
-        self.links
-            .directory()
-            .current()
-            .map(|member| member.id)
-            .filter(|id| *id != self.me)
-            .collect()
+        self.links.others(self.me)
     }
 
     /// Opens a pipe to the [`Supply`] of another member.

@@ -10,7 +10,7 @@ use crate::{
     start::Parts,
 };
 use althing_log::{Committed, Replica};
-use althing_protocol::{Hash, SecretKey, sys, v1};
+use althing_protocol::{Hash, JoinToken, SecretKey, sys, v1};
 use std::{
     fs,
     path::Path,
@@ -50,6 +50,14 @@ pub(crate) async fn run(realm: &Realm, instruction: v1::Instruction) {
     for outcome in outcomes {
         assert!(matches!(outcome.result, Some(v1::outcome::Result::Output(_))), "{outcome:?}");
     }
+}
+
+/// Invites the holder of `secret`, and gives a token without contacts.
+pub(crate) async fn invite(realm: &Realm, secret: SecretKey, role: v1::MemberRole) -> JoinToken {
+    let invite = secret.public().0.to_vec();
+    let invite = v1::MemberInvite { invite, role: role.into(), expires_us: u64::MAX };
+    run(realm, sys::member_invite(&invite)).await;
+    JoinToken { realm: realm.id(), secret, contacts: Vec::new() }
 }
 
 /// Waits until the applied entries are on disk, and gives the last one.

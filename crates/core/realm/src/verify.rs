@@ -63,9 +63,7 @@ impl Realm {
     /// `internal`, naming the first entry that does not agree.
     pub async fn verify(&self, progress: impl Fn(u64, u64) + Send) -> Result<Verified> {
         let (from, chains, mut next) = self.verify_start().await?;
-        let view = self.core.store.view();
-        let target = view.applied().clone();
-        drop(view);
+        let target = self.core.store.view().applied().clone();
         let mut walk = Walk::new(self.core.id, (from, chains, next), &target);
         while next <= target.index {
             let limit = PAGE_ENTRIES.min(target.index + 1 - next);

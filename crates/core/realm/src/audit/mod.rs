@@ -13,7 +13,7 @@ use crate::{
     halt::internal,
     operations::audit::{AuditPage, AuditRecord},
     realm::Core,
-    show::{is_of_machines, outcomes, summary_of},
+    show::{failure, is_of_machines, outcomes, summary_of},
 };
 use althing_machine::Granted;
 use althing_protocol::{Batch, PublicKey, Result, SEMANTICS, decode, is_prefix, v1};
@@ -199,7 +199,7 @@ fn records_of(core: &Core, search: &Search, item: &LogEntry) -> Result<Vec<Audit
             position,
             timestamp_us,
             key: batch.author.to_string(),
-            failure: outcome.as_ref().and_then(failure_of),
+            failure: outcome.as_ref().and_then(failure).map(|failure| failure.message.clone()),
             summary: summary_of(&instruction, outcome),
             program: instruction.program_id,
             method: instruction.method,
@@ -232,13 +232,6 @@ fn paths_of(core: &Core, instruction: &v1::Instruction) -> Vec<Vec<u8>> {
 
 fn grants_at(granted: &[Granted], position: u32) -> Vec<u64> {
     granted.iter().filter(|one| one.position == position).map(|one| one.grant).collect()
-}
-
-fn failure_of(outcome: &v1::Outcome) -> Option<String> {
-    match &outcome.result {
-        Some(v1::outcome::Result::Failure(failure)) => Some(failure.message.clone()),
-        _ => None,
-    }
 }
 
 fn text_bytes(record: &AuditRecord) -> usize {

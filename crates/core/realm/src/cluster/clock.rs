@@ -2,6 +2,7 @@
 //! clock must not lead.
 
 use super::{Cluster, health::hear};
+use crate::checkpoint::quorum;
 use althing_protocol::{Error, Result};
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::{
@@ -23,10 +24,6 @@ pub(super) fn judge(cluster: &Cluster, voters: &BTreeSet<u64>) -> Option<String>
     let offsets = fresh.iter().filter(|(id, _)| voters.contains(id));
     let offsets: Vec<i64> = offsets.map(|(_, heard)| heard.offset_us).collect();
     off_by(offsets, quorum(voters)).map(words)
-}
-
-fn quorum(voters: &BTreeSet<u64>) -> usize {
-    voters.len() / 2 + 1
 }
 
 fn words(off_us: i64) -> String {
@@ -114,12 +111,12 @@ mod tests {
         cluster::{health::Health, kind},
         door::now_us,
         testing::{
-            key, run,
+            invite, key,
             three::{end, found, until},
         },
     };
     use althing_peers::{Handler, Kind, PeerRole, Peers, PeersConfig, Pipe};
-    use althing_protocol::{JoinToken, PublicKey, RealmId, sys, v1};
+    use althing_protocol::{PublicKey, RealmId, sys, v1};
     use bytes::Bytes;
     use futures::{FutureExt, future::BoxFuture};
     use prost::Message;
@@ -225,14 +222,7 @@ mod tests {
         let config = PeersConfig { listen: Some("127.0.0.1:0".parse().unwrap()) };
         let other = Other(offset_s, Instant::now() + 2 * ASK_PAUSE);
         let peers = Peers::start(config, &key(n), Arc::new(other)).await.unwrap();
-        let secret = key(200 + n);
-        let invite = v1::MemberInvite {
-            invite: secret.public().0.to_vec(),
-            role: v1::MemberRole::Voter.into(),
-            expires_us: u64::MAX,
-        };
-        run(realm, sys::member_invite(&invite)).await;
-        let token = JoinToken { realm: realm.id(), secret, contacts: Vec::new() };
+        let token = invite(realm, key(200 + n), v1::MemberRole::Voter).await;
         let address = peers.local_addr().unwrap().to_string();
         let join = sys::member_join(&token.join(&key(n).public(), &address, Vec::new()));
         realm.submit_as(&key(101), vec![join]).await.unwrap();

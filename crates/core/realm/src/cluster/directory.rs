@@ -119,6 +119,13 @@ impl MemberDirectory {
     }
 }
 
+/// The way to `member`, if it has an address.
+pub(crate) fn peer(member: &v1::Member) -> Option<Peer> {
+    let key = PublicKey::try_from(member.key.as_slice()).ok()?;
+    let address = member.address.clone();
+    (!address.is_empty()).then_some(Peer { key, address })
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]

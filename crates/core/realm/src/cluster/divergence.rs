@@ -1,7 +1,7 @@
 //! Compares chains between nodes. A diverged node finds the first entry that differs, and the receiver of a snapshot
 //! has the other voters confirm the snapshot's chains.
 
-use super::{Cluster, kind};
+use super::{Cluster, kind, list};
 use crate::{
     Realm, blocking,
     divergence::Divergence,
@@ -86,7 +86,6 @@ pub(crate) fn judge(
     if differ.len() < agree.len() {
         return Ok(());
     }
-    let list = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
     Err(Error::conflict(format!(
         "snapshot of entry {}: the chains of member {} differ from the chains of member {}, so some \
          of them have diverged; the next checkpoint shows which",

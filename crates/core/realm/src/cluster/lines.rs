@@ -4,10 +4,10 @@
 //! module lets both sides say so. A recovered node refuses its former members with the reason. It also knocks at
 //! their addresses, because two survivors that have removed each other would never meet.
 
-use super::{health::Health, kind, service::UNKNOWN};
+use super::{health::Health, kind, peer, service::UNKNOWN};
 use crate::{Realm, door::now_us, realm::Core, tasks::lock};
 use althing_machine::Recovery;
-use althing_peers::{Peer, Peers};
+use althing_peers::Peers;
 use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey, decode, v1};
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
@@ -182,9 +182,7 @@ pub(crate) async fn knock(
 }
 
 async fn ask(peers: &Peers, realm: &RealmId, node: &v1::Member) -> Answer {
-    let key = PublicKey::try_from(node.key.as_slice()).ok();
-    let Some(key) = key.filter(|_| !node.address.is_empty()) else { return Answer::Silence };
-    let peer = Peer { key, address: node.address.clone() };
+    let Some(peer) = peer(node) else { return Answer::Silence };
     let asked = Box::pin(peers.call(&peer, realm, kind::HEALTH, Bytes::new(), ANSWER_WAIT)).await;
     match asked.and_then(|bytes| decode::<Health>("health", &bytes)) {
         Ok(health) => Answer::Applied(health.applied),

@@ -39,6 +39,11 @@ impl Links {
         self.0.directory.load()
     }
 
+    /// The members, without member `me`.
+    pub(crate) fn others(&self, me: u64) -> Vec<u64> {
+        self.directory().current().map(|member| member.id).filter(|id| *id != me).collect()
+    }
+
     /// Snapshots in files for other nodes.
     pub(crate) fn outbox(&self) -> &Outbox {
         &self.0.outbox

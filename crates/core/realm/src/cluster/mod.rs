@@ -50,6 +50,7 @@ pub(crate) use ballot::run as hold_ballots;
 pub use bulk::Bulk;
 pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
+pub(crate) use directory::peer;
 pub(crate) use divergence::run as compare;
 pub(crate) use health::run as watch_health;
 pub(crate) use images::{fetch_blob, fetch_images, quorum_has};
@@ -204,8 +205,7 @@ impl Cluster {
 
     /// The other members.
     fn others(&self) -> Vec<u64> {
-        let directory = self.links.directory();
-        directory.current().map(|member| member.id).filter(|id| *id != self.me).collect()
+        self.links.others(self.me)
     }
 
     /// Whether this node is no member.
@@ -353,4 +353,9 @@ pub(crate) fn member_of(store: &Store) -> Result<u64> {
 pub(crate) fn is_member(store: &Store, id: u64, told: message::Members) -> Result<()> {
     store.meta_put(TOLD, &told.encode_to_vec()).map_err(internal)?;
     store.meta_put(MEMBER, &id.to_le_bytes()).map_err(internal)
+}
+
+/// Numbers of members, for a message.
+fn list<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
+    ids.into_iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
 }

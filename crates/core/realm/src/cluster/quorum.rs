@@ -1,7 +1,10 @@
 //! Checks whether voters may be removed. If too few remaining voters answer, the realm can decide nothing, not even to
 //! undo the removal. So the leader checks before it proposes.
 
-use super::live::{InLog, Live, SILENT_MS_MAX};
+use super::{
+    list,
+    live::{InLog, Live, SILENT_MS_MAX},
+};
 use crate::realm::Core;
 use althing_protocol::{Error, Result};
 use std::collections::BTreeSet;
@@ -52,10 +55,6 @@ fn check(voters: &BTreeSet<u64>, gone: &BTreeSet<u64>, live: &Live) -> Result<()
             list(voting.iter().filter(|id| !answers(id)))
         ),
     }))
-}
-
-fn list<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
-    ids.into_iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]

@@ -136,8 +136,8 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use crate::testing::{Follower, key, realm, run};
-    use althing_protocol::{JoinToken, Kind as ErrorKind, sys, v1};
+    use crate::testing::{Follower, invite, key, realm, run};
+    use althing_protocol::{Kind as ErrorKind, sys, v1};
 
     /// An unknown key must not get a final refusal, because the refusing node may be behind.
     #[tokio::test(flavor = "multi_thread")]
@@ -145,13 +145,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let realm = realm(dir.path()).await;
         for (id, secret) in [(2, key(12)), (3, key(13))] {
-            let invite = v1::MemberInvite {
-                invite: secret.public().0.to_vec(),
-                role: v1::MemberRole::Learner.into(),
-                expires_us: u64::MAX,
-            };
-            run(&realm, sys::member_invite(&invite)).await;
-            let token = JoinToken { realm: realm.id(), secret, contacts: Vec::new() };
+            let token = invite(&realm, secret, v1::MemberRole::Learner).await;
             let join = sys::member_join(&token.join(&key(id).public(), "", Vec::new()));
             realm.submit_as(&key(200), vec![join]).await.unwrap();
         }

@@ -124,11 +124,8 @@ async fn the_rest(
     while !receiver.is_complete() {
         let ended = || malformed("the end, too early");
         let chunk = chunks.next().await.unwrap_or_else(|| Err(ended()))?;
-        let put = move || {
-            let at = receiver.have();
-            receiver.put(at, &chunk).map(|_| receiver)
-        };
-        receiver = blocking(put).await?;
+        receiver =
+            blocking(move || receiver.put(receiver.have(), &chunk).map(|_| receiver)).await?;
         progress.0.send_replace(Some((receiver.have(), bytes)));
     }
     blocking(move || receiver.finish()).await

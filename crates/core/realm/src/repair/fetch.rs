@@ -5,7 +5,7 @@ use crate::{
     blocking,
     cluster::{
         divergence::{self, ANSWER_WAIT},
-        kind,
+        kind, peer,
         reseed::{Seed, SeedPart},
     },
     transfer::{Offer, Receiver},
@@ -140,11 +140,8 @@ impl<'a> Source<'a> {
             if part.is_empty() {
                 return Err(Error::invalid("the other node sent an incomplete state"));
             }
-            let put = move || {
-                let at = receiver.have();
-                receiver.put(at, &part).map(|_| receiver)
-            };
-            receiver = blocking(put).await?;
+            receiver =
+                blocking(move || receiver.put(receiver.have(), &part).map(|_| receiver)).await?;
         }
         progress(bytes, bytes);
         blocking(move || receiver.finish()).await
@@ -165,10 +162,4 @@ fn candidates(own: &Own, contacts: &[Contact]) -> Vec<Peer> {
         (!signers.contains(peer.key.to_string().as_str()), !member.is_voter(), member.id)
     });
     others.into_iter().map(|(_, peer)| peer).collect()
-}
-
-fn peer(member: &v1::Member) -> Option<Peer> {
-    let key = PublicKey::try_from(member.key.as_slice()).ok()?;
-    let address = member.address.clone();
-    (!address.is_empty()).then_some(Peer { key, address })
 }

@@ -33,11 +33,10 @@ mod own;
 pub(crate) use own::machine;
 
 use crate::{
-    Options, Realm, checkpoint::COPIED, cluster, divergence::Divergence, halt::internal,
-    realm::state_path, transfer::Offer,
+    Options, Realm, blocking, blocking_with, checkpoint::COPIED, cluster, divergence::Divergence,
+    halt::internal, realm::state_path, transfer::Offer,
 };
 use althing_log::SnapshotFile;
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Contact, Error, RealmId, Result};
 use althing_state::{Store, snapshot};
 use fetch::Source;
@@ -88,8 +87,7 @@ impl Realm {
         let identity = options.identity.as_ref();
         let identity = identity.ok_or_else(|| internal("repairing without a key of the node"))?;
         let (dir, key) = (options.dir.clone(), identity.key.public());
-        let own = spawn_blocking(move || Own::look(&dir, &key));
-        let own = Arc::new(own.await.map_err(internal)??);
+        let own = Arc::new(blocking(move || Own::look(&dir, &key)).await?);
         let peers = althing_peers::Peers::caller(&identity.key).await?;
         let repaired = async {
             let source = Source::find(&peers, &own, contacts).await?;
@@ -98,10 +96,8 @@ impl Realm {
             if !is_dry_run {
                 let file = source.fetch(progress).await?;
                 let (genesis, offer) = (source.genesis.clone(), source.offer.clone());
-                let own = Arc::clone(&own);
-                let replace = move || own.replace(&file, &genesis, &offer);
-                let replaced = spawn_blocking(replace).await;
-                repaired.previous = Some(replaced.map_err(internal)??);
+                let replace = move |own: &Own| own.replace(&file, &genesis, &offer);
+                repaired.previous = Some(blocking_with(&own, replace).await?);
             }
             Ok(repaired)
         }

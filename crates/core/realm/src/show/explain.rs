@@ -1,7 +1,8 @@
 //! An explanation as JSON shows it.
 
 use super::{
-    ShownEvent, ShownInstruction, ShownOutcome, is_zero, show_event, show_instruction, show_outcome,
+    ShownEvent, ShownInstruction, ShownOutcome, failure, is_zero, show_event, show_instruction,
+    show_outcome,
 };
 use crate::{LogEntry, halt::internal};
 use althing_machine::{DeliveryExplained, Explained, HostCall, InstructionExplained};
@@ -193,7 +194,8 @@ pub(crate) fn show_explanation(
     let result = explained.applied.result;
     shown.writes_digest = Some(HEXLOWER.encode(&result.writes));
     if explained.instructions.is_empty() {
-        shown.refused = result.outcomes.iter().find_map(failure);
+        let refused = result.outcomes.iter().find_map(failure);
+        shown.refused = refused.map(|failure| Error::from(failure).to_string());
         let events = result.outcomes.iter().flat_map(|outcome| &outcome.events);
         shown.events = events.cloned().map(show_event).collect();
     }
@@ -218,13 +220,6 @@ pub(crate) fn show_explanation(
         shown.recorded = outcomes.map(|(of, outcome)| show_outcome(of, outcome)).collect();
     }
     Ok(shown)
-}
-
-fn failure(outcome: &v1::Outcome) -> Option<String> {
-    match &outcome.result {
-        Some(v1::outcome::Result::Failure(failure)) => Some(Error::from(failure).to_string()),
-        _ => None,
-    }
 }
 
 fn instruction(told: InstructionExplained) -> InstructionShown {

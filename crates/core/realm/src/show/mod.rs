@@ -293,6 +293,13 @@ pub(crate) fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
+pub(crate) fn failure(outcome: &v1::Outcome) -> Option<&v1::Failure> {
+    match &outcome.result {
+        Some(v1::outcome::Result::Failure(failure)) => Some(failure),
+        _ => None,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]

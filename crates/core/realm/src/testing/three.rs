@@ -1,8 +1,8 @@
 //! Nodes of one realm in one process, over real connections.
 
-use super::{key, run};
+use super::{invite, key};
 use crate::{Founding, Identity, Options, Realm};
-use althing_protocol::{Contact, JoinToken, sys, v1};
+use althing_protocol::{Contact, JoinToken, v1};
 use std::{
     path::Path,
     sync::Arc,
@@ -80,15 +80,9 @@ pub(crate) async fn join(realm: &Realm, dir: &TempDir, node: u8) -> Arc<Realm> {
     let known = || realm.members().unwrap()[0].address.clone();
     until("the address of the first member", async || !known().is_empty()).await;
     let first = &realm.core.cluster.identity.as_ref().unwrap().key;
-    let secret = key(200 + node);
-    let invite = v1::MemberInvite {
-        invite: secret.public().0.to_vec(),
-        role: v1::MemberRole::Voter.into(),
-        expires_us: u64::MAX,
-    };
-    run(realm, sys::member_invite(&invite)).await;
+    let token = invite(realm, key(200 + node), v1::MemberRole::Voter).await;
     let contacts = vec![Contact { address: known(), key: first.public() }];
-    let token = JoinToken { realm: realm.id(), secret, contacts };
+    let token = JoinToken { contacts, ..token };
     let options = options(dir.path(), node);
     Realm::join(&options, &token).await.unwrap();
     Realm::open(options).await.unwrap()

@@ -4,8 +4,7 @@
 //! instructions that free space are taken.
 
 use crate::cluster::Cluster;
-use althing_machine::Machine;
-use althing_protocol::{Batch, Error, Result};
+use althing_protocol::{Error, Result};
 use std::{
     path::{Path, PathBuf},
     sync::atomic::{AtomicU64, Ordering},
@@ -42,7 +41,7 @@ impl Disk {
     }
 
     /// Whether even instructions that free space are refused: they need some space first.
-    fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.is_below(self.low_water_bytes / 4)
     }
 
@@ -79,23 +78,6 @@ impl Disk {
             "disk under {dir}: less than {mark} bytes are free, so writes are refused while reads go \
              on; delete keys that are not needed, free some space, or lower disk_low_water_bytes"
         )))
-    }
-
-    /// As `check`, but a batch that only frees space passes until the disk is full.
-    ///
-    /// # Errors
-    /// As [`check`](Self::check).
-    pub(crate) fn check_for(
-        &self,
-        batch: &Batch,
-        machine: &Machine,
-        cluster: &Cluster,
-    ) -> Result<()> {
-        let frees = |instruction| machine.handling(instruction).frees_space;
-        if !self.is_full() && batch.instructions.iter().all(frees) {
-            return Ok(());
-        }
-        self.check(cluster)
     }
 
     /// Free space of the realm's file system, in bytes; none if the system does not say.

@@ -3,12 +3,7 @@
 //! The door takes the envelopes that wait, checks their signatures as one batch, and asks the machine. The proposer
 //! gets those that passed, in the order in which they came. Under load the groups grow by themselves.
 
-use crate::{
-    halt::internal,
-    prepare::{is_prepared, prepare},
-    proposer::Proposal,
-    realm::Core,
-};
+use crate::{halt::internal, prepare::prepare, proposer::Proposal, realm::Core};
 use althing_machine::Admission;
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{Batch, Error, Result, v1, verify, verify_all};
@@ -141,7 +136,11 @@ fn check_signatures(group: Vec<Arrival>) -> Vec<(Arrival, Result<()>)> {
 
 fn admit(core: &Core, batch: &Batch) -> Result<Admission> {
     core.stop.check()?;
-    core.disk.check_for(batch, &core.machine, &core.cluster)?;
+    // A batch that only frees space passes until the disk is full.
+    let frees = |instruction| core.machine.handling(instruction).frees_space;
+    if core.disk.is_full() || !batch.instructions.iter().all(frees) {
+        core.disk.check(&core.cluster)?;
+    }
     let view = core.store.view();
     let now_us = core.clock.now_us().max(view.applied().timestamp_us);
     core.machine.admit(&view, batch, now_us).map_err(internal)?
@@ -196,7 +195,7 @@ impl Core {
         let permits = self.intake.enter(bytes)?;
         let batch = Batch::decode(&envelope)?;
         let mut prepared = None;
-        if is_prepared(&self.machine, &batch) {
+        if batch.instructions.iter().any(|one| self.machine.handling(one).is_prepared) {
             // Preparation is slow and asks other nodes, so check the signature and the grants first.
             if origin.needs_check() {
                 verify(&envelope, &batch.author)?;

@@ -73,12 +73,10 @@ impl Observer {
     ) -> Result<Vec<u8>, Halt> {
         let fetch = || async {
             let fetch = self.fetch_results.get();
-            light.told(
-                &mut fetch.ok_or_else(|| internal("an observer without a guide"))?(index).await?,
-            );
-            light
-                .take(index)
-                .ok_or_else(|| Error::unavailable("the other node has not run the entry"))
+            let fetch = fetch.ok_or_else(|| internal("an observer without a guide"))?;
+            light.told(&mut fetch(index).await?);
+            let told = light.take(index);
+            told.ok_or_else(|| Error::unavailable("the other node has not run the entry"))
         };
         if let Some(result) = light.take(index) {
             return Ok(result);

@@ -81,14 +81,8 @@ impl Logs {
         is_wanted: impl Fn(&LoggedLine) -> bool,
     ) -> Vec<LoggedLine> {
         let rings = lock(&self.0);
-        let lines = rings.get(program).map(|ring| ring.lines.iter());
-        lines
-            .into_iter()
-            .flatten()
-            .filter(|line| line.number > after && is_wanted(line))
-            .take(limit)
-            .cloned()
-            .collect()
+        let lines = rings.get(program).into_iter().flat_map(|ring| &ring.lines);
+        lines.filter(|line| line.number > after && is_wanted(line)).take(limit).cloned().collect()
     }
 }
 

@@ -282,11 +282,4 @@ impl Cluster {
             "realm: this node only observes it, and changes nothing; send this to a member of the realm",
         ))
     }
-
-    /// Asks a member for the index that a linearizable read must reach.
-    pub(crate) async fn guided(&self) -> Result<u64> {
-        let guide = self.guide.get();
-        let guide = guide.ok_or_else(|| internal("an observer without a guide"))?;
-        guide().await
-    }
 }

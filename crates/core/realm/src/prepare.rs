@@ -6,17 +6,12 @@ use crate::{
     blocking_with, cluster, halt::internal, realm::Core, supply::quorum_reads,
     unswitched::check_switched,
 };
-use althing_machine::{Machine, Prerequisite};
+use althing_machine::Prerequisite;
 use althing_protocol::{Batch, Error, Hash, Kind, Result, v1};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
-
-/// Whether `batch` must pass [`prepare`]. Reads no state.
-pub(crate) fn is_prepared(machine: &Machine, batch: &Batch) -> bool {
-    batch.instructions.iter().any(|instruction| machine.handling(instruction).is_prepared)
-}
 
 /// Meets the prerequisites of `batch`. That can take long, so the caller checks the signature and
 /// admits the batch first. If a contract may open capsules, gives their list for the entry.

@@ -13,7 +13,7 @@ fn waits_for(core: &Core, standing: &Leadership) -> Option<String> {
     if !core.cluster.observes() && core.cluster.leader_in_reach(standing).is_none() {
         return Some(match core.cluster.pulse.refusal() {
             Some(refusal) => format!("a leader; another member says: {refusal}"),
-            None if core.cluster.role(standing) == "none" => "the leader to add it".into(),
+            None if role(&core.cluster, standing) == "none" => "the leader to add it".into(),
             None => "a leader; too few voters reach each other".into(),
         });
     }
@@ -173,7 +173,7 @@ impl Realm {
             waits_for: waits_for(core, &standing),
             went_light: core.observer.light().and_then(|light| light.reason()).map(str::to_owned),
             member: core.cluster.me,
-            role: core.cluster.role(&standing).to_owned(),
+            role: role(&core.cluster, &standing).to_owned(),
             leads: standing.leads,
             leader: core.cluster.leader_in_reach(&standing),
             voters: standing.members.voters.len() as u64,
@@ -206,13 +206,11 @@ impl Realm {
     }
 }
 
-impl Cluster {
-    fn role(&self, standing: &Leadership) -> &'static str {
-        match &standing.members {
-            _ if self.observes() => "observer",
-            members if members.voters.contains(&self.me) => "voter",
-            members if members.learners.contains(&self.me) => "learner",
-            _ => "none",
-        }
+fn role(cluster: &Cluster, standing: &Leadership) -> &'static str {
+    match &standing.members {
+        _ if cluster.observes() => "observer",
+        members if members.voters.contains(&cluster.me) => "voter",
+        members if members.learners.contains(&cluster.me) => "learner",
+        _ => "none",
     }
 }

@@ -2,7 +2,7 @@
 
 use super::signed;
 use crate::{
-    Realm, blocking,
+    Realm, blocking_with,
     operations::{
         admin::Grant,
         audit::{AuditGrant, AuditRecord},
@@ -27,8 +27,7 @@ impl Realm {
         if ids.is_empty() {
             return Ok(Vec::new());
         }
-        let realm = Arc::clone(self);
-        let held = blocking(move || realm.grant_list(&realm.core.store.view())).await?;
+        let held = blocking_with(self, |realm| realm.grant_list(&realm.core.store.view())).await?;
         let mut held = BTreeMap::from_iter(held);
         let mut founded = BTreeMap::from_iter(genesis_grants(&self.core.genesis)?);
         let mut named = Vec::new();

@@ -41,7 +41,7 @@ impl Realm {
         let outcome = match left {
             Ok(mut outcomes) => outcomes.pop(),
             // The others refuse a removed member, so it may never get the outcome.
-            Err(_) if core.cluster.is_refused().await => {
+            Err(_) if is_refused(&core.cluster).await => {
                 end(core, 0)?;
                 return Ok(None);
             }
@@ -105,12 +105,10 @@ fn words(id: u64, index: u64) -> String {
     )
 }
 
-impl Cluster {
-    /// Whether another member answers `denied`, which only a removed key gets. A member that does not know this node
-    /// answers `unavailable`, because that member may be behind.
-    async fn is_refused(&self) -> bool {
-        let ask = |id| self.links.ask(id, kind::HEALTH, Bytes::new(), ASK_WAIT);
-        let denied = |answer: Result<Bytes>| answer.is_err_and(|e| e.kind == Kind::Denied);
-        join_all(self.others().into_iter().map(ask)).await.into_iter().any(denied)
-    }
+/// Whether another member answers `denied`, which only a removed key gets. A member that does not know this node
+/// answers `unavailable`, because that member may be behind.
+async fn is_refused(cluster: &Cluster) -> bool {
+    let ask = |id| cluster.links.ask(id, kind::HEALTH, Bytes::new(), ASK_WAIT);
+    let denied = |answer: Result<Bytes>| answer.is_err_and(|e| e.kind == Kind::Denied);
+    join_all(cluster.others().into_iter().map(ask)).await.into_iter().any(denied)
 }

@@ -131,17 +131,13 @@ async fn compare_with(core: &Core, id: u64, checkpoint: u64) -> Result<Option<Di
         return Err(Error::conflict("it differs from the voters itself"));
     }
     let theirs = chains.known()?.ok_or_else(unknown)?;
-    let own = core.store.view().fingerprint(checkpoint).map_err(internal)?.ok_or_else(unknown)?;
+    let own_at = |index| core.store.view().fingerprint(index).map_err(internal);
+    let own = own_at(checkpoint)?.ok_or_else(unknown)?;
     if own == theirs {
         return Ok(None);
     }
     let ask = |index| async move { core.cluster.ask_chains(id, index).await?.known() };
-    first_difference(
-        0..=checkpoint,
-        |index| core.store.view().fingerprint(index).map_err(internal),
-        ask,
-    )
-    .await
+    first_difference(0..=checkpoint, own_at, ask).await
 }
 
 /// Waits for a divergence, then searches for the first entry that differs. Runs until the search succeeds, the task is

@@ -157,7 +157,9 @@ impl Core {
         self.cluster.prepare_to_lead(&self.progress).await.map_err(Failed::NotBegun)?;
         let entered = self.queue_at_door(envelope, origin).await;
         if entered.as_ref().is_err_and(is_by_the_state) {
-            self.cluster.check_leads().boxed().await.map_err(Failed::NotBegun)?;
+            // Only a majority can confirm that this node leads.
+            let leads = async { Ok(self.cluster.log()?.read_index().await?) };
+            leads.boxed().await.map_err(Failed::NotBegun)?;
         }
         entered.map_err(Failed::Said)
     }
@@ -186,13 +188,6 @@ impl Cluster {
         })
     }
 
-    /// # Errors
-    /// `unavailable` when a majority does not say that this node leads.
-    async fn check_leads(&self) -> Result<()> {
-        self.log()?.read_index().await?;
-        Ok(())
-    }
-
     async fn send_to_leader(&self, id: u64, envelope: &v1::Envelope) -> Result<Outcomes> {
         let body = Bytes::from(envelope.encode_to_vec());
         let answer = self.links.ask(id, kind::SUBMIT, body, ANSWER_WAIT).await;
@@ -207,7 +202,8 @@ impl Cluster {
     /// `unavailable` when nobody leads, or the leader is not reached.
     pub(crate) async fn read_index(&self) -> Result<u64> {
         if self.observes() {
-            return self.guided().await;
+            let guide = self.guide.get().ok_or_else(|| internal("an observer without a guide"))?;
+            return guide().await;
         }
         let begun = Instant::now();
         let until = begun + READ_WAIT;

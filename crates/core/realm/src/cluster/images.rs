@@ -2,7 +2,7 @@
 //!
 //! The leader proposes an activation only once a quorum can run the image, so a majority never waits for an image.
 
-use super::{Cluster, kind};
+use super::kind;
 use crate::{
     blocking_with,
     halt::internal,
@@ -82,8 +82,10 @@ async fn fetch_out_of_turn(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     if core.blobs.size(hash)?.is_some() {
         return Ok(());
     }
+    let (fresh, mut others) = (core.cluster.pulse.fresh(), core.cluster.others());
+    others.sort_by_key(|id| !fresh.contains_key(id));
     let mut asked = 0_u32;
-    for id in core.cluster.others_that_answer_first() {
+    for id in others {
         match fetch_from(core, id, hash).await {
             Ok(true) => {
                 tracing::info!(%hash, from = id, "an image came from another node");
@@ -180,14 +182,5 @@ async fn is_ready_on(core: &Arc<Core>, id: u64, hash: &Hash) -> Result<(), Strin
         Ok(answer) if answer[..] == [1] => Ok(()),
         Ok(_) => Err(format!("member {id} fetches or compiles it")),
         Err(error) => Err(format!("member {id}: {error}")),
-    }
-}
-
-impl Cluster {
-    fn others_that_answer_first(&self) -> Vec<u64> {
-        let fresh = self.pulse.fresh();
-        let mut others = self.others();
-        others.sort_by_key(|id| !fresh.contains_key(id));
-        others
     }
 }

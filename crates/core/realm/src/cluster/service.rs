@@ -73,7 +73,7 @@ impl Handler for Service {
             if kind == kind::SUPPLY {
                 return core.execution.contents().serve(pipe).await;
             }
-            let Ok((log, id)) = core.cluster.log().and_then(|log| Ok((log, core.cluster.member(&from)?)))
+            let Ok((log, id)) = core.cluster.log().and_then(|log| Ok((log, member(&core.cluster, &from)?)))
             else {
                 return;
             };
@@ -88,11 +88,9 @@ impl Handler for Service {
     }
 }
 
-impl Cluster {
-    /// Raft id of the member with `key`.
-    fn member(&self, key: &PublicKey) -> Result<u64> {
-        self.links.directory().id(key).ok_or_else(|| stranger(key))
-    }
+/// Raft id of the member with `key`.
+fn member(cluster: &Cluster, key: &PublicKey) -> Result<u64> {
+    cluster.links.directory().id(key).ok_or_else(|| stranger(key))
 }
 
 fn stranger(key: &PublicKey) -> Error {
@@ -104,7 +102,7 @@ fn stranger(key: &PublicKey) -> Error {
 async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> Result<Bytes> {
     match kind {
         kind::RAFT => {
-            let id = core.cluster.member(&from)?;
+            let id = member(&core.cluster, &from)?;
             core.cluster.pulse.speaks(id);
             core.cluster.log()?.handle_call(id, body).await
         }

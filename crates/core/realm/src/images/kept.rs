@@ -135,9 +135,8 @@ impl KeptImages {
             needs.is_unsaved = false;
             Table { rows: needs.of.iter().map(row).collect() }
         };
-        store.meta_put(KEPT, &table.encode_to_vec()).inspect_err(|_| {
-            lock(&self.needs).is_unsaved = true;
-        })
+        let saved = store.meta_put(KEPT, &table.encode_to_vec());
+        saved.inspect_err(|_| lock(&self.needs).is_unsaved = true)
     }
 }
 

@@ -82,14 +82,10 @@ where
     I: DeserializeOwned + JsonSchema + Send + 'static,
     O: Serialize + JsonSchema + Send + 'static,
 {
-    sys_query(
-        op,
-        summary,
-        jobs::READ,
-        with(realm, move |realm, context: Context, input| async move {
-            realm.queue(context.read).await?.read(move |queue| answer(queue, input)).await
-        }),
-    )
+    let run = with(realm, move |realm, context: Context, input| async move {
+        realm.queue(context.read).await?.read(move |queue| answer(queue, input)).await
+    });
+    sys_query(op, summary, jobs::READ, run)
 }
 
 /// The jobs of one view, with its grants and the log's clock.

@@ -10,7 +10,7 @@ use crate::{
     start::Parts,
 };
 use althing_log::{Committed, Replica};
-use althing_protocol::{Hash, JoinToken, SecretKey, sys, v1};
+use althing_protocol::{Hash, JoinToken, PublicKey, SecretKey, sys, v1};
 use std::{
     fs,
     path::Path,
@@ -28,14 +28,15 @@ pub(crate) fn options(dir: &Path) -> Options {
 
 /// A realm of one node, which founded it.
 pub(crate) async fn realm(dir: &Path) -> Arc<Realm> {
-    let founding = Founding {
-        name: "test".into(),
-        founder: key(1).public(),
-        node: key(200).public(),
-        grants: Vec::new(),
-    };
-    Realm::create(&options(dir), founding).unwrap();
-    Realm::open(options(dir)).await.unwrap()
+    found(options(dir), key(200).public()).await
+}
+
+/// The founder is `key(1)`.
+async fn found(options: Options, node: PublicKey) -> Arc<Realm> {
+    let founding =
+        Founding { name: "test".into(), founder: key(1).public(), node, grants: Vec::new() };
+    Realm::create(&options, founding).unwrap();
+    Realm::open(options).await.unwrap()
 }
 
 /// Puts so many keys, each in an entry of its own.

@@ -19,12 +19,8 @@ fn applied(realm: &Realm) -> u64 {
 /// Proposes `count` empty ticks on `realm`, which must lead.
 async fn tick(realm: &Realm, count: u64) {
     for _ in 0..count {
-        realm
-            .core
-            .intake
-            .propose(realm.core.entry(v1::entry::Kind::Tick(v1::Tick {})), None)
-            .await
-            .unwrap();
+        let entry = realm.core.entry(v1::entry::Kind::Tick(v1::Tick {}));
+        realm.core.intake.propose(entry, None).await.unwrap();
     }
 }
 

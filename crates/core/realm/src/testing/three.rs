@@ -1,7 +1,7 @@
 //! Nodes of one realm in one process, over real connections.
 
 use super::{invite, key};
-use crate::{Founding, Identity, Options, Realm};
+use crate::{Identity, Options, Realm};
 use althing_protocol::{Contact, JoinToken, v1};
 use std::{
     path::Path,
@@ -66,14 +66,7 @@ impl Three {
 
 /// Founds a realm on node 1. The founder is `key(1)`.
 pub(crate) async fn found(dir: &Path) -> Arc<Realm> {
-    let founding = Founding {
-        name: "test".into(),
-        founder: key(1).public(),
-        node: key(101).public(),
-        grants: Vec::new(),
-    };
-    Realm::create(&options(dir, 1), founding).unwrap();
-    Realm::open(options(dir, 1)).await.unwrap()
+    super::found(options(dir, 1), key(101).public()).await
 }
 
 pub(crate) async fn join(realm: &Realm, dir: &TempDir, node: u8) -> Arc<Realm> {

@@ -1,11 +1,9 @@
 //! Programs over the life of a realm: after a restore, and in the outputs of operations.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
-use crate::common::{DONE, World, contract, key, output};
-use althing_operations::{Authority, Caller, Context, Freshness, Need, Registry};
+use crate::common::{DONE, World, call, contract, key, output};
 use althing_protocol::{DESCRIPTION_SECTION, Hash, ImageClaim, Result, SecretKey, sys, v1};
 use althing_realm::{Options, Realm};
-use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tempfile::TempDir;
@@ -30,28 +28,8 @@ async fn deploy(world: &World, n: u8, publisher: Option<&SecretKey>) -> Hash {
     image
 }
 
-/// An authority that allows everything.
-struct Anybody;
-
-impl Authority for Anybody {
-    fn allow(&self, _: &Caller, _: &Need) -> Result<()> {
-        Ok(())
-    }
-
-    fn submit<'a>(
-        &'a self,
-        _: &'a Caller,
-        _: Vec<v1::Instruction>,
-    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
-        unreachable!("only queries are asked")
-    }
-}
-
 async fn ask(realm: &Arc<Realm>, name: &str, input: Value) -> Result<Value> {
-    let registry = Registry::new(realm.operations()).unwrap();
-    let caller = Caller { key: key(9).public(), name: "somebody".into() };
-    let context = Context { caller, read: Freshness::Linearizable, authority: Arc::new(Anybody) };
-    registry.dispatch(context, name, input).await
+    call(realm, &key(1), name, input).await
 }
 
 #[tokio::test(flavor = "multi_thread")]

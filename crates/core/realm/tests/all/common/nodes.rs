@@ -1,6 +1,9 @@
 //! Nodes of one realm in one process, over real connections.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
+pub use crate::common::key;
+
+use crate::common::founding;
 use althing_protocol::{Contact, JoinToken, SEMANTICS, SecretKey, sys, v1};
 use althing_realm::{Founding, Freshness, Identity, Options, Realm};
 use althing_state::Key;
@@ -9,10 +12,6 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-
-pub fn key(n: u8) -> SecretKey {
-    SecretKey::from_seed(&[n; 32])
-}
 
 pub fn founder() -> SecretKey {
     key(1)
@@ -39,12 +38,7 @@ pub async fn found(dir: &Path) -> Arc<Realm> {
 
 pub async fn found_at(dir: &Path, semantics: u32) -> Arc<Realm> {
     let options = options(dir, 1);
-    let founding = Founding {
-        name: "test".into(),
-        founder: founder().public(),
-        node: key(101).public(),
-        grants: Vec::new(),
-    };
+    let founding = Founding { node: key(101).public(), ..founding(&founder()) };
     Realm::create_at(&options, founding, semantics).unwrap();
     Realm::open(options).await.unwrap()
 }

@@ -3,33 +3,104 @@ from __future__ import annotations
 
 # ruff: noqa
 
-from typing import Any, Literal, NotRequired, TypedDict
+from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
 
-class ActionActorCancelV1Input(TypedDict):
-    """Names a timer."""
+class AccessKeyInput(TypedDict):
+    """A key."""
+
+    key: NotRequired[str | None]
+    """The public key, in hexadecimal. Default: the caller's key."""
+
+
+class AccountsInput(TypedDict):
+    pass
+
+
+class AcquireInput(TypedDict):
+    """The name to take."""
+
+    name: str
+    """The name."""
+    note: NotRequired[str]
+    """Tells people which process holds the name."""
+    ttl_us: NotRequired[int | None]
+    """The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s."""
+
+
+class ActionVdfsIndexEntriesV1Unread(TypedDict):
+    """An entry whose content was not read. If the caller may write the entry, its name and metadata are indexed."""
+
+    path: str
+    """The path."""
+    reason: str
+    """The reason, with the remedy."""
+
+
+class ActorDescription(TypedDict):
+    """The description that a program gives of itself."""
+
+    description: NotRequired[Any]
+    """
+    The program's description of its messages and states. Programs made with an SDK give an object
+    with the JSON schemas `message` and `state`. Absent if the program has no description.
+    """
+    index: int
+    """Index of the last entry that this read saw."""
+
+
+class ActorHistoryInput(TypedDict):
+    """A page of a history."""
 
     actor: str
     """The actor's id."""
-    timer: str
-    """The timer's name."""
+    after: NotRequired[int | None]
+    """Only steps after this one. For the next page, give the last step of this page."""
+    descending: NotRequired[bool]
+    """Return the newest step first."""
+    limit: NotRequired[int | None]
+    """Most steps to return, up to 1,000. Default: 100."""
 
 
-class ActionActorCancelV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionActorRemoveV1Input(TypedDict):
+class ActorInput(TypedDict):
     """Names an actor."""
 
     actor: str
     """The actor's id."""
 
 
-class ActionActorRemoveV1Output(TypedDict):
+class ActorListInput(TypedDict):
+    """A page of actors."""
+
+    after: NotRequired[str | None]
+    """Only actors after this id. For the next page, give the last id of this page."""
+    limit: NotRequired[int | None]
+    """Most actors to return, up to 1,000. Default: 100."""
+    program: NotRequired[str | None]
+    """Only actors of this program."""
+    under: NotRequired[str | None]
+    """Only the actor with this id, and actors below it. `bank` matches `bank/alice`, not `bankrupt`."""
+
+
+class ActorLogsInput(TypedDict):
+    """Lines of an actor's log."""
+
+    actor: str
+    """The actor's id."""
+    after: NotRequired[int]
+    """Only lines with a number above this one."""
+    limit: NotRequired[int | None]
+    """Most lines to return, up to 1,000. Default: 100."""
+
+
+class ActorProgramInput(TypedDict):
+    """Names a program."""
+
+    program: str
+    """The program's id."""
+
+
+class ActorRemoveOutput(TypedDict):
     """One round of the removal of an actor."""
 
     index: int
@@ -40,67 +111,7 @@ class ActionActorRemoveV1Output(TypedDict):
     """Whether the actor has more keys. If so, it still exists: remove it again."""
 
 
-class ActionActorRequestV1Input(TypedDict):
-    """A message for an actor."""
-
-    actor: str
-    """The actor's id."""
-    message: Any
-    """Any JSON; 64 KiB at most."""
-
-
-class ActionActorRequestV1OutputSend(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class ActionActorRequestV1Output(TypedDict):
-    """The step that an actor took for a request."""
-
-    chain: str
-    """Hash chain over the actor's history, up to this step."""
-    fuel: int
-    """Fuel used."""
-    index: int
-    """Index of the log entry."""
-    sends: list[ActionActorRequestV1OutputSend]
-    """Messages that the actor sent, in order."""
-    state: NotRequired[Any]
-    """The new state. Absent if it is too long for an outcome: query:actor.state.v1 returns it."""
-    state_hash: str
-    """BLAKE3 of the new state as canonical JSON."""
-    step: int
-    """The number of the step that handled the message."""
-
-
-class ActionActorRetryV1Input(TypedDict):
-    """A dead letter."""
-
-    actor: str
-    """The id of the actor that should have got it."""
-    letter: int
-    """The dead letter's number, as query:actor.letters.v1 shows it."""
-
-
-class ActionActorRetryV1Output(TypedDict):
-    """A message that waits for its actor."""
-
-    index: int
-    """Index of the log entry."""
-    waiting: int
-    """Messages that wait for this actor, including this one."""
-
-
-class ActionActorRollbackV1Input(TypedDict):
+class ActorRollbackInput(TypedDict):
     """An actor, and the step to go back to."""
 
     actor: str
@@ -114,465 +125,93 @@ class ActionActorRollbackV1Input(TypedDict):
     """The step whose state to restore."""
 
 
-class ActionActorRollbackV1Output(TypedDict):
-    """The actor after the entry."""
+class Actors(TypedDict):
+    """Numbers of actors, and of their waiting work."""
 
-    actor: str
-    """The actor's id."""
-    author: str
-    """Public key that signed that entry."""
-    chain: str
-    """Hash chain over all steps."""
-    generation: int
-    """Number of the program's upgrade that the actor is at. 0: before any upgrade."""
-    history_bytes: int
-    """Length of the history, in bytes."""
+    letters: int
+    """Dead letters that are kept."""
+    ready: int
+    """
+    Actors that can get a waiting message now. Actors of a program that is disabled or being upgraded
+    cannot.
+    """
+    subscriptions: int
+    """Subscriptions."""
+    timers: int
+    """Timers."""
+    total: int
+    """Actors, including stopped ones."""
+    upgrading: int
+    """Programs whose actors are being migrated, or checked for waiting messages."""
+    waiting: int
+    """Messages that wait."""
+    waiting_bytes: int
+    """Size of the messages that wait, in bytes."""
+
+
+class AddOutput(TypedDict):
+    """A new grant."""
+
+    id: int
+    """The grant's number. `action:grant.revoke.v1` needs it."""
     index: int
     """Index of the log entry."""
-    program: str
-    """The program that handles the actor's messages."""
-    spawned: int
-    """Index of the entry that made the actor."""
-    state_bytes: int
-    """Length of the state, in bytes."""
-    state_hash: str
-    """BLAKE3 of the state as canonical JSON."""
-    state_step: int
-    """The step that made the current state."""
-    status: str
-    """`running`, `stopped`, or `removing` if some of its keys are already deleted."""
-    step: int
-    """Number of the actor's newest step. Step 1 made the actor."""
-    waiting: int
-    """Number of messages that wait for the actor."""
 
 
-class ActionActorSendAtV1Input(TypedDict):
-    """A message, and when to send it."""
+class AffectedCapsules(TypedDict):
+    """The capsules that are in one state."""
 
-    actor: str
-    """The actor's id."""
-    at_us: int
-    """
-    When to send the message, in microseconds since the Unix epoch. If that time has passed, the
-    message is sent at once.
-    """
-    message: Any
-    """Any JSON; 64 KiB at most."""
-    timer: str
-    """The timer's name. The timer replaces the actor's timer of the same name."""
+    count: int
+    """Their number."""
+    paths: list[str]
+    """Up to 100 of their paths. A held capsule has the path of its first hold."""
 
 
-class ActionActorSendAtV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
+class AfterTopicInput(TypedDict):
+    """The key of a subscription."""
 
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionActorSendEveryV1Input(TypedDict):
-    """A message, and how often to send it."""
-
-    actor: str
-    """The actor's id."""
-    first_us: NotRequired[int | None]
-    """
-    When to send the first message, in microseconds since the Unix epoch. Default: one period
-    from now.
-    """
-    message: Any
-    """Any JSON; 64 KiB at most."""
-    period_us: int
-    """Microseconds between two messages, at least 100,000."""
-    timer: str
-    """The timer's name. The timer replaces the actor's timer of the same name."""
-
-
-class ActionActorSendEveryV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionActorSendV1Input(TypedDict):
-    """A message for an actor."""
-
-    actor: str
-    """The actor's id."""
-    message: Any
-    """Any JSON; 64 KiB at most."""
-
-
-class ActionActorSendV1Output(TypedDict):
-    """A message that waits for its actor."""
-
-    index: int
-    """Index of the log entry."""
-    waiting: int
-    """Messages that wait for this actor, including this one."""
-
-
-class ActionActorSpawnV1Input(TypedDict):
-    """A new actor."""
-
-    actor: str
-    """The actor's id: 1 to 128 characters of a-z A-Z 0-9 . - _, in segments separated by /."""
-    program: str
-    """The program that handles the actor's messages."""
-
-
-class ActionActorSpawnV1Output(TypedDict):
-    """The actor after the entry."""
-
-    actor: str
-    """The actor's id."""
-    author: str
-    """Public key that signed that entry."""
-    chain: str
-    """Hash chain over all steps."""
-    generation: int
-    """Number of the program's upgrade that the actor is at. 0: before any upgrade."""
-    history_bytes: int
-    """Length of the history, in bytes."""
-    index: int
-    """Index of the log entry."""
-    program: str
-    """The program that handles the actor's messages."""
-    spawned: int
-    """Index of the entry that made the actor."""
-    state_bytes: int
-    """Length of the state, in bytes."""
-    state_hash: str
-    """BLAKE3 of the state as canonical JSON."""
-    state_step: int
-    """The step that made the current state."""
-    status: str
-    """`running`, `stopped`, or `removing` if some of its keys are already deleted."""
-    step: int
-    """Number of the actor's newest step. Step 1 made the actor."""
-    waiting: int
-    """Number of messages that wait for the actor."""
-
-
-class ActionActorStopV1Input(TypedDict):
-    """Names an actor."""
-
-    actor: str
-    """The actor's id."""
-
-
-class ActionActorStopV1Output(TypedDict):
-    """The actor after the entry."""
-
-    actor: str
-    """The actor's id."""
-    author: str
-    """Public key that signed that entry."""
-    chain: str
-    """Hash chain over all steps."""
-    generation: int
-    """Number of the program's upgrade that the actor is at. 0: before any upgrade."""
-    history_bytes: int
-    """Length of the history, in bytes."""
-    index: int
-    """Index of the log entry."""
-    program: str
-    """The program that handles the actor's messages."""
-    spawned: int
-    """Index of the entry that made the actor."""
-    state_bytes: int
-    """Length of the state, in bytes."""
-    state_hash: str
-    """BLAKE3 of the state as canonical JSON."""
-    state_step: int
-    """The step that made the current state."""
-    status: str
-    """`running`, `stopped`, or `removing` if some of its keys are already deleted."""
-    step: int
-    """Number of the actor's newest step. Step 1 made the actor."""
-    waiting: int
-    """Number of messages that wait for the actor."""
-
-
-class ActionActorSubscribeV1Input(TypedDict):
-    """An actor, and the events that it gets as messages."""
-
-    actor: str
-    """The actor's id."""
     prefix: NotRequired[str | None]
-    """With sys and kv: only keys under this prefix of whole segments, as text. Default: all keys."""
+    """The prefix of the keys, as text."""
     prefix_base64: NotRequired[str | None]
-    """The prefix, in base64."""
+    """The prefix of the keys, in base64."""
     program: str
-    """The program that emits the events. Program sys with topic kv stands for keys that change."""
+    """The program that emits the events."""
     topic: str
     """The events' topic."""
 
 
-class ActionActorSubscribeV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionActorUnsubscribeV1Input(TypedDict):
-    """An actor, and the events that it gets as messages."""
-
-    actor: str
-    """The actor's id."""
-    prefix: NotRequired[str | None]
-    """With sys and kv: only keys under this prefix of whole segments, as text. Default: all keys."""
-    prefix_base64: NotRequired[str | None]
-    """The prefix, in base64."""
-    program: str
-    """The program that emits the events. Program sys with topic kv stands for keys that change."""
-    topic: str
-    """The events' topic."""
-
-
-class ActionActorUnsubscribeV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionAlarmRemoveV1Input(TypedDict):
+class AlarmNamedInput(TypedDict):
     """Names an alarm."""
 
     name: str
     """The alarm's name."""
 
 
-class ActionAlarmRemoveV1Output(TypedDict):
+class AlarmRemoved(TypedDict):
     """The result of a removal."""
 
     owes: bool
     """If true, the alarm stays in the list until its receivers have its last notices."""
 
 
-class ActionAlarmSetV1Input(TypedDict):
-    """An alarm's rule. It replaces the whole rule of an alarm of this name."""
-
-    above: NotRequired[float | str | None]
-    """A greater value is trouble. The unit is the present unit of the series."""
-    below: NotRequired[float | str | None]
-    """A smaller value is trouble."""
-    calm_seconds: NotRequired[int | None]
-    """The series must be back for so long before the alarm ends. Default: 60, and 20 for needs."""
-    for_seconds: NotRequired[int | None]
-    """Trouble must last so long before the alarm comes on. Default: 0, and 20 for needs."""
-    mqtt: NotRequired[bool]
-    """Whether to publish the alarm at the realm's MQTT broker."""
-    name: str
-    """The alarm's name: 1 to 64 of `a-z 0-9 - _`."""
-    needs: NotRequired[bool]
-    """Whether to send each need of the house. Such an alarm has no series and no limits."""
-    series: NotRequired[str]
-    """The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`."""
-    silent: NotRequired[bool]
-    """Whether a series without values is trouble."""
-    webhooks: NotRequired[list[str]]
-    """Names of up to four credentials, each with the address of a webhook."""
+AlarmState: TypeAlias = Literal['quiet', 'waiting', 'on', 'removed']
+"""How an alarm is."""
 
 
-class ActionAlarmSetV1OutputFailingItem(TypedDict):
-    """The way of a notice to one receiver."""
+class Answer(TypedDict):
+    """A contract's answer to a query."""
 
-    reason: str | None
-    """Why the receiver did not get the notice."""
-    state: Literal['owed', 'sent', 'failed']
-    """How far the delivery is."""
-    to: str
-    """`mqtt` or `webhook:NAME`."""
-
-
-class ActionAlarmSetV1Output(TypedDict):
-    """An alarm."""
-
-    above: float | None
-    """A greater value is trouble."""
-    below: float | None
-    """A smaller value is trouble."""
-    calm_seconds: int
-    """The series must be back for so long before the alarm ends."""
-    failing: list[ActionAlarmSetV1OutputFailingItem]
-    """Deliveries that have failed several times. The leader keeps trying."""
-    for_seconds: int
-    """Trouble must last so long before the alarm comes on."""
-    mqtt: bool
-    """Whether the MQTT broker gets its notices."""
-    name: str
-    """Its name."""
-    needs: bool
-    """Whether it sends each need of the house."""
-    rule: str
-    """The rule in words."""
-    series: str
-    """The series that it watches. Empty for an alarm on needs."""
-    set_by: str
-    """The caller that set the rule."""
-    silent: bool
-    """Whether a series without values is trouble."""
-    since_us: int | None
-    """The beginning of that trouble, in microseconds since the Unix epoch."""
-    state: Literal['quiet', 'waiting', 'on', 'removed']
-    """How the alarm is now."""
-    trouble: str | None
-    """While it waits or is on: the trouble in words, such as `above -15 °C`."""
-    unit: str
-    """The unit of both limits."""
-    webhooks: list[str]
-    """The credentials of the webhooks that get its notices."""
-
-
-class ActionAlarmTryV1Input(TypedDict):
-    """Names an alarm."""
-
-    name: str
-    """The alarm's name."""
-
-
-class ActionAlarmTryV1OutputDelivery(TypedDict):
-    """The way of a notice to one receiver."""
-
-    reason: str | None
-    """Why the receiver did not get the notice."""
-    state: Literal['owed', 'sent', 'failed']
-    """How far the delivery is."""
-    to: str
-    """`mqtt` or `webhook:NAME`."""
-
-
-class ActionAlarmTryV1Output(TypedDict):
-    """The result of a trial."""
-
-    deliveries: list[ActionAlarmTryV1OutputDelivery]
-    """The way to each receiver. Empty if the alarm has no receiver."""
-
-
-class ActionBackupTakeV1InputS3(TypedDict):
-    """The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`."""
-
-    access_key: NotRequired[str]
-    """The public half of the credentials."""
-    endpoint: NotRequired[str]
-    """The server, like `https://s3.example.org`."""
-    region: NotRequired[str]
-    """The region of the bucket; empty for `us-east-1`."""
-    secret_key: NotRequired[str]
-    """The secret half."""
-
-
-class ActionBackupTakeV1Input(TypedDict):
-    """A backup to take."""
-
-    no_capsules: NotRequired[bool]
-    """Leave out the chunks of capsules."""
-    s3: NotRequired[ActionBackupTakeV1InputS3 | None]
-    """The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`."""
-    secrets: NotRequired[bool]
-    """Add the secret keys of the node and of its callers. Only for the caller `local`."""
-    to: NotRequired[str | None]
-    """
-    The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
-    of the node's settings. Only the caller `local` may name a place.
-    """
-
-
-class ActionBackupTakeV1OutputBackupHeader(TypedDict):
-    """Its realm, its time and its kind."""
-
-    capsules: bool
-    """Whether the backup holds the bytes of capsules."""
+    fuel: int
+    """Fuel used."""
     index: int
-    """The last entry in the backup's state."""
-    realm: str
-    """The realm's id."""
-    scheduled: bool
-    """Whether the schedule took the backup. Retention deletes no other backups."""
-    time_us: int
-    """The start of the backup, in microseconds since the Unix epoch."""
+    """Index of the last entry that the query saw."""
+    output: NotRequired[Any]
+    """The answer. Present if the answer is JSON."""
+    output_base64: NotRequired[str | None]
+    """The answer in base64. Present if the answer is not JSON."""
 
 
-class ActionBackupTakeV1OutputBackup(TypedDict):
-    """The backup."""
-
-    added_bytes: int
-    """The bytes that this backup added to the archive."""
-    bytes: int
-    """The size of its streams."""
-    gaps: NotRequired[int]
-    """The number of things that the backup lacks, such as capsules whose disk was missing. Absent if it lacks nothing."""
-    header: ActionBackupTakeV1OutputBackupHeader
-    """Its realm, its time and its kind."""
-    id: str
-    """Its number in the archive, its time in UTC, and four random digits."""
-    recipient: str | None
-    """The public half of the recovery key that opens it. Null if the backup is not encrypted."""
-    streams: int
-    """The number of its streams."""
-
-
-class ActionBackupTakeV1Output(TypedDict):
-    """A backup that was written."""
-
-    backup: ActionBackupTakeV1OutputBackup
-    """The backup."""
-    place: str
-    """The file, folder or bucket that has the backup."""
-    warnings: list[str]
-    """Things that a person should know, such as capsules that are lost."""
-
-
-class ActionBlobPutV1Input(TypedDict):
-    """
-    One chunk of a blob. Send the chunks in order. Each chunk carries its own hash and the hash of
-    the whole blob.
-    """
-
-    chunk_base64: str
-    """The chunk, in base64; at most 1 MiB."""
-    chunk_hash: str
-    """BLAKE3 of this chunk, in hexadecimal."""
-    hash: str
-    """BLAKE3 of the whole blob, in hexadecimal."""
-    offset: int
-    """Where this chunk starts, in bytes."""
-    size: int
-    """Size of the whole blob, in bytes."""
-
-
-class ActionBlobPutV1Output(TypedDict):
-    """How much of a blob the node has."""
-
-    complete: bool
-    """Whether the blob is whole, verified and on disk."""
-    received: int
-    """Bytes that the node has. The next chunk starts at this offset."""
-
-
-class ActionBoardFaultV1Input(TypedDict):
-    """A device of the simulated board, and the fault that it is to show."""
-
-    device: str
-    """Name of the device, as the list of devices has it."""
-    fault: NotRequired[str | None]
-    """`unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null mends the device."""
-
-
-class ActionBoardFaultV1Output(TypedDict):
-    """A device after a change of its fault."""
-
-    device: str
-    """Name of the device."""
-    fault: str | None
-    """The fault that it shows now."""
-
-
-class ActionCapsuleAppendV1Input(TypedDict):
+class AppendInput(TypedDict):
     """The next piece of an upload."""
 
     data_base64: str
@@ -585,6576 +224,29 @@ class ActionCapsuleAppendV1Input(TypedDict):
     """A name of the caller's choice."""
 
 
-class ActionCapsuleAppendV1Output(TypedDict):
-    """The progress of an upload."""
-
-    offset: int
-    """The number of bytes that the node has. 0 for an upload that the node does not know."""
-
-
-class ActionCapsuleConfirmV1Input(TypedDict):
-    """A change whose transaction the client has submitted."""
-
-    ticket: str
-    """The ticket that came with the transaction."""
-
-
-class ActionCapsuleConfirmV1Output(TypedDict):
-    pass
-
-
-ActionCapsuleCopyV1Input = TypedDict(
-    'ActionCapsuleCopyV1Input',
-    {
-        'from': str,
-        'if_revision': NotRequired[int | None],
-        'sign': NotRequired[bool],
-        'to': str,
-    },
-)
-
-
-class ActionCapsuleCopyV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionCapsuleCopyV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionCapsuleCopyV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionCapsuleDrainV1Input(TypedDict):
-    """The member whose membership is about to end."""
-
-    member: NotRequired[int | None]
-    """The number of the member. Default: this node."""
-
-
-class ActionCapsuleDrainV1OutputHealthBeingRepaired(TypedDict):
-    """The capsules that are being repaired."""
-
-    count: int
-    """Their number."""
-    paths: list[str]
-    """Up to 100 of their paths. A held capsule has the path of its first hold."""
-
-
-class ActionCapsuleDrainV1OutputHealthDegraded(TypedDict):
-    """The capsules that are degraded."""
-
-    count: int
-    """Their number."""
-    paths: list[str]
-    """Up to 100 of their paths. A held capsule has the path of its first hold."""
-
-
-class ActionCapsuleDrainV1OutputHealthLost(TypedDict):
-    """The capsules that are lost."""
-
-    count: int
-    """Their number."""
-    paths: list[str]
-    """Up to 100 of their paths. A held capsule has the path of its first hold."""
-
-
-class ActionCapsuleDrainV1OutputHealthMember(TypedDict):
-    """The part of one member in the health of the capsules."""
-
-    left_bytes: int
-    """Bytes of capsules that the member has yet to obtain or to read back."""
-    member: int
-    """The number of the member."""
-    obstacle: str | None
-    """The reason why the member does not answer, or does not get on."""
-    state: Literal['answers', 'silent', 'gone', 'leaving']
-    """Whether the member takes part."""
-
-
-class ActionCapsuleDrainV1OutputHealthWarning(TypedDict):
-    """A warning of a placement program."""
-
-    count: int
-    """The capsules with this warning."""
-    path: str
-    """The path of one of them."""
-    program: str
-    """The id of the program."""
-    warning: str
-    """The reason why its answer does not hold."""
-
-
-class ActionCapsuleDrainV1OutputHealth(TypedDict):
-    """The health of all capsules."""
-
-    being_repaired: ActionCapsuleDrainV1OutputHealthBeingRepaired
-    """The capsules that are being repaired."""
-    bytes: int
-    """The sum of their sizes."""
-    bytes_per_second_max: int | None
-    """The rate limit of the node that answers. Null for no limit."""
-    capsules: int
-    """Capsules, held ones too. A capsule with several paths counts once."""
-    degraded: ActionCapsuleDrainV1OutputHealthDegraded
-    """The capsules that are degraded."""
-    done_bytes: int
-    """Bytes of capsules that the running repairs and moves have done, summed over the members."""
-    is_settled: bool
-    """Whether all capsules are whole, and nothing is left to check, decide, move or delete."""
-    left_bytes: int
-    """Bytes that they have left."""
-    lost: ActionCapsuleDrainV1OutputHealthLost
-    """The capsules that are lost."""
-    members: list[ActionCapsuleDrainV1OutputHealthMember]
-    """The members, in the order of their numbers."""
-    moving: int
-    """Capsules on their way to another layout."""
-    seconds_left: int | None
-    """The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left."""
-    state: Literal['whole', 'being-repaired', 'degraded', 'lost']
-    """The worst state of any capsule."""
-    surplus: int
-    """Copies and shards that members have yet to delete."""
-    to_check: int
-    """Capsules whose parts a member has yet to look for."""
-    to_decide: int
-    """Capsules for which the leader has yet to decide."""
-    waiting: int
-    """Capsules that move if the answer of their placement program stays the same."""
-    warnings: list[ActionCapsuleDrainV1OutputHealthWarning]
-    """The most frequent warnings of placement programs."""
-
-
-class ActionCapsuleDrainV1Output(TypedDict):
-    """How far a member has handed its data over."""
-
-    dependent: int
-    """Capsules that would be lost without the member."""
-    health: ActionCapsuleDrainV1OutputHealth
-    """The health of all capsules."""
-
-
-class ActionCapsuleGcV1Input(TypedDict):
-    pass
-
-
-class ActionCapsuleGcV1OutputMemberAnswer(TypedDict):
-    """The answer. Null if there is an error."""
-
-    freed_bytes: int
-    """Their stored bytes."""
-    freed_chunks: int
-    """Chunks that were deleted."""
-    held_bytes: int
-    """The part of these bytes that only saved snapshots, or running puts and reads, need."""
-    kept_bytes: int
-    """Their stored bytes."""
-    kept_chunks: int
-    """Chunks that stay."""
-
-
-class ActionCapsuleGcV1OutputMember(TypedDict):
-    """The answer of one member, or its error."""
-
-    answer: ActionCapsuleGcV1OutputMemberAnswer | None
-    """The answer. Null if there is an error."""
-    error: str | None
-    """The reason why there is no answer."""
-    member: int
-    """The number of the member."""
-
-
-class ActionCapsuleGcV1Output(TypedDict):
-    """The answers of all members that know capsules."""
-
-    members: list[ActionCapsuleGcV1OutputMember]
-    """The answers, in the order of the members' numbers."""
-
-
-ActionCapsuleMoveV1Input = TypedDict(
-    'ActionCapsuleMoveV1Input',
-    {
-        'from': str,
-        'if_revision': NotRequired[int | None],
-        'sign': NotRequired[bool],
-        'to': str,
-    },
-)
-
-
-class ActionCapsuleMoveV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionCapsuleMoveV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionCapsuleMoveV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionCapsulePutV1Input(TypedDict):
-    """An upload that is complete, and the attributes of its capsule."""
-
-    content_type: NotRequired[str | None]
-    """The media type. Default: by the ending of the path."""
-    if_revision: NotRequired[int | None]
-    """Write only while the path has this revision. 0 stands for a free path."""
-    metadata: NotRequired[dict[str, str]]
-    """Names and values to keep with the capsule."""
-    path: str
-    """The path for which the bytes were sent."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    size: int
-    """The number of bytes that were sent. If the node has another number, nothing is written."""
-    upload: str
-    """The name of the upload."""
-
-
-class ActionCapsulePutV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionCapsulePutV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionCapsulePutV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionCapsuleRemoveV1Input(TypedDict):
-    """The path to remove."""
-
-    if_revision: NotRequired[int | None]
-    """Remove only while the path has this revision."""
-    path: str
-    """The path of a capsule."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionCapsuleRemoveV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionCapsuleRemoveV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionCapsuleRemoveV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionCapsuleVerifyV1Input(TypedDict):
-    """The capsules to check."""
-
-    prefix: NotRequired[str]
-    """A capsule or a folder. Default: all capsules."""
-
-
-class ActionCapsuleVerifyV1OutputMemberAnswer(TypedDict):
-    """The answer. Null if there is an error."""
-
-    bytes: int
-    """Their stored bytes."""
-    chunks: int
-    """Chunks that were read."""
-    damaged: int
-    """Capsules with a chunk that no node has."""
-    damaged_paths: list[str]
-    """The first 100 of their paths."""
-    mended: int
-    """Missing or damaged chunks that another node replaced."""
-
-
-class ActionCapsuleVerifyV1OutputMember(TypedDict):
-    """The answer of one member, or its error."""
-
-    answer: ActionCapsuleVerifyV1OutputMemberAnswer | None
-    """The answer. Null if there is an error."""
-    error: str | None
-    """The reason why there is no answer."""
-    member: int
-    """The number of the member."""
-
-
-class ActionCapsuleVerifyV1Output(TypedDict):
-    """The answers of all members that know capsules."""
-
-    members: list[ActionCapsuleVerifyV1OutputMember]
-    """The answers, in the order of the members' numbers."""
-
-
-class ActionCapsuleWriteV1InputCondition(TypedDict):
-    """A condition on a key. Give exactly one of value, value_base64, create and modify."""
-
-    comparison: NotRequired[Literal['equal', 'not-equal', 'less', 'greater']]
-    """
-    How the key's current state must compare with the one given here. Less: the current one is
-    less.
-    """
-    create: NotRequired[int | None]
-    """Index of the entry that created the key; 0 for an absent key."""
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-    modify: NotRequired[int | None]
-    """Index of the entry that last changed the key; 0 for an absent key."""
-    value: NotRequired[str | None]
-    """The value, as text. An absent key has no value, so only not-equal holds."""
-    value_base64: NotRequired[str | None]
-    """The value, in base64."""
-
-
-class ActionCapsuleWriteV1InputFailurePut(TypedDict):
-    """The key to write, and its value."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-    value: NotRequired[str | None]
-    """The value, as text. Exactly one of value and value_base64."""
-    value_base64: NotRequired[str | None]
-    """The value, in base64."""
-
-
-class ActionCapsuleWriteV1InputFailure(TypedDict):
-    """Writes a key."""
-
-    put: ActionCapsuleWriteV1InputFailurePut
-    """The key to write, and its value."""
-
-
-class ActionCapsuleWriteV1InputFailure1Delete(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-
-
-class ActionCapsuleWriteV1InputFailure1(TypedDict):
-    """Deletes a key."""
-
-    delete: ActionCapsuleWriteV1InputFailure1Delete
-    """A key."""
-
-
-class ActionCapsuleWriteV1InputFailure2Get(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-
-
-class ActionCapsuleWriteV1InputFailure2(TypedDict):
-    """Reads a key."""
-
-    get: ActionCapsuleWriteV1InputFailure2Get
-    """A key."""
-
-
-class ActionCapsuleWriteV1InputSuccessPut(TypedDict):
-    """The key to write, and its value."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-    value: NotRequired[str | None]
-    """The value, as text. Exactly one of value and value_base64."""
-    value_base64: NotRequired[str | None]
-    """The value, in base64."""
-
-
-class ActionCapsuleWriteV1InputSuccess(TypedDict):
-    """Writes a key."""
-
-    put: ActionCapsuleWriteV1InputSuccessPut
-    """The key to write, and its value."""
-
-
-class ActionCapsuleWriteV1InputSuccess1Delete(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-
-
-class ActionCapsuleWriteV1InputSuccess1(TypedDict):
-    """Deletes a key."""
-
-    delete: ActionCapsuleWriteV1InputSuccess1Delete
-    """A key."""
-
-
-class ActionCapsuleWriteV1InputSuccess2Get(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-
-
-class ActionCapsuleWriteV1InputSuccess2(TypedDict):
-    """Reads a key."""
-
-    get: ActionCapsuleWriteV1InputSuccess2Get
-    """A key."""
-
-
-class ActionCapsuleWriteV1Input(TypedDict):
-    """Conditions, and the operations to run."""
-
-    bind: NotRequired[bool | None]
-    """Whether the keys that the transaction puts disappear with the lease. Default: false."""
-    conditions: NotRequired[list[ActionCapsuleWriteV1InputCondition]]
-    """Conditions that must all hold. An empty list always holds."""
-    failure: NotRequired[
-        list[
-            ActionCapsuleWriteV1InputFailure
-            | ActionCapsuleWriteV1InputFailure1
-            | ActionCapsuleWriteV1InputFailure2
-        ]
-    ]
-    """Operations to run if one condition does not hold."""
-    fence: NotRequired[int | None]
-    """The fence that the lease must have. Default: any fence."""
-    lease: NotRequired[str | None]
-    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
-    success: NotRequired[
-        list[
-            ActionCapsuleWriteV1InputSuccess
-            | ActionCapsuleWriteV1InputSuccess1
-            | ActionCapsuleWriteV1InputSuccess2
-        ]
-    ]
-    """Operations to run if all conditions hold."""
-
-
-class ActionCapsuleWriteV1OutputResultsPut(TypedDict):
-    """The entries that created the key and last changed it, by index."""
-
-    create: int
-    """Index of the entry that created the key."""
-    modify: int
-    """Index of the entry that wrote this value."""
-
-
-class ActionCapsuleWriteV1OutputResults(TypedDict):
-    """The result of a put."""
-
-    put: ActionCapsuleWriteV1OutputResultsPut
-    """The entries that created the key and last changed it, by index."""
-
-
-class ActionCapsuleWriteV1OutputResults1Delete(TypedDict):
-    existed: bool
-    """Whether the key existed."""
-
-
-class ActionCapsuleWriteV1OutputResults1(TypedDict):
-    """The result of a delete."""
-
-    delete: ActionCapsuleWriteV1OutputResults1Delete
-
-
-class ActionCapsuleWriteV1OutputResults2(TypedDict):
-    """The key lies in a mount, and the mount's program did the step."""
-
-    mounted: dict[str, Any]
-
-
-class ActionCapsuleWriteV1OutputResults3GetPair(TypedDict):
-    """Null when the key does not exist."""
-
-    create: int
-    """Index of the entry that created the key."""
-    key: NotRequired[str | None]
-    """The key. Present if the key is text."""
-    key_base64: NotRequired[str | None]
-    """The key in base64. Present if the key is not text."""
-    modify: int
-    """Index of the entry that last changed the key."""
-    value: NotRequired[str | None]
-    """The value. Present if the value is text."""
-    value_base64: NotRequired[str | None]
-    """The value in base64. Present if the value is not text."""
-
-
-class ActionCapsuleWriteV1OutputResults3Get(TypedDict):
-    pair: ActionCapsuleWriteV1OutputResults3GetPair | None
-    """Null when the key does not exist."""
-
-
-class ActionCapsuleWriteV1OutputResults3(TypedDict):
-    """The result of a get."""
-
-    get: ActionCapsuleWriteV1OutputResults3Get
-
-
-class ActionCapsuleWriteV1Output(TypedDict):
-    """The result of a transaction."""
-
-    index: int
-    """Index of the log entry."""
-    results: list[
-        ActionCapsuleWriteV1OutputResults
-        | ActionCapsuleWriteV1OutputResults1
-        | ActionCapsuleWriteV1OutputResults2
-        | ActionCapsuleWriteV1OutputResults3
-    ]
-    """The result of each operation, in order."""
-    succeeded: bool
-    """Whether the conditions held."""
-
-
-class ActionCommandBeepV1Input(TypedDict):
-    """A sound for the buzzer."""
-
-    duration_ms: NotRequired[int | None]
-    """The length, 1 to 10,000. Default: 200."""
-    frequency_hz: NotRequired[int | None]
-    """The pitch, 20 to 20,000. Default: 880."""
-    node: str
-    """The machine: a member with a board, or a spoke."""
-    within_ms: NotRequired[int | None]
-    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
-
-
-class ActionCommandBeepV1Output(TypedDict):
-    """A command that waits for its machine."""
-
-    id: int
-    """The index of its entry. `query:command.show.v1` tells the result."""
-
-
-class ActionCommandFanV1Input(TypedDict):
-    """A speed for the fan."""
-
-    node: str
-    """The machine: a member with a board, or a spoke."""
-    speed: NotRequired[float | None]
-    """From 0, off, to 1. Null gives the fan back to the plugins."""
-    within_ms: NotRequired[int | None]
-    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
-
-
-class ActionCommandFanV1Output(TypedDict):
-    """A command that waits for its machine."""
-
-    id: int
-    """The index of its entry. `query:command.show.v1` tells the result."""
-
-
-class ActionCommandLedV1Input(TypedDict):
-    """A colour for one LED."""
-
-    colour: NotRequired[str | None]
-    """Like `#ff8000`. Null gives the LED back to the plugins."""
-    index: int
-    """The place of the LED in its row, from 0."""
-    node: str
-    """The machine: a member with a board, or a spoke."""
-    within_ms: NotRequired[int | None]
-    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
-
-
-class ActionCommandLedV1Output(TypedDict):
-    """A command that waits for its machine."""
-
-    id: int
-    """The index of its entry. `query:command.show.v1` tells the result."""
-
-
-class ActionCredentialsConnectV1InputClient(TypedDict):
-    """The registered program."""
-
-    auth_url: str
-    """The provider's authorization endpoint, which the browser opens."""
-    client_id: str
-    """The id that the provider gave."""
-    port: NotRequired[int | None]
-    """The port on loopback, if the provider takes the browser back only to a registered port."""
-    scopes: NotRequired[list[str]]
-    """The permissions to ask for."""
-    token_url: str
-    """The provider's token endpoint, which the nodes ask."""
-
-
-class ActionCredentialsConnectV1Input(TypedDict):
-    """The answer that a provider gave to a browser, and the settings of the account."""
-
-    client: ActionCredentialsConnectV1InputClient
-    """The registered program."""
-    client_secret: NotRequired[str | None]
-    """Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint."""
-    code: str
-    """The authorization code."""
+class Attachment(TypedDict):
+    """A file in a mail."""
+
+    content_id: NotRequired[str | None]
+    """The name by which HTML refers to the file, after `cid:`."""
+    content_type: str
+    """The media type. For PDF, JPEG, PNG and WebP, the bytes decide."""
+    data_base64: NotRequired[str | None]
+    """With `piece`: the bytes, in base64."""
+    inline: bool
+    """Whether the mail shows the file inside its text."""
     name: str
-    """1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced."""
-    receivers: list[str]
-    """The only addresses that may receive the access token, such as `imaps://imap.example.com`."""
-    redirect_uri: str
-    """The address to which the provider sent the code."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    user: NotRequired[str | None]
-    """The user that goes with the token. IMAP needs the user."""
-    verifier: str
-    """The verifier of PKCE."""
-
-
-class ActionCredentialsConnectV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionCredentialsConnectV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionCredentialsConnectV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionCredentialsDeleteV1Input(TypedDict):
-    """A credential."""
-
-    name: str
-    """Its name."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionCredentialsDeleteV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionCredentialsDeleteV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionCredentialsDeleteV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionCredentialsStoreV1Input(TypedDict):
-    """A secret, and the places that may receive it."""
-
-    api_key: NotRequired[bool]
-    """The secret is an API key, which a request carries as `Authorization: Bearer KEY`."""
-    header: NotRequired[str | None]
-    """The secret is an API key, which a request carries bare in this header."""
-    name: str
-    """1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced."""
-    receiver: NotRequired[str | None]
-    """One more of the `receivers`."""
-    receivers: NotRequired[list[str]]
-    """The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`."""
-    secret: str
-    """With receivers, a password or an API key. Without receivers, the address of a webhook."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    user: NotRequired[str | None]
-    """The user that goes with the password."""
-
-
-class ActionCredentialsStoreV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionCredentialsStoreV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionCredentialsStoreV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionEventsPublishV1Input(TypedDict):
-    """An event."""
-
-    payload: NotRequired[Any]
-    """Any JSON of at most 64 KiB."""
-    topic: str
-    """The topic: words of `a-z 0-9 - _ .` with `/` between them."""
-
-
-class ActionEventsPublishV1Output(TypedDict):
-    """The place of an event in the log."""
-
-    index: int
-    """Index of the entry."""
-
-
-class ActionExtensionActivateV1InputGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: NotRequired[str]
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionActivateV1Input(TypedDict):
-    """The owner's answer to a staged version."""
-
-    accept: NotRequired[str | None]
-    """The `id` of the staged version, to say that the owner has seen its `waits_for`."""
-    grants: NotRequired[list[ActionExtensionActivateV1InputGrant]]
-    """The grants to add, from the `requests` of the version."""
-    name: str
-    """The name of the extension."""
-    settings: NotRequired[dict[str, str | None]]
-    """The settings to change. `null` brings a default back."""
-
-
-class ActionExtensionActivateV1OutputActiveLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionActivateV1OutputActivePlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionActivateV1OutputActiveRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionActivateV1OutputActiveRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionActivateV1OutputActiveRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionActivateV1OutputActive(TypedDict):
-    """The version that runs."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionActivateV1OutputActiveLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionActivateV1OutputActivePlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionActivateV1OutputActiveRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionActivateV1OutputEarlierItemLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionActivateV1OutputEarlierItemPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionActivateV1OutputEarlierItemRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionActivateV1OutputEarlierItemRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionActivateV1OutputEarlierItemRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionActivateV1OutputEarlierItem(TypedDict):
-    """A package that the realm keeps."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionActivateV1OutputEarlierItemLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionActivateV1OutputEarlierItemPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionActivateV1OutputEarlierItemRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionActivateV1OutputGrantGrant(TypedDict):
-    """The grant."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionActivateV1OutputGrant(TypedDict):
-    """A grant that an extension has."""
-
-    grant: ActionExtensionActivateV1OutputGrantGrant
-    """The grant."""
-    words: str
-    """The grant in words."""
-
-
-class ActionExtensionActivateV1OutputInstanceLag(TypedDict):
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-
-    entries: int
-    """The entries of the log that the node has not yet searched for its events."""
-    events: int
-    """The events in its queue, with the event under way."""
-    oldest_us: int | None
-    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
-
-
-class ActionExtensionActivateV1OutputInstance(TypedDict):
-    """An extension on one member."""
-
-    lag: ActionExtensionActivateV1OutputInstanceLag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-    member: int
-    """The id of the member."""
-    skipped: int
-    """Events that it has skipped since the last reload."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The member's last word about it."""
-    trouble: str | None
-    """If it is failing, the reason."""
-
-
-class ActionExtensionActivateV1OutputStagedLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionActivateV1OutputStagedPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionActivateV1OutputStagedRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionActivateV1OutputStagedRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionActivateV1OutputStagedRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionActivateV1OutputStaged(TypedDict):
-    """The version that waits to be activated."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionActivateV1OutputStagedLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionActivateV1OutputStagedPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionActivateV1OutputStagedRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionActivateV1Output(TypedDict):
-    """An extension of the realm."""
-
-    active: ActionExtensionActivateV1OutputActive | None
-    """The version that runs."""
-    cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
-    earlier: list[ActionExtensionActivateV1OutputEarlierItem]
-    """The versions for a rollback. The version that was active last comes first."""
-    grants: list[ActionExtensionActivateV1OutputGrant]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
-    instances: list[ActionExtensionActivateV1OutputInstance]
-    """The members that run it, or are to run it."""
-    key: str
-    """The public key with which it signs."""
-    name: str
-    """The name."""
-    needs_rekey: bool
-    """Whether a key from before the last rotation still has its grants."""
-    settings: dict[str, str]
-    """The settings of the active version."""
-    skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
-    staged: ActionExtensionActivateV1OutputStaged | None
-    """The version that waits to be activated."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The last word of its nodes. If one instance is failing, the extension is."""
-    trouble: str | None
-    """If it is failing, the reason."""
-    waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
-
-
-class ActionExtensionDisableV1Input(TypedDict):
-    """An extension."""
-
-    name: str
-    """Its name."""
-
-
-class ActionExtensionDisableV1OutputActiveLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionDisableV1OutputActivePlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionDisableV1OutputActiveRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionDisableV1OutputActiveRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionDisableV1OutputActiveRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionDisableV1OutputActive(TypedDict):
-    """The version that runs."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionDisableV1OutputActiveLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionDisableV1OutputActivePlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionDisableV1OutputActiveRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionDisableV1OutputEarlierItemLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionDisableV1OutputEarlierItemPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionDisableV1OutputEarlierItemRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionDisableV1OutputEarlierItemRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionDisableV1OutputEarlierItemRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionDisableV1OutputEarlierItem(TypedDict):
-    """A package that the realm keeps."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionDisableV1OutputEarlierItemLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionDisableV1OutputEarlierItemPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionDisableV1OutputEarlierItemRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionDisableV1OutputGrantGrant(TypedDict):
-    """The grant."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionDisableV1OutputGrant(TypedDict):
-    """A grant that an extension has."""
-
-    grant: ActionExtensionDisableV1OutputGrantGrant
-    """The grant."""
-    words: str
-    """The grant in words."""
-
-
-class ActionExtensionDisableV1OutputInstanceLag(TypedDict):
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-
-    entries: int
-    """The entries of the log that the node has not yet searched for its events."""
-    events: int
-    """The events in its queue, with the event under way."""
-    oldest_us: int | None
-    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
-
-
-class ActionExtensionDisableV1OutputInstance(TypedDict):
-    """An extension on one member."""
-
-    lag: ActionExtensionDisableV1OutputInstanceLag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-    member: int
-    """The id of the member."""
-    skipped: int
-    """Events that it has skipped since the last reload."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The member's last word about it."""
-    trouble: str | None
-    """If it is failing, the reason."""
-
-
-class ActionExtensionDisableV1OutputStagedLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionDisableV1OutputStagedPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionDisableV1OutputStagedRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionDisableV1OutputStagedRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionDisableV1OutputStagedRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionDisableV1OutputStaged(TypedDict):
-    """The version that waits to be activated."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionDisableV1OutputStagedLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionDisableV1OutputStagedPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionDisableV1OutputStagedRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionDisableV1Output(TypedDict):
-    """An extension of the realm."""
-
-    active: ActionExtensionDisableV1OutputActive | None
-    """The version that runs."""
-    cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
-    earlier: list[ActionExtensionDisableV1OutputEarlierItem]
-    """The versions for a rollback. The version that was active last comes first."""
-    grants: list[ActionExtensionDisableV1OutputGrant]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
-    instances: list[ActionExtensionDisableV1OutputInstance]
-    """The members that run it, or are to run it."""
-    key: str
-    """The public key with which it signs."""
-    name: str
-    """The name."""
-    needs_rekey: bool
-    """Whether a key from before the last rotation still has its grants."""
-    settings: dict[str, str]
-    """The settings of the active version."""
-    skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
-    staged: ActionExtensionDisableV1OutputStaged | None
-    """The version that waits to be activated."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The last word of its nodes. If one instance is failing, the extension is."""
-    trouble: str | None
-    """If it is failing, the reason."""
-    waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
-
-
-class ActionExtensionDiscardV1Input(TypedDict):
-    """An extension."""
-
-    name: str
-    """Its name."""
-
-
-class ActionExtensionDiscardV1Output(TypedDict):
-    pass
-
-
-class ActionExtensionEnableV1Input(TypedDict):
-    """An extension."""
-
-    name: str
-    """Its name."""
-
-
-class ActionExtensionEnableV1OutputActiveLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionEnableV1OutputActivePlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionEnableV1OutputActiveRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionEnableV1OutputActiveRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionEnableV1OutputActiveRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionEnableV1OutputActive(TypedDict):
-    """The version that runs."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionEnableV1OutputActiveLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionEnableV1OutputActivePlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionEnableV1OutputActiveRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionEnableV1OutputEarlierItemLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionEnableV1OutputEarlierItemPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionEnableV1OutputEarlierItemRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionEnableV1OutputEarlierItemRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionEnableV1OutputEarlierItemRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionEnableV1OutputEarlierItem(TypedDict):
-    """A package that the realm keeps."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionEnableV1OutputEarlierItemLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionEnableV1OutputEarlierItemPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionEnableV1OutputEarlierItemRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionEnableV1OutputGrantGrant(TypedDict):
-    """The grant."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionEnableV1OutputGrant(TypedDict):
-    """A grant that an extension has."""
-
-    grant: ActionExtensionEnableV1OutputGrantGrant
-    """The grant."""
-    words: str
-    """The grant in words."""
-
-
-class ActionExtensionEnableV1OutputInstanceLag(TypedDict):
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-
-    entries: int
-    """The entries of the log that the node has not yet searched for its events."""
-    events: int
-    """The events in its queue, with the event under way."""
-    oldest_us: int | None
-    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
-
-
-class ActionExtensionEnableV1OutputInstance(TypedDict):
-    """An extension on one member."""
-
-    lag: ActionExtensionEnableV1OutputInstanceLag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-    member: int
-    """The id of the member."""
-    skipped: int
-    """Events that it has skipped since the last reload."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The member's last word about it."""
-    trouble: str | None
-    """If it is failing, the reason."""
-
-
-class ActionExtensionEnableV1OutputStagedLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionEnableV1OutputStagedPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionEnableV1OutputStagedRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionEnableV1OutputStagedRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionEnableV1OutputStagedRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionEnableV1OutputStaged(TypedDict):
-    """The version that waits to be activated."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionEnableV1OutputStagedLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionEnableV1OutputStagedPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionEnableV1OutputStagedRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionEnableV1Output(TypedDict):
-    """An extension of the realm."""
-
-    active: ActionExtensionEnableV1OutputActive | None
-    """The version that runs."""
-    cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
-    earlier: list[ActionExtensionEnableV1OutputEarlierItem]
-    """The versions for a rollback. The version that was active last comes first."""
-    grants: list[ActionExtensionEnableV1OutputGrant]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
-    instances: list[ActionExtensionEnableV1OutputInstance]
-    """The members that run it, or are to run it."""
-    key: str
-    """The public key with which it signs."""
-    name: str
-    """The name."""
-    needs_rekey: bool
-    """Whether a key from before the last rotation still has its grants."""
-    settings: dict[str, str]
-    """The settings of the active version."""
-    skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
-    staged: ActionExtensionEnableV1OutputStaged | None
-    """The version that waits to be activated."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The last word of its nodes. If one instance is failing, the extension is."""
-    trouble: str | None
-    """If it is failing, the reason."""
-    waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
-
-
-class ActionExtensionGrantV1InputGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: NotRequired[str]
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionGrantV1Input(TypedDict):
-    """An extension, and some grants."""
-
-    grants: list[ActionExtensionGrantV1InputGrant]
-    """The grants."""
-    name: str
-    """The name of the extension."""
-
-
-class ActionExtensionGrantV1OutputActiveLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionGrantV1OutputActivePlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionGrantV1OutputActiveRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionGrantV1OutputActiveRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionGrantV1OutputActiveRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionGrantV1OutputActive(TypedDict):
-    """The version that runs."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionGrantV1OutputActiveLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionGrantV1OutputActivePlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionGrantV1OutputActiveRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionGrantV1OutputEarlierItemLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionGrantV1OutputEarlierItemPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionGrantV1OutputEarlierItemRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionGrantV1OutputEarlierItemRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionGrantV1OutputEarlierItemRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionGrantV1OutputEarlierItem(TypedDict):
-    """A package that the realm keeps."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionGrantV1OutputEarlierItemLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionGrantV1OutputEarlierItemPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionGrantV1OutputEarlierItemRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionGrantV1OutputGrantGrant(TypedDict):
-    """The grant."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionGrantV1OutputGrant(TypedDict):
-    """A grant that an extension has."""
-
-    grant: ActionExtensionGrantV1OutputGrantGrant
-    """The grant."""
-    words: str
-    """The grant in words."""
-
-
-class ActionExtensionGrantV1OutputInstanceLag(TypedDict):
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-
-    entries: int
-    """The entries of the log that the node has not yet searched for its events."""
-    events: int
-    """The events in its queue, with the event under way."""
-    oldest_us: int | None
-    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
-
-
-class ActionExtensionGrantV1OutputInstance(TypedDict):
-    """An extension on one member."""
-
-    lag: ActionExtensionGrantV1OutputInstanceLag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-    member: int
-    """The id of the member."""
-    skipped: int
-    """Events that it has skipped since the last reload."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The member's last word about it."""
-    trouble: str | None
-    """If it is failing, the reason."""
-
-
-class ActionExtensionGrantV1OutputStagedLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionGrantV1OutputStagedPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionGrantV1OutputStagedRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionGrantV1OutputStagedRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionGrantV1OutputStagedRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionGrantV1OutputStaged(TypedDict):
-    """The version that waits to be activated."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionGrantV1OutputStagedLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionGrantV1OutputStagedPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionGrantV1OutputStagedRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionGrantV1Output(TypedDict):
-    """An extension of the realm."""
-
-    active: ActionExtensionGrantV1OutputActive | None
-    """The version that runs."""
-    cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
-    earlier: list[ActionExtensionGrantV1OutputEarlierItem]
-    """The versions for a rollback. The version that was active last comes first."""
-    grants: list[ActionExtensionGrantV1OutputGrant]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
-    instances: list[ActionExtensionGrantV1OutputInstance]
-    """The members that run it, or are to run it."""
-    key: str
-    """The public key with which it signs."""
-    name: str
-    """The name."""
-    needs_rekey: bool
-    """Whether a key from before the last rotation still has its grants."""
-    settings: dict[str, str]
-    """The settings of the active version."""
-    skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
-    staged: ActionExtensionGrantV1OutputStaged | None
-    """The version that waits to be activated."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The last word of its nodes. If one instance is failing, the extension is."""
-    trouble: str | None
-    """If it is failing, the reason."""
-    waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
-
-
-class ActionExtensionRekeyV1Input(TypedDict):
-    pass
-
-
-class ActionExtensionRekeyV1Output(TypedDict):
-    pass
-
-
-class ActionExtensionReloadV1Input(TypedDict):
-    """An extension, and changes of its settings."""
-
-    name: str
-    """The name of the extension."""
-    settings: NotRequired[dict[str, str | None]]
-    """The settings to change. `null` brings a default back."""
-
-
-class ActionExtensionReloadV1OutputActiveLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionReloadV1OutputActivePlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionReloadV1OutputActiveRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionReloadV1OutputActiveRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionReloadV1OutputActiveRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionReloadV1OutputActive(TypedDict):
-    """The version that runs."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionReloadV1OutputActiveLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionReloadV1OutputActivePlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionReloadV1OutputActiveRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionReloadV1OutputEarlierItemLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionReloadV1OutputEarlierItemPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionReloadV1OutputEarlierItemRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionReloadV1OutputEarlierItemRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionReloadV1OutputEarlierItemRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionReloadV1OutputEarlierItem(TypedDict):
-    """A package that the realm keeps."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionReloadV1OutputEarlierItemLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionReloadV1OutputEarlierItemPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionReloadV1OutputEarlierItemRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionReloadV1OutputGrantGrant(TypedDict):
-    """The grant."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionReloadV1OutputGrant(TypedDict):
-    """A grant that an extension has."""
-
-    grant: ActionExtensionReloadV1OutputGrantGrant
-    """The grant."""
-    words: str
-    """The grant in words."""
-
-
-class ActionExtensionReloadV1OutputInstanceLag(TypedDict):
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-
-    entries: int
-    """The entries of the log that the node has not yet searched for its events."""
-    events: int
-    """The events in its queue, with the event under way."""
-    oldest_us: int | None
-    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
-
-
-class ActionExtensionReloadV1OutputInstance(TypedDict):
-    """An extension on one member."""
-
-    lag: ActionExtensionReloadV1OutputInstanceLag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-    member: int
-    """The id of the member."""
-    skipped: int
-    """Events that it has skipped since the last reload."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The member's last word about it."""
-    trouble: str | None
-    """If it is failing, the reason."""
-
-
-class ActionExtensionReloadV1OutputStagedLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionReloadV1OutputStagedPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionReloadV1OutputStagedRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionReloadV1OutputStagedRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionReloadV1OutputStagedRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionReloadV1OutputStaged(TypedDict):
-    """The version that waits to be activated."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionReloadV1OutputStagedLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionReloadV1OutputStagedPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionReloadV1OutputStagedRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionReloadV1Output(TypedDict):
-    """An extension of the realm."""
-
-    active: ActionExtensionReloadV1OutputActive | None
-    """The version that runs."""
-    cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
-    earlier: list[ActionExtensionReloadV1OutputEarlierItem]
-    """The versions for a rollback. The version that was active last comes first."""
-    grants: list[ActionExtensionReloadV1OutputGrant]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
-    instances: list[ActionExtensionReloadV1OutputInstance]
-    """The members that run it, or are to run it."""
-    key: str
-    """The public key with which it signs."""
-    name: str
-    """The name."""
-    needs_rekey: bool
-    """Whether a key from before the last rotation still has its grants."""
-    settings: dict[str, str]
-    """The settings of the active version."""
-    skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
-    staged: ActionExtensionReloadV1OutputStaged | None
-    """The version that waits to be activated."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The last word of its nodes. If one instance is failing, the extension is."""
-    trouble: str | None
-    """If it is failing, the reason."""
-    waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
-
-
-class ActionExtensionRemoveV1Input(TypedDict):
-    """An extension."""
-
-    name: str
-    """Its name."""
-
-
-class ActionExtensionRemoveV1Output(TypedDict):
-    pass
-
-
-class ActionExtensionRevokeV1InputGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: NotRequired[str]
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionRevokeV1Input(TypedDict):
-    """An extension, and some grants."""
-
-    grants: list[ActionExtensionRevokeV1InputGrant]
-    """The grants."""
-    name: str
-    """The name of the extension."""
-
-
-class ActionExtensionRevokeV1OutputActiveLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionRevokeV1OutputActivePlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionRevokeV1OutputActiveRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionRevokeV1OutputActiveRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionRevokeV1OutputActiveRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionRevokeV1OutputActive(TypedDict):
-    """The version that runs."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionRevokeV1OutputActiveLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionRevokeV1OutputActivePlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionRevokeV1OutputActiveRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionRevokeV1OutputEarlierItemLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionRevokeV1OutputEarlierItemPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionRevokeV1OutputEarlierItemRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionRevokeV1OutputEarlierItemRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionRevokeV1OutputEarlierItemRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionRevokeV1OutputEarlierItem(TypedDict):
-    """A package that the realm keeps."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionRevokeV1OutputEarlierItemLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionRevokeV1OutputEarlierItemPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionRevokeV1OutputEarlierItemRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionRevokeV1OutputGrantGrant(TypedDict):
-    """The grant."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionRevokeV1OutputGrant(TypedDict):
-    """A grant that an extension has."""
-
-    grant: ActionExtensionRevokeV1OutputGrantGrant
-    """The grant."""
-    words: str
-    """The grant in words."""
-
-
-class ActionExtensionRevokeV1OutputInstanceLag(TypedDict):
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-
-    entries: int
-    """The entries of the log that the node has not yet searched for its events."""
-    events: int
-    """The events in its queue, with the event under way."""
-    oldest_us: int | None
-    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
-
-
-class ActionExtensionRevokeV1OutputInstance(TypedDict):
-    """An extension on one member."""
-
-    lag: ActionExtensionRevokeV1OutputInstanceLag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-    member: int
-    """The id of the member."""
-    skipped: int
-    """Events that it has skipped since the last reload."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The member's last word about it."""
-    trouble: str | None
-    """If it is failing, the reason."""
-
-
-class ActionExtensionRevokeV1OutputStagedLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionRevokeV1OutputStagedPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionRevokeV1OutputStagedRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionRevokeV1OutputStagedRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionRevokeV1OutputStagedRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionRevokeV1OutputStaged(TypedDict):
-    """The version that waits to be activated."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionRevokeV1OutputStagedLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionRevokeV1OutputStagedPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionRevokeV1OutputStagedRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionRevokeV1Output(TypedDict):
-    """An extension of the realm."""
-
-    active: ActionExtensionRevokeV1OutputActive | None
-    """The version that runs."""
-    cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
-    earlier: list[ActionExtensionRevokeV1OutputEarlierItem]
-    """The versions for a rollback. The version that was active last comes first."""
-    grants: list[ActionExtensionRevokeV1OutputGrant]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
-    instances: list[ActionExtensionRevokeV1OutputInstance]
-    """The members that run it, or are to run it."""
-    key: str
-    """The public key with which it signs."""
-    name: str
-    """The name."""
-    needs_rekey: bool
-    """Whether a key from before the last rotation still has its grants."""
-    settings: dict[str, str]
-    """The settings of the active version."""
-    skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
-    staged: ActionExtensionRevokeV1OutputStaged | None
-    """The version that waits to be activated."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The last word of its nodes. If one instance is failing, the extension is."""
-    trouble: str | None
-    """If it is failing, the reason."""
-    waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
-
-
-class ActionExtensionRollbackV1Input(TypedDict):
-    """An earlier version."""
-
-    name: str
-    """The name of the extension."""
-    to: NotRequired[str | None]
-    """Its `version`, or at least 8 digits of its `id`. Default: the version that was active last."""
-
-
-class ActionExtensionRollbackV1OutputActiveLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionRollbackV1OutputActivePlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionRollbackV1OutputActiveRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionRollbackV1OutputActiveRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionRollbackV1OutputActiveRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionRollbackV1OutputActive(TypedDict):
-    """The version that runs."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionRollbackV1OutputActiveLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionRollbackV1OutputActivePlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionRollbackV1OutputActiveRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionRollbackV1OutputEarlierItemLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionRollbackV1OutputEarlierItemPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionRollbackV1OutputEarlierItemRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionRollbackV1OutputEarlierItemRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionRollbackV1OutputEarlierItemRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionRollbackV1OutputEarlierItem(TypedDict):
-    """A package that the realm keeps."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionRollbackV1OutputEarlierItemLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionRollbackV1OutputEarlierItemPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionRollbackV1OutputEarlierItemRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionRollbackV1OutputGrantGrant(TypedDict):
-    """The grant."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionRollbackV1OutputGrant(TypedDict):
-    """A grant that an extension has."""
-
-    grant: ActionExtensionRollbackV1OutputGrantGrant
-    """The grant."""
-    words: str
-    """The grant in words."""
-
-
-class ActionExtensionRollbackV1OutputInstanceLag(TypedDict):
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-
-    entries: int
-    """The entries of the log that the node has not yet searched for its events."""
-    events: int
-    """The events in its queue, with the event under way."""
-    oldest_us: int | None
-    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
-
-
-class ActionExtensionRollbackV1OutputInstance(TypedDict):
-    """An extension on one member."""
-
-    lag: ActionExtensionRollbackV1OutputInstanceLag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-    member: int
-    """The id of the member."""
-    skipped: int
-    """Events that it has skipped since the last reload."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The member's last word about it."""
-    trouble: str | None
-    """If it is failing, the reason."""
-
-
-class ActionExtensionRollbackV1OutputStagedLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionRollbackV1OutputStagedPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionRollbackV1OutputStagedRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionRollbackV1OutputStagedRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionRollbackV1OutputStagedRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionRollbackV1OutputStaged(TypedDict):
-    """The version that waits to be activated."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionRollbackV1OutputStagedLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionRollbackV1OutputStagedPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionRollbackV1OutputStagedRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionRollbackV1Output(TypedDict):
-    """An extension of the realm."""
-
-    active: ActionExtensionRollbackV1OutputActive | None
-    """The version that runs."""
-    cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
-    earlier: list[ActionExtensionRollbackV1OutputEarlierItem]
-    """The versions for a rollback. The version that was active last comes first."""
-    grants: list[ActionExtensionRollbackV1OutputGrant]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
-    instances: list[ActionExtensionRollbackV1OutputInstance]
-    """The members that run it, or are to run it."""
-    key: str
-    """The public key with which it signs."""
-    name: str
-    """The name."""
-    needs_rekey: bool
-    """Whether a key from before the last rotation still has its grants."""
-    settings: dict[str, str]
-    """The settings of the active version."""
-    skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
-    staged: ActionExtensionRollbackV1OutputStaged | None
-    """The version that waits to be activated."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The last word of its nodes. If one instance is failing, the extension is."""
-    trouble: str | None
-    """If it is failing, the reason."""
-    waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
-
-
-class ActionExtensionStageV1InputManifestGrant(TypedDict):
-    """One question to the owner."""
-
-    accounts: NotRequired[list[str]]
-    """The names of the mail accounts, for operations that fetch mail."""
-    allowed_domains: NotRequired[list[str]]
-    """The places that HTTP requests may reach, like `api.example.com` or `GET https://*.example.com:8443/v1`."""
-    credentials: NotRequired[list[str]]
-    """The names of the credentials that the operations may use."""
-    job_types: NotRequired[list[str]]
-    """The job types, for operations that dispatch jobs. `path` is then the place for their results."""
-    method: NotRequired[str | None]
-    """The method of that program. Default: all."""
-    operations: list[str]
-    """Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`."""
+    """The file name, without folders."""
+    number: int
+    """The place among the attachments, from 1."""
     path: NotRequired[str | None]
-    """The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched mails go there."""
-    private_addresses: NotRequired[bool]
-    """These places may have loopback, private or link-local addresses."""
-    program: NotRequired[str | None]
-    """The program, for operations that call one."""
-    prompts: NotRequired[bool]
-    """Prompts may go to a language model, which may run on another machine."""
-    reason: str
-    """The purpose, in the author's words."""
-    topics: NotRequired[list[str]]
-    """The topics, for operations that publish events or subscribe to them."""
-
-
-class ActionExtensionStageV1InputManifestLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: NotRequired[int]
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: NotRequired[int]
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: NotRequired[int]
-    """Linear memory."""
-    payload_bytes_max: NotRequired[int]
-    """The input of an operation."""
-    reply_bytes_max: NotRequired[int]
-    """The output of an operation."""
-    wall_ms_max: NotRequired[int]
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionStageV1InputManifestPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionStageV1InputManifest(TypedDict):
-    """The manifest."""
-
-    description: NotRequired[str]
-    """For people."""
-    events: NotRequired[list[str]]
-    """The extension hears of changes at these paths and below them. It needs `sys/list` there."""
-    grants: NotRequired[list[ActionExtensionStageV1InputManifestGrant]]
-    """The grants that it asks for."""
-    limits: NotRequired[ActionExtensionStageV1InputManifestLimits]
-    """Its limits."""
-    name: str
-    """Small letters, digits, `-` and `_`, a letter first."""
-    placement: NotRequired[
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionStageV1InputManifestPlacement
-    ]
-    """The nodes on which it may run. Default: the leader."""
-    settings: NotRequired[dict[str, str]]
-    """The settings that the owner may change, with their defaults."""
-    single: NotRequired[bool]
-    """Exactly one instance lives, on one of the nodes that `placement` names."""
-    topics: NotRequired[list[str]]
-    """The extension hears the events that are published at these topics and below them."""
-    version: NotRequired[str]
-    """For people."""
-
-
-class ActionExtensionStageV1InputSignature(TypedDict):
-    """The output of `althing sign`."""
-
-    publisher: str
-    """The publisher's public key, in hexadecimal."""
-    signature: str
-    """The signature, in hexadecimal."""
-
-
-class ActionExtensionStageV1InputUpload(TypedDict):
-    """The component, as an upload for the path `/.althing/extensions`."""
-
-    name: str
-    """The name that the caller gave the upload."""
+    """With `attachments_to`: the path of the capsule."""
     size: int
-    """The number of bytes that were sent."""
+    """The number of bytes."""
 
 
-class ActionExtensionStageV1Input(TypedDict):
-    """A package."""
-
-    manifest: ActionExtensionStageV1InputManifest
-    """The manifest."""
-    signature: NotRequired[ActionExtensionStageV1InputSignature | None]
-    """The output of `althing sign`."""
-    upload: ActionExtensionStageV1InputUpload
-    """The component, as an upload for the path `/.althing/extensions`."""
-
-
-class ActionExtensionStageV1OutputActiveLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionStageV1OutputActivePlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionStageV1OutputActiveRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionStageV1OutputActiveRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionStageV1OutputActiveRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionStageV1OutputActive(TypedDict):
-    """The version that runs."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionStageV1OutputActiveLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionStageV1OutputActivePlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionStageV1OutputActiveRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionStageV1OutputEarlierItemLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionStageV1OutputEarlierItemPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionStageV1OutputEarlierItemRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionStageV1OutputEarlierItemRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionStageV1OutputEarlierItemRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionStageV1OutputEarlierItem(TypedDict):
-    """A package that the realm keeps."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionStageV1OutputEarlierItemLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionStageV1OutputEarlierItemPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionStageV1OutputEarlierItemRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionStageV1OutputGrantGrant(TypedDict):
-    """The grant."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionStageV1OutputGrant(TypedDict):
-    """A grant that an extension has."""
-
-    grant: ActionExtensionStageV1OutputGrantGrant
-    """The grant."""
-    words: str
-    """The grant in words."""
-
-
-class ActionExtensionStageV1OutputInstanceLag(TypedDict):
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-
-    entries: int
-    """The entries of the log that the node has not yet searched for its events."""
-    events: int
-    """The events in its queue, with the event under way."""
-    oldest_us: int | None
-    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
-
-
-class ActionExtensionStageV1OutputInstance(TypedDict):
-    """An extension on one member."""
-
-    lag: ActionExtensionStageV1OutputInstanceLag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-    member: int
-    """The id of the member."""
-    skipped: int
-    """Events that it has skipped since the last reload."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The member's last word about it."""
-    trouble: str | None
-    """If it is failing, the reason."""
-
-
-class ActionExtensionStageV1OutputStagedLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class ActionExtensionStageV1OutputStagedPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class ActionExtensionStageV1OutputStagedRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class ActionExtensionStageV1OutputStagedRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[ActionExtensionStageV1OutputStagedRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class ActionExtensionStageV1OutputStaged(TypedDict):
-    """The version that waits to be activated."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: ActionExtensionStageV1OutputStagedLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | ActionExtensionStageV1OutputStagedPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[ActionExtensionStageV1OutputStagedRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class ActionExtensionStageV1Output(TypedDict):
-    """An extension of the realm."""
-
-    active: ActionExtensionStageV1OutputActive | None
-    """The version that runs."""
-    cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
-    earlier: list[ActionExtensionStageV1OutputEarlierItem]
-    """The versions for a rollback. The version that was active last comes first."""
-    grants: list[ActionExtensionStageV1OutputGrant]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
-    instances: list[ActionExtensionStageV1OutputInstance]
-    """The members that run it, or are to run it."""
-    key: str
-    """The public key with which it signs."""
-    name: str
-    """The name."""
-    needs_rekey: bool
-    """Whether a key from before the last rotation still has its grants."""
-    settings: dict[str, str]
-    """The settings of the active version."""
-    skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
-    staged: ActionExtensionStageV1OutputStaged | None
-    """The version that waits to be activated."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The last word of its nodes. If one instance is failing, the extension is."""
-    trouble: str | None
-    """If it is failing, the reason."""
-    waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
-
-
-class ActionFolderRemoveSnapshotV1Input(TypedDict):
-    """The snapshot to remove."""
-
-    folder: str
-    """The folder."""
-    name: str
-    """The name."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionFolderRemoveSnapshotV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionFolderRemoveSnapshotV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionFolderRemoveSnapshotV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionFolderScheduleSnapshotsV1Input(TypedDict):
-    """The schedule of a folder."""
-
-    every_seconds: NotRequired[int | None]
-    """The time between two snapshots. Without it, the schedule ends, and its snapshots stay."""
-    folder: str
-    """The folder."""
-    keep: NotRequired[int | None]
-    """The number of its own snapshots that the schedule keeps. Default: as before, or 30."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionFolderScheduleSnapshotsV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionFolderScheduleSnapshotsV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionFolderScheduleSnapshotsV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionFolderSnapshotV1Input(TypedDict):
-    """A snapshot to take."""
-
-    folder: str
-    """The folder."""
-    name: NotRequired[str | None]
-    """The name. Default: the time."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionFolderSnapshotV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionFolderSnapshotV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionFolderSnapshotV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionGrantAddV1Input(TypedDict):
-    """A grant: a subject, the method that it may use, and the path at which it may."""
-
-    exclusive: NotRequired[bool]
-    """Reserves this path: grants for shorter prefixes no longer apply here."""
-    expires_us: NotRequired[int]
-    """When the grant ends, in microseconds since the Unix epoch. 0: never."""
-    method: str
-    """A method, or `*`. Queries are methods too."""
-    prefix: NotRequired[str | None]
-    """
-    Path prefix of whole segments, as text. Without prefix and prefix_base64 the grant holds
-    everywhere.
-    """
-    prefix_base64: NotRequired[str | None]
-    """Path prefix of whole segments, in base64."""
-    program: str
-    """A program's id, or `*`."""
-    subject: str
-    """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
-
-
-class ActionGrantAddV1Output(TypedDict):
-    """A new grant."""
-
-    id: int
-    """The grant's number. `action:grant.revoke.v1` needs it."""
-    index: int
-    """Index of the log entry."""
-
-
-class ActionGrantRevokeV1Input(TypedDict):
-    """Names a grant."""
-
-    id: int
-    """The grant's number, as query:grant.list.v1 shows it."""
-
-
-class ActionGrantRevokeV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionHttpRequestV1Input(TypedDict):
-    """A request to a web server."""
-
-    body: NotRequired[str | None]
-    """The body, as text."""
-    body_base64: NotRequired[str | None]
-    """The body, in base64."""
-    capsule: NotRequired[str | None]
-    """Only for the action: if the status is 2xx, the body becomes the capsule at this path."""
-    credential: NotRequired[str | None]
-    """The name of a credential. The node adds its header, and the caller never sees the secret."""
-    follow_redirects: NotRequired[bool | None]
-    """With `false`, a redirect is the answer. Default: `true`."""
-    headers: NotRequired[dict[str, str]]
-    """Names and values of headers."""
-    method: NotRequired[str | None]
-    """Default: `GET`. The query takes only `GET` and `HEAD`."""
-    timeout_ms: NotRequired[int | None]
-    """The time for all hops and the whole body. Default: 30,000. At most 300,000."""
-    url: str
-    """The address, like `https://api.example.com/v1/rates?of=EUR`."""
-
-
-class ActionHttpRequestV1Output(TypedDict):
-    """The answer of a web server, whatever its status."""
-
-    body: NotRequired[str | None]
-    """The body, if it is UTF-8."""
-    body_base64: NotRequired[str | None]
-    """Any other body, in base64."""
-    capsule: NotRequired[str | None]
-    """The path of the capsule, if the body is there."""
-    headers: dict[str, str]
-    """
-    The headers, with names in small letters. The values of one name have `, ` between them; those of
-    `set-cookie` have a line end.
-    """
-    status: int
-    """The status, like 200."""
-    url: str
-    """The address that answered, after all redirects."""
-
-
-class ActionImagePrepareV1Input(TypedDict):
-    """An image."""
-
-    image: str
-    """BLAKE3 of the component."""
-
-
-class ActionImagePrepareV1Output(TypedDict):
-    """The state of an image on this node."""
-
-    functions_done: int
-    """Number of functions that are compiled."""
-    functions_total: int
-    """Number of functions in the image. 0 until the node begins to compile."""
-    reason: NotRequired[str | None]
-    """Why the image was refused, or why this node could not compile it."""
-    state: Literal['absent', 'present', 'compiling', 'ready', 'refused']
-    """How far this node is with the image."""
-
-
-class ActionInstructionSubmitV1InputInstruction(TypedDict):
-    """One call of one program."""
-
-    args_base64: NotRequired[str]
-    """The args, in base64, in the encoding that the program reads."""
-    method: str
-    """The method."""
-    program: str
-    """The program's id."""
-
-
-class ActionInstructionSubmitV1Input(TypedDict):
-    """Instructions, in order."""
-
-    instructions: list[ActionInstructionSubmitV1InputInstruction]
-    """1 to 256 instructions."""
-
-
-class ActionInstructionSubmitV1OutputOutcome(TypedDict):
-    """The outcome of one instruction."""
-
-    fuel: int
-    """Fuel used."""
-    output_base64: str
-    """The output, in base64."""
-
-
-class ActionInstructionSubmitV1Output(TypedDict):
-    """The outcomes of submitted instructions."""
-
-    index: int
-    """Index of the log entry."""
-    outcomes: list[ActionInstructionSubmitV1OutputOutcome]
-    """The result of each instruction, in order."""
-
-
-class ActionJobsCancelManyV1Input(TypedDict):
-    """Names several jobs."""
-
-    ids: list[int]
-    """The numbers of 1 to 256 jobs."""
-
-
-class ActionJobsCancelManyV1OutputJob(TypedDict):
-    """A job after an action."""
-
-    existed: bool
-    """Whether the idempotency key named an earlier job."""
-    id: int
-    """The number of the job."""
-    index: int
-    """Index of the log entry."""
-    state: Literal[
-        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
-    ]
-    """The state of the job."""
-
-
-class ActionJobsCancelManyV1OutputRefusedItem(TypedDict):
-    """Why the realm refused one of several items."""
-
-    kind: str
-    """The kind of the error, like `exhausted` for a full queue."""
-    message: str
-    """The reason and the remedy."""
-    position: int
-    """The position of the item in the input, from 0."""
-
-
-class ActionJobsCancelManyV1Output(TypedDict):
-    """The outcome of an action on several jobs."""
-
-    jobs: list[ActionJobsCancelManyV1OutputJob]
-    """The jobs that the realm accepted, in the order of the input."""
-    refused: list[ActionJobsCancelManyV1OutputRefusedItem]
-    """The other items of the input."""
-
-
-class ActionJobsCancelV1Input(TypedDict):
-    """Names a job."""
-
-    id: int
-    """The number of the job."""
-
-
-class ActionJobsCancelV1Output(TypedDict):
-    """A job after an action."""
-
-    existed: bool
-    """Whether the idempotency key named an earlier job."""
-    id: int
-    """The number of the job."""
-    index: int
-    """Index of the log entry."""
-    state: Literal[
-        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
-    ]
-    """The state of the job."""
-
-
-class ActionJobsConfigureV1Input(TypedDict):
-    """
-    A change of the queue's rules. A selector is `*` for all jobs, `type=NAME` for the jobs of a type,
-    and `gpu` or `gpu=yes` for the jobs that require this label.
-    """
-
-    keep_jobs: NotRequired[int | None]
-    """This number of jobs stays in each of the states done, dead and cancelled."""
-    keep_us: NotRequired[int | None]
-    """A job that has ended stays for this time, in microseconds."""
-    limit: NotRequired[dict[str, int]]
-    """The most jobs that run at once, by selector."""
-    pause: NotRequired[list[str]]
-    """Selectors whose jobs no worker may claim."""
-    queue_jobs: NotRequired[int | None]
-    """The most open jobs of one author."""
-    resume: NotRequired[list[str]]
-    """Selectors whose pause ends."""
-    unlimit: NotRequired[list[str]]
-    """Selectors whose limit ends."""
-
-
-class ActionJobsConfigureV1Output(TypedDict):
-    """The rules of the queue."""
-
-    keep_jobs: int
-    """This number of jobs stays in each of the states done, dead and cancelled."""
-    keep_us: int
-    """A job that has ended stays for this time, in microseconds."""
-    limits: dict[str, int]
-    """The most jobs that run at once, by selector."""
-    paused: list[str]
-    """Selectors whose jobs no worker may claim."""
-    queue_jobs: int
-    """The most open jobs of one author."""
-
-
-class ActionJobsDispatchManyV1InputJob(TypedDict):
-    """A request for a job."""
-
-    after: NotRequired[list[int]]
-    """The job waits until these jobs are done."""
-    arguments: NotRequired[dict[str, Any]]
-    """The arguments, as the schema of the type describes them."""
-    attempts: NotRequired[int | None]
-    """After this number of failed attempts, the job is a dead letter. Default: 3."""
-    backoff_us: NotRequired[int | None]
-    """
-    The longest wait after the first failed attempt, in microseconds. Each further attempt
-    doubles the wait. Default: 10 seconds.
-    """
-    deadline_at_us: NotRequired[int | None]
-    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
-    deadline_in_us: NotRequired[int | None]
-    """The same, in microseconds from the time at which the job may start."""
-    folder: NotRequired[str | None]
-    """Files go into this folder of the first place, like `2026/june`."""
-    group: NotRequired[str | None]
-    """The realm counts the jobs of a group together."""
-    idempotency_key: NotRequired[str | None]
-    """While the realm keeps a job of the caller with this key, the answer is that job."""
-    inputs: NotRequired[list[str]]
-    """Paths of the capsules that the job reads."""
-    places: NotRequired[list[str]]
-    """The result may write at and below these paths only. Files go to the first place."""
-    priority: NotRequired[int | None]
-    """Higher numbers run first. Default: 0."""
-    requires: NotRequired[list[str]]
-    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
-    start_at_us: NotRequired[int | None]
-    """The job waits until this time, in microseconds since the Unix epoch."""
-    start_in_us: NotRequired[int | None]
-    """The same, in microseconds from the entry that makes the job."""
-    type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
-
-
-class ActionJobsDispatchManyV1Input(TypedDict):
-    """Requests for several jobs."""
-
-    jobs: list[ActionJobsDispatchManyV1InputJob]
-    """
-    1 to 256 requests. A refusal of one request does not undo the others. If each request has an
-    idempotency key, the call is safe to repeat.
-    """
-
-
-class ActionJobsDispatchManyV1OutputJob(TypedDict):
-    """A job after an action."""
-
-    existed: bool
-    """Whether the idempotency key named an earlier job."""
-    id: int
-    """The number of the job."""
-    index: int
-    """Index of the log entry."""
-    state: Literal[
-        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
-    ]
-    """The state of the job."""
-
-
-class ActionJobsDispatchManyV1OutputRefusedItem(TypedDict):
-    """Why the realm refused one of several items."""
-
-    kind: str
-    """The kind of the error, like `exhausted` for a full queue."""
-    message: str
-    """The reason and the remedy."""
-    position: int
-    """The position of the item in the input, from 0."""
-
-
-class ActionJobsDispatchManyV1Output(TypedDict):
-    """The outcome of an action on several jobs."""
-
-    jobs: list[ActionJobsDispatchManyV1OutputJob]
-    """The jobs that the realm accepted, in the order of the input."""
-    refused: list[ActionJobsDispatchManyV1OutputRefusedItem]
-    """The other items of the input."""
-
-
-class ActionJobsDispatchV1Input(TypedDict):
-    """A request for a job."""
-
-    after: NotRequired[list[int]]
-    """The job waits until these jobs are done."""
-    arguments: NotRequired[dict[str, Any]]
-    """The arguments, as the schema of the type describes them."""
-    attempts: NotRequired[int | None]
-    """After this number of failed attempts, the job is a dead letter. Default: 3."""
-    backoff_us: NotRequired[int | None]
-    """
-    The longest wait after the first failed attempt, in microseconds. Each further attempt
-    doubles the wait. Default: 10 seconds.
-    """
-    deadline_at_us: NotRequired[int | None]
-    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
-    deadline_in_us: NotRequired[int | None]
-    """The same, in microseconds from the time at which the job may start."""
-    folder: NotRequired[str | None]
-    """Files go into this folder of the first place, like `2026/june`."""
-    group: NotRequired[str | None]
-    """The realm counts the jobs of a group together."""
-    idempotency_key: NotRequired[str | None]
-    """While the realm keeps a job of the caller with this key, the answer is that job."""
-    inputs: NotRequired[list[str]]
-    """Paths of the capsules that the job reads."""
-    places: NotRequired[list[str]]
-    """The result may write at and below these paths only. Files go to the first place."""
-    priority: NotRequired[int | None]
-    """Higher numbers run first. Default: 0."""
-    requires: NotRequired[list[str]]
-    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
-    start_at_us: NotRequired[int | None]
-    """The job waits until this time, in microseconds since the Unix epoch."""
-    start_in_us: NotRequired[int | None]
-    """The same, in microseconds from the entry that makes the job."""
-    type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
-
-
-class ActionJobsDispatchV1Output(TypedDict):
-    """A job after an action."""
-
-    existed: bool
-    """Whether the idempotency key named an earlier job."""
-    id: int
-    """The number of the job."""
-    index: int
-    """Index of the log entry."""
-    state: Literal[
-        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
-    ]
-    """The state of the job."""
-
-
-class ActionJobsRetryManyV1Input(TypedDict):
-    """Names several jobs."""
-
-    ids: list[int]
-    """The numbers of 1 to 256 jobs."""
-
-
-class ActionJobsRetryManyV1OutputJob(TypedDict):
-    """A job after an action."""
-
-    existed: bool
-    """Whether the idempotency key named an earlier job."""
-    id: int
-    """The number of the job."""
-    index: int
-    """Index of the log entry."""
-    state: Literal[
-        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
-    ]
-    """The state of the job."""
-
-
-class ActionJobsRetryManyV1OutputRefusedItem(TypedDict):
-    """Why the realm refused one of several items."""
-
-    kind: str
-    """The kind of the error, like `exhausted` for a full queue."""
-    message: str
-    """The reason and the remedy."""
-    position: int
-    """The position of the item in the input, from 0."""
-
-
-class ActionJobsRetryManyV1Output(TypedDict):
-    """The outcome of an action on several jobs."""
-
-    jobs: list[ActionJobsRetryManyV1OutputJob]
-    """The jobs that the realm accepted, in the order of the input."""
-    refused: list[ActionJobsRetryManyV1OutputRefusedItem]
-    """The other items of the input."""
-
-
-class ActionJobsRetryV1Input(TypedDict):
-    """Names a job."""
-
-    id: int
-    """The number of the job."""
-
-
-class ActionJobsRetryV1Output(TypedDict):
-    """A job after an action."""
-
-    existed: bool
-    """Whether the idempotency key named an earlier job."""
-    id: int
-    """The number of the job."""
-    index: int
-    """Index of the log entry."""
-    state: Literal[
-        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
-    ]
-    """The state of the job."""
-
-
-class ActionJobsScheduleV1Input(TypedDict):
-    """A schedule."""
-
-    arguments: NotRequired[dict[str, Any]]
-    """The arguments, as the schema of the type describes them."""
-    attempts: NotRequired[int | None]
-    """After this number of failed attempts, the job is a dead letter. Default: 3."""
-    backoff_us: NotRequired[int | None]
-    """
-    The longest wait after the first failed attempt, in microseconds. Each further attempt
-    doubles the wait. Default: 10 seconds.
-    """
-    cron: str
-    """Minute, hour, day, month and weekday, like `30 2 * * *`."""
-    deadline_at_us: NotRequired[int | None]
-    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
-    deadline_in_us: NotRequired[int | None]
-    """The same, in microseconds from the time at which the job may start."""
-    folder: NotRequired[str | None]
-    """Files go into this folder of the first place, like `2026/june`."""
-    inputs: NotRequired[list[str]]
-    """Paths of the capsules that the job reads."""
-    missed: NotRequired[Literal['one', 'all', 'none']]
-    """Default: `one`."""
-    name: str
-    """The schedule replaces the schedule of the same name."""
-    overlap: NotRequired[Literal['skip', 'queue', 'allow']]
-    """Default: `skip`."""
-    places: NotRequired[list[str]]
-    """The result may write at and below these paths only. Files go to the first place."""
-    priority: NotRequired[int | None]
-    """Higher numbers run first. Default: 0."""
-    requires: NotRequired[list[str]]
-    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
-    type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
-    zone: NotRequired[str | None]
-    """The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`."""
-    zone_name: NotRequired[str | None]
-    """The name of that zone, like `Europe/Berlin`. Only people read the name."""
-
-
-class ActionJobsScheduleV1OutputObstacle(TypedDict):
-    """Why no worker could take a job of the schedule now. Only the query has it."""
-
-    is_stuck: bool
-    """Whether the job waits until a person acts."""
-    reason: str
-    """
-    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
-    `next`, `silent`, `start`, `backoff` or `after`.
-    """
-    remedy: str | None
-    """A shell command that helps."""
-    text: str
-    """The reason in words, like `no worker has the label gpu=yes`."""
-
-
-class ActionJobsScheduleV1Output(TypedDict):
-    """A schedule."""
-
-    arguments: dict[str, Any]
-    """The arguments, as the schema of the type describes them."""
-    attempts: int | None
-    """After this number of failed attempts, the job is a dead letter. Default: 3."""
-    author: str
-    """The key whose grants count at each firing."""
-    backoff_us: int | None
-    """
-    The longest wait after the first failed attempt, in microseconds. Each further attempt
-    doubles the wait. Default: 10 seconds.
-    """
-    cron: str
-    """The times of the firings."""
-    deadline_at_us: int | None
-    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
-    deadline_in_us: int | None
-    """The same, in microseconds from the time at which the job may start."""
-    folder: str | None
-    """Files go into this folder of the first place, like `2026/june`."""
-    inputs: list[str]
-    """Paths of the capsules that the job reads."""
-    is_refused: bool
-    """Whether a person must mend the cause in `skipped`."""
-    last_job: int | None
-    """The newest job of the schedule."""
-    last_state: (
-        Literal['queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled']
-        | None
-    )
-    """The state of that job, while the realm keeps the job. Only the query has it."""
-    later_us: list[int]
-    """Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them."""
-    missed: Literal['one', 'all', 'none']
-    """The jobs for firings that passed while the realm was off."""
-    name: str
-    """The name of the schedule."""
-    next_us: int | None
-    """The next firing, if there is one, in microseconds since the Unix epoch."""
-    obstacle: ActionJobsScheduleV1OutputObstacle | None
-    """Why no worker could take a job of the schedule now. Only the query has it."""
-    overlap: Literal['skip', 'queue', 'allow']
-    """The fate of a firing while the previous job is open."""
-    places: list[str]
-    """The result may write at and below these paths only. Files go to the first place."""
-    priority: int | None
-    """Higher numbers run first. Default: 0."""
-    requires: list[str]
-    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
-    skipped: str | None
-    """Why the last firing made no job."""
-    type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
-    zone: str
-    """The POSIX rule of the time zone."""
-    zone_name: str | None
-    """The name of the time zone."""
-
-
-class ActionJobsUnscheduleV1Input(TypedDict):
-    """Names a group or a schedule."""
-
-    name: str
-    """The name."""
-
-
-class ActionJobsUnscheduleV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionKeysExportV1Input(TypedDict):
-    pass
-
-
-class ActionKeysExportV1Output(TypedDict):
-    """The realm keys in the clear."""
-
-    keys: list[str]
-    """The keys in hexadecimal, the oldest first."""
-    realm: str
-    """The id of the realm."""
-
-
-class ActionKeysImportV1InputExport(TypedDict):
-    """The output of `action:keys.export.v1`."""
-
-    keys: list[str]
-    """The keys in hexadecimal, the oldest first."""
-    realm: str
-    """The id of the realm."""
-
-
-class ActionKeysImportV1Input(TypedDict):
-    """Keys to bring back."""
-
-    export: ActionKeysImportV1InputExport
-    """The output of `action:keys.export.v1`."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionKeysImportV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionKeysImportV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionKeysImportV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionKeysRotateV1Input(TypedDict):
-    """The signer of the rotation."""
-
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionKeysRotateV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionKeysRotateV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionKeysRotateV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionKvCasV1InputExpected(TypedDict):
-    """The state in which the key must be now."""
-
-    absent: NotRequired[bool | None]
-    """The key does not exist. The only value is true."""
-    modify: NotRequired[int | None]
-    """The entry with this index was the last to change the key."""
-    value: NotRequired[str | None]
-    """The key has this value, as text."""
-    value_base64: NotRequired[str | None]
-    """The key has this value, in base64."""
-
-
-class ActionKvCasV1Input(TypedDict):
-    """The key to write, the state in which it must be now, and its new value."""
-
-    expected: ActionKvCasV1InputExpected
-    """The state in which the key must be now."""
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-    value: NotRequired[str | None]
-    """The new value, as text. Exactly one of value and value_base64."""
-    value_base64: NotRequired[str | None]
-    """The new value, in base64."""
-
-
-class ActionKvCasV1Output(TypedDict):
-    """The entries that created the key and last changed it, by index."""
-
-    create: int
-    """Index of the entry that created the key."""
-    modify: int
-    """Index of the entry that wrote this value."""
-
-
-class ActionKvDeleteV1Input(TypedDict):
-    """A key."""
-
-    fence: NotRequired[int | None]
-    """The fence that the lease must have. Default: any fence."""
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-    lease: NotRequired[str | None]
-    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
-
-
-class ActionKvDeleteV1Output(TypedDict):
-    """The result of a delete."""
-
-    existed: bool
-    """Whether the key existed."""
-    index: int
-    """Index of the log entry."""
-
-
-class ActionKvPutV1Input(TypedDict):
-    """The key to write, and its value."""
-
-    bind: NotRequired[bool | None]
-    """Whether the key disappears with the lease. Default, if there is a lease: true."""
-    fence: NotRequired[int | None]
-    """The fence that the lease must have. Default: any fence."""
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-    lease: NotRequired[str | None]
-    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
-    value: NotRequired[str | None]
-    """The value, as text. Exactly one of value and value_base64."""
-    value_base64: NotRequired[str | None]
-    """The value, in base64."""
-
-
-class ActionKvPutV1Output(TypedDict):
-    """The entries that created the key and last changed it, by index."""
-
-    create: int
-    """Index of the entry that created the key."""
-    modify: int
-    """Index of the entry that wrote this value."""
-
-
-class ActionKvTxnV1InputCondition(TypedDict):
-    """A condition on a key. Give exactly one of value, value_base64, create and modify."""
-
-    comparison: NotRequired[Literal['equal', 'not-equal', 'less', 'greater']]
-    """
-    How the key's current state must compare with the one given here. Less: the current one is
-    less.
-    """
-    create: NotRequired[int | None]
-    """Index of the entry that created the key; 0 for an absent key."""
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-    modify: NotRequired[int | None]
-    """Index of the entry that last changed the key; 0 for an absent key."""
-    value: NotRequired[str | None]
-    """The value, as text. An absent key has no value, so only not-equal holds."""
-    value_base64: NotRequired[str | None]
-    """The value, in base64."""
-
-
-class ActionKvTxnV1InputFailurePut(TypedDict):
-    """The key to write, and its value."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-    value: NotRequired[str | None]
-    """The value, as text. Exactly one of value and value_base64."""
-    value_base64: NotRequired[str | None]
-    """The value, in base64."""
-
-
-class ActionKvTxnV1InputFailure(TypedDict):
-    """Writes a key."""
-
-    put: ActionKvTxnV1InputFailurePut
-    """The key to write, and its value."""
-
-
-class ActionKvTxnV1InputFailure1Delete(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-
-
-class ActionKvTxnV1InputFailure1(TypedDict):
-    """Deletes a key."""
-
-    delete: ActionKvTxnV1InputFailure1Delete
-    """A key."""
-
-
-class ActionKvTxnV1InputFailure2Get(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-
-
-class ActionKvTxnV1InputFailure2(TypedDict):
-    """Reads a key."""
-
-    get: ActionKvTxnV1InputFailure2Get
-    """A key."""
-
-
-class ActionKvTxnV1InputSuccessPut(TypedDict):
-    """The key to write, and its value."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-    value: NotRequired[str | None]
-    """The value, as text. Exactly one of value and value_base64."""
-    value_base64: NotRequired[str | None]
-    """The value, in base64."""
-
-
-class ActionKvTxnV1InputSuccess(TypedDict):
-    """Writes a key."""
-
-    put: ActionKvTxnV1InputSuccessPut
-    """The key to write, and its value."""
-
-
-class ActionKvTxnV1InputSuccess1Delete(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-
-
-class ActionKvTxnV1InputSuccess1(TypedDict):
-    """Deletes a key."""
-
-    delete: ActionKvTxnV1InputSuccess1Delete
-    """A key."""
-
-
-class ActionKvTxnV1InputSuccess2Get(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-
-
-class ActionKvTxnV1InputSuccess2(TypedDict):
-    """Reads a key."""
-
-    get: ActionKvTxnV1InputSuccess2Get
-    """A key."""
-
-
-class ActionKvTxnV1Input(TypedDict):
-    """Conditions, and the operations to run."""
-
-    bind: NotRequired[bool | None]
-    """Whether the keys that the transaction puts disappear with the lease. Default: false."""
-    conditions: NotRequired[list[ActionKvTxnV1InputCondition]]
-    """Conditions that must all hold. An empty list always holds."""
-    failure: NotRequired[
-        list[
-            ActionKvTxnV1InputFailure
-            | ActionKvTxnV1InputFailure1
-            | ActionKvTxnV1InputFailure2
-        ]
-    ]
-    """Operations to run if one condition does not hold."""
-    fence: NotRequired[int | None]
-    """The fence that the lease must have. Default: any fence."""
-    lease: NotRequired[str | None]
-    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
-    success: NotRequired[
-        list[
-            ActionKvTxnV1InputSuccess
-            | ActionKvTxnV1InputSuccess1
-            | ActionKvTxnV1InputSuccess2
-        ]
-    ]
-    """Operations to run if all conditions hold."""
-
-
-class ActionKvTxnV1OutputResultsPut(TypedDict):
-    """The entries that created the key and last changed it, by index."""
-
-    create: int
-    """Index of the entry that created the key."""
-    modify: int
-    """Index of the entry that wrote this value."""
-
-
-class ActionKvTxnV1OutputResults(TypedDict):
-    """The result of a put."""
-
-    put: ActionKvTxnV1OutputResultsPut
-    """The entries that created the key and last changed it, by index."""
-
-
-class ActionKvTxnV1OutputResults1Delete(TypedDict):
-    existed: bool
-    """Whether the key existed."""
-
-
-class ActionKvTxnV1OutputResults1(TypedDict):
-    """The result of a delete."""
-
-    delete: ActionKvTxnV1OutputResults1Delete
-
-
-class ActionKvTxnV1OutputResults2(TypedDict):
-    """The key lies in a mount, and the mount's program did the step."""
-
-    mounted: dict[str, Any]
-
-
-class ActionKvTxnV1OutputResults3GetPair(TypedDict):
-    """Null when the key does not exist."""
-
-    create: int
-    """Index of the entry that created the key."""
-    key: NotRequired[str | None]
-    """The key. Present if the key is text."""
-    key_base64: NotRequired[str | None]
-    """The key in base64. Present if the key is not text."""
-    modify: int
-    """Index of the entry that last changed the key."""
-    value: NotRequired[str | None]
-    """The value. Present if the value is text."""
-    value_base64: NotRequired[str | None]
-    """The value in base64. Present if the value is not text."""
-
-
-class ActionKvTxnV1OutputResults3Get(TypedDict):
-    pair: ActionKvTxnV1OutputResults3GetPair | None
-    """Null when the key does not exist."""
-
-
-class ActionKvTxnV1OutputResults3(TypedDict):
-    """The result of a get."""
-
-    get: ActionKvTxnV1OutputResults3Get
-
-
-class ActionKvTxnV1Output(TypedDict):
-    """The result of a transaction."""
-
-    index: int
-    """Index of the log entry."""
-    results: list[
-        ActionKvTxnV1OutputResults
-        | ActionKvTxnV1OutputResults1
-        | ActionKvTxnV1OutputResults2
-        | ActionKvTxnV1OutputResults3
-    ]
-    """The result of each operation, in order."""
-    succeeded: bool
-    """Whether the conditions held."""
-
-
-class ActionLeaderTransferV1Input(TypedDict):
-    """To whom."""
-
-    to: NotRequired[int | None]
-    """The voter that is to lead; absent for the fittest that does not."""
-
-
-class ActionLeaderTransferV1Output(TypedDict):
-    """The leadership after a transfer."""
-
-    leader: int
-    """The member that leads now."""
-    returns_to: NotRequired[int | None]
-    """
-    The voter that gets the leadership back when it has been well for a while: its priority is
-    higher.
-    """
-
-
-class ActionLeasesAcquireV1Input(TypedDict):
-    """The name to take."""
-
-    name: str
-    """The name."""
-    note: NotRequired[str]
-    """Tells people which process holds the name."""
-    ttl_us: NotRequired[int | None]
-    """The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s."""
-
-
-class ActionLeasesAcquireV1Output(TypedDict):
-    """One key's hold on a name."""
-
-    ends_us: int
-    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
-    fence: int
-    """Index of the entry that gave the lease."""
-    holder: str
-    """The key that holds the name, in hexadecimal."""
-    name: str
-    """The name."""
-    note: str
-    """The holder's own words about itself."""
-    ttl_us: int
-    """The time that the lease lasts without a renewal, in microseconds."""
-
-
-class ActionLeasesReleaseV1Input(TypedDict):
-    """A lease of the caller."""
-
-    fence: int
-    """The fence that came with the lease."""
-    name: str
-    """The name."""
-
-
-class ActionLeasesReleaseV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionLeasesRenewV1Input(TypedDict):
-    """A lease of the caller."""
-
-    fence: int
-    """The fence that came with the lease."""
-    name: str
-    """The name."""
-
-
-class ActionLeasesRenewV1Output(TypedDict):
-    """One key's hold on a name."""
-
-    ends_us: int
-    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
-    fence: int
-    """Index of the entry that gave the lease."""
-    holder: str
-    """The key that holds the name, in hexadecimal."""
-    name: str
-    """The name."""
-    note: str
-    """The holder's own words about itself."""
-    ttl_us: int
-    """The time that the lease lasts without a renewal, in microseconds."""
-
-
-class ActionMailConnectV1InputSource(TypedDict):
-    """The mailbox, and the folder of the capsules."""
-
-    address: str
-    """`imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS."""
-    ca: NotRequired[str | None]
-    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
-    credential: str
-    """The credential with the password, or with the OAuth grant. It must be stored for `address`."""
-    folders: NotRequired[list[str]]
-    """The folders on the server. The server announces new mail of the first one only."""
-    mark_read: NotRequired[bool]
-    """Mark the fetched messages as read. Otherwise, nothing changes in the mailbox."""
-    path: NotRequired[str]
-    """The folder of the capsules. Default: `/receipts/mail/ACCOUNT`."""
-    since: NotRequired[str | None]
-    """Pass over messages that arrived before this day: `YYYY-MM-DD`."""
-    timeout_s: NotRequired[int]
-    """If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300."""
-
-
-class ActionMailConnectV1Input(TypedDict):
-    """A mailbox to follow. `role:node` needs `sys/get` and `sys/put` at the path."""
-
-    account: str
-    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`."""
-    lease_s: NotRequired[int | None]
-    """If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300."""
-    poll_s: NotRequired[int | None]
-    """Seconds between two looks at all folders, which also test the connection: 1 to 1500. Default: 60."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    source: ActionMailConnectV1InputSource
-    """The mailbox, and the folder of the capsules."""
-
-
-class ActionMailConnectV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionMailConnectV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionMailConnectV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionMailDisconnectV1Input(TypedDict):
-    """The account to forget."""
-
-    account: str
-    """The name of the account."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionMailDisconnectV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionMailDisconnectV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionMailDisconnectV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionMailFetchV1InputSource(TypedDict):
-    """The mailbox, and the folder of the capsules."""
-
-    address: str
-    """`imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS."""
-    ca: NotRequired[str | None]
-    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
-    credential: str
-    """The credential with the password, or with the OAuth grant. It must be stored for `address`."""
-    folders: NotRequired[list[str]]
-    """The folders on the server. The server announces new mail of the first one only."""
-    mark_read: NotRequired[bool]
-    """Mark the fetched messages as read. Otherwise, nothing changes in the mailbox."""
-    path: NotRequired[str]
-    """The folder of the capsules. Default: `/receipts/mail/ACCOUNT`."""
-    since: NotRequired[str | None]
-    """Pass over messages that arrived before this day: `YYYY-MM-DD`."""
-    timeout_s: NotRequired[int]
-    """If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300."""
-
-
-class ActionMailFetchV1Input(TypedDict):
-    """A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path."""
-
-    account: str
-    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended."""
-    limit: NotRequired[int | None]
-    """Look at this many new messages at most: 1 to 1000. Default: 1000."""
-    source: ActionMailFetchV1InputSource
-    """The mailbox, and the folder of the capsules."""
-    wait_s: NotRequired[int]
-    """If no message is new, wait this many seconds for one: 0 to 300."""
-
-
-class ActionMailFetchV1Output(TypedDict):
-    """The result of a fetch."""
-
-    known: int
-    """Messages with a new UID that the folder of the capsules has had before."""
-    more: bool
-    """Whether the fetch has stopped at its limit. The next fetch goes on."""
-    stored: list[str]
-    """The paths of the new capsules."""
-    too_large: int
-    """Messages that were passed over for their size."""
-
-
-class ActionMcpPickV1Input(TypedDict):
-    """The owner's picks."""
-
-    read_only: NotRequired[bool]
-    """Of these tools, offer only the reading ones."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    tools: NotRequired[list[str] | None]
-    """Names of tools. `vdfs_*` stands for all names that begin so. Default: the tools of a new realm."""
-
-
-class ActionMcpPickV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionMcpPickV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionMcpPickV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionMemberInviteV1Input(TypedDict):
-    """An invitation."""
-
-    expires_us: int
-    """When the invitation ends, in microseconds since the Unix epoch."""
-    invite: str
-    """
-    Public half of a key made for this invitation, in hexadecimal. The secret half goes into
-    the join token only.
-    """
-    role: Literal['voter', 'learner']
-    """The machine's role in the realm."""
-
-
-class ActionMemberInviteV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionMemberRemoveV1Input(TypedDict):
-    """Names a member."""
-
-    id: int
-    """The member's number, as query:member.list.v1 shows it."""
-
-
-class ActionMemberRemoveV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionMemberSetV1Input(TypedDict):
-    """Changes of a member."""
-
-    address: NotRequired[str | None]
-    """
-    HOST:PORT at which other members reach this member, until the member reports another one.
-    Empty: other members cannot reach it.
-    """
-    given: NotRequired[dict[str, Any] | None]
-    """
-    All labels that people give the member, by name. They override the labels that the member
-    reports.
-    """
-    id: int
-    """The member's number, as query:member.list.v1 shows it."""
-    priority: NotRequired[int | None]
-    """Leader priority. Of the voters that can lead, the voter with the highest number leads."""
-    role: NotRequired[Literal['voter', 'learner'] | None]
-    """Whether the member votes."""
-
-
-class ActionMemberSetV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionMemberUninviteV1Input(TypedDict):
-    """Names an invitation."""
-
-    invite: str
-    """The invitation's public key, in hexadecimal, as query:member.list.v1 shows it."""
-
-
-class ActionMemberUninviteV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionModelsInstallV1InputUpload(TypedDict):
-    """Bytes that the caller has sent to this node, by HTTP or by `action:capsule.append.v1`."""
-
-    name: str
-    """The name that the caller gave the upload."""
-    size: int
-    """The number of bytes that were sent."""
-
-
-class ActionModelsInstallV1Input(TypedDict):
-    """A model and its files."""
-
-    name: str
-    """The name of the model: `ocr` or `embeddings`."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    uploads: list[ActionModelsInstallV1InputUpload]
-    """An upload for each of the `paths` that `query:models.list.v1` gives, in the same order."""
-
-
-class ActionModelsInstallV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionModelsInstallV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionModelsInstallV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionModelsRemoveV1Input(TypedDict):
-    """A model of the realm."""
-
-    name: str
-    """The name of the model: `ocr` or `embeddings`."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionModelsRemoveV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionModelsRemoveV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionModelsRemoveV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionMqttAddV1Input(TypedDict):
-    """A topic, and the series that it becomes."""
-
-    field: NotRequired[str | None]
-    """If the messages are JSON: the field with the value. Dots lead into objects and arrays."""
-    interval_s: NotRequired[int | None]
-    """The time between two messages, in seconds. Default: 3600."""
-    name: str
-    """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    topic: str
-    """One topic, without wildcards."""
-    unit: NotRequired[str]
-    """The unit of the values."""
-
-
-class ActionMqttAddV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionMqttAddV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionMqttAddV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionMqttOffV1Input(TypedDict):
-    """The signer of the change."""
-
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionMqttOffV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionMqttOffV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionMqttOffV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionMqttRemoveV1Input(TypedDict):
-    """An input."""
-
-    name: str
-    """`DEVICE/NAME`."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionMqttRemoveV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionMqttRemoveV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionMqttRemoveV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionMqttSetV1Input(TypedDict):
-    """A broker."""
-
-    address: str
-    """`mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS."""
-    ca: NotRequired[str | None]
-    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
-    credential: NotRequired[str | None]
-    """The credential with the user's password. It must be stored for `address`."""
-    discovery: NotRequired[str | None]
-    """The topic below which Home Assistant looks for sensors. Default: `homeassistant`."""
-    lease_s: NotRequired[int | None]
-    """If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    topic: NotRequired[str | None]
-    """The base topic. Default: `althing/` and the first eight digits of the realm's id."""
-    user: NotRequired[str | None]
-    """The name of the user at the broker."""
-
-
-class ActionMqttSetV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionMqttSetV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionMqttSetV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionNodeAcceptClockV1Input(TypedDict):
-    pass
-
-
-class ActionNodeAcceptClockV1Output(TypedDict):
-    """A clock that a person has accepted."""
-
-    lead_us: int
-    """How far the log's clock is ahead of this machine's clock, in microseconds."""
-
-
-class ActionNodeLeaveV1Input(TypedDict):
-    pass
-
-
-class ActionNodeLeaveV1Output(TypedDict):
-    """The end of a membership."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that ended the membership; absent when it could not be heard any more."""
-
-
-class ActionPluginPageV1Input(TypedDict):
-    """A page plugin of this machine."""
-
-    plugin: str
-    """Name of the plugin."""
-
-
-class ActionPluginPageV1Output(TypedDict):
-    """The address of a plugin's page."""
-
-    path: str
-    """Path at this node that shows the page once, within a minute, without a token."""
-
-
-class ActionPolicyRemoveV1Input(TypedDict):
-    """The policy to remove."""
-
-    prefix: str
-    """The prefix for which the policy was set."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionPolicyRemoveV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionPolicyRemoveV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionPolicyRemoveV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionPolicySetV1InputPolicyPlacement(TypedDict):
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-
-    args: NotRequired[dict[str, str]]
-    """Its arguments. Each value is a text, exactly as it is written."""
-    program: str
-    """The id of a program of the realm. Its active image decides."""
-
-
-class ActionPolicySetV1InputPolicyTransformItemResources(TypedDict):
-    """Its limits."""
-
-    fuel_limit: NotRequired[int | None]
-    """Fuel for each call; none is as much as a call can use in its time."""
-    max_memory_pages: NotRequired[int]
-    """Memory, in pages of 64 KiB."""
-
-
-class ActionPolicySetV1InputPolicyTransformItemVerification(TypedDict):
-    """The hash and the signature that its image must have."""
-
-    sha256: NotRequired[str | None]
-    """SHA-256 of the image, in hexadecimal."""
-    signature: NotRequired[str | None]
-    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
-
-
-class ActionPolicySetV1InputPolicyTransformItem(TypedDict):
-    """One program of a chain."""
-
-    args: NotRequired[dict[str, str]]
-    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
-    image: str
-    """Where its module is, like `file://resize.wasm`."""
-    name: str
-    """Its name in errors."""
-    resources: NotRequired[ActionPolicySetV1InputPolicyTransformItemResources]
-    """Its limits."""
-    trigger: NotRequired[Literal['on-read', 'on-write']]
-    """When it runs."""
-    verification: NotRequired[ActionPolicySetV1InputPolicyTransformItemVerification]
-    """The hash and the signature that its image must have."""
-
-
-class ActionPolicySetV1InputPolicy(TypedDict):
-    """The policy."""
-
-    compression: NotRequired[Literal['zstd', 'lz4', 'none']]
-    """How stored chunks are compressed."""
-    dedupe: NotRequired[bool]
-    """Whether equal chunks are stored once."""
-    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none']]
-    """How stored chunks are encrypted."""
-    placement: NotRequired[ActionPolicySetV1InputPolicyPlacement | None]
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-    require_signature: NotRequired[bool]
-    """Whether each transform needs the signature of a trusted publisher."""
-    transform: NotRequired[list[ActionPolicySetV1InputPolicyTransformItem]]
-    """The programs in their order: each gets the output of the one before it."""
-    trash: NotRequired[str | None]
-    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
-
-
-class ActionPolicySetV1Input(TypedDict):
-    """A policy for a prefix."""
-
-    policy: ActionPolicySetV1InputPolicy
-    """The policy."""
-    prefix: str
-    """The policy holds at this path and below it, unless a longer prefix has a policy."""
-    sign: NotRequired[bool]
-    """Whether the client signs with its own key."""
-    uploads: NotRequired[dict[str, str]]
-    """For each `file://` image of the policy, the name of an upload for the path `/.althing/images`."""
-
-
-class ActionPolicySetV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionPolicySetV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionPolicySetV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionPolicyTestV1InputPolicyPlacement(TypedDict):
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-
-    args: NotRequired[dict[str, str]]
-    """Its arguments. Each value is a text, exactly as it is written."""
-    program: str
-    """The id of a program of the realm. Its active image decides."""
-
-
-class ActionPolicyTestV1InputPolicyTransformItemResources(TypedDict):
-    """Its limits."""
-
-    fuel_limit: NotRequired[int | None]
-    """Fuel for each call; none is as much as a call can use in its time."""
-    max_memory_pages: NotRequired[int]
-    """Memory, in pages of 64 KiB."""
-
-
-class ActionPolicyTestV1InputPolicyTransformItemVerification(TypedDict):
-    """The hash and the signature that its image must have."""
-
-    sha256: NotRequired[str | None]
-    """SHA-256 of the image, in hexadecimal."""
-    signature: NotRequired[str | None]
-    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
-
-
-class ActionPolicyTestV1InputPolicyTransformItem(TypedDict):
-    """One program of a chain."""
-
-    args: NotRequired[dict[str, str]]
-    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
-    image: str
-    """Where its module is, like `file://resize.wasm`."""
-    name: str
-    """Its name in errors."""
-    resources: NotRequired[ActionPolicyTestV1InputPolicyTransformItemResources]
-    """Its limits."""
-    trigger: NotRequired[Literal['on-read', 'on-write']]
-    """When it runs."""
-    verification: NotRequired[ActionPolicyTestV1InputPolicyTransformItemVerification]
-    """The hash and the signature that its image must have."""
-
-
-class ActionPolicyTestV1InputPolicy(TypedDict):
-    """The policy."""
-
-    compression: NotRequired[Literal['zstd', 'lz4', 'none']]
-    """How stored chunks are compressed."""
-    dedupe: NotRequired[bool]
-    """Whether equal chunks are stored once."""
-    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none']]
-    """How stored chunks are encrypted."""
-    placement: NotRequired[ActionPolicyTestV1InputPolicyPlacement | None]
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-    require_signature: NotRequired[bool]
-    """Whether each transform needs the signature of a trusted publisher."""
-    transform: NotRequired[list[ActionPolicyTestV1InputPolicyTransformItem]]
-    """The programs in their order: each gets the output of the one before it."""
-    trash: NotRequired[str | None]
-    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
-
-
-class ActionPolicyTestV1Input(TypedDict):
-    """A policy for a prefix."""
-
-    policy: ActionPolicyTestV1InputPolicy
-    """The policy."""
-    prefix: str
-    """The policy holds at this path and below it, unless a longer prefix has a policy."""
-    sign: NotRequired[bool]
-    """Whether the client signs with its own key."""
-    uploads: NotRequired[dict[str, str]]
-    """For each `file://` image of the policy, the name of an upload for the path `/.althing/images`."""
-
-
-class ActionPolicyTestV1OutputAfterPolicyPlacement(TypedDict):
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-
-    args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written."""
-    program: str
-    """The id of a program of the realm. Its active image decides."""
-
-
-class ActionPolicyTestV1OutputAfterPolicyTransformItemResources(TypedDict):
-    """Its limits."""
-
-    fuel_limit: NotRequired[int | None]
-    """Fuel for each call; none is as much as a call can use in its time."""
-    max_memory_pages: int
-    """Memory, in pages of 64 KiB."""
-
-
-class ActionPolicyTestV1OutputAfterPolicyTransformItemVerification(TypedDict):
-    """The hash and the signature that its image must have."""
-
-    sha256: NotRequired[str | None]
-    """SHA-256 of the image, in hexadecimal."""
-    signature: NotRequired[str | None]
-    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
-
-
-class ActionPolicyTestV1OutputAfterPolicyTransformItem(TypedDict):
-    """One program of a chain."""
-
-    args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
-    image: str
-    """Where its module is, like `file://resize.wasm`."""
-    name: str
-    """Its name in errors."""
-    resources: ActionPolicyTestV1OutputAfterPolicyTransformItemResources
-    """Its limits."""
-    trigger: Literal['on-read', 'on-write']
-    """When it runs."""
-    verification: ActionPolicyTestV1OutputAfterPolicyTransformItemVerification
-    """The hash and the signature that its image must have."""
-
-
-class ActionPolicyTestV1OutputAfterPolicy(TypedDict):
-    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
-
-    compression: Literal['zstd', 'lz4', 'none']
-    """How stored chunks are compressed."""
-    dedupe: bool
-    """Whether equal chunks are stored once."""
-    encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
-    """How stored chunks are encrypted."""
-    placement: NotRequired[ActionPolicyTestV1OutputAfterPolicyPlacement | None]
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-    require_signature: bool
-    """Whether each transform needs the signature of a trusted publisher."""
-    transform: list[ActionPolicyTestV1OutputAfterPolicyTransformItem]
-    """The programs in their order: each gets the output of the one before it."""
-    trash: NotRequired[str | None]
-    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
-
-
-class ActionPolicyTestV1OutputAfter(TypedDict):
-    """The policy as it would be set."""
-
-    policy: ActionPolicyTestV1OutputAfterPolicy
-    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
-    prefix: str
-    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
-    publishers: list[str]
-    """Public keys of the publishers that signed its modules."""
-    seekable: bool
-    """Whether a range can be cut out of the original before the `on-read` transforms run."""
-
-
-class ActionPolicyTestV1OutputBeforePolicyPlacement(TypedDict):
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-
-    args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written."""
-    program: str
-    """The id of a program of the realm. Its active image decides."""
-
-
-class ActionPolicyTestV1OutputBeforePolicyTransformItemResources(TypedDict):
-    """Its limits."""
-
-    fuel_limit: NotRequired[int | None]
-    """Fuel for each call; none is as much as a call can use in its time."""
-    max_memory_pages: int
-    """Memory, in pages of 64 KiB."""
-
-
-class ActionPolicyTestV1OutputBeforePolicyTransformItemVerification(TypedDict):
-    """The hash and the signature that its image must have."""
-
-    sha256: NotRequired[str | None]
-    """SHA-256 of the image, in hexadecimal."""
-    signature: NotRequired[str | None]
-    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
-
-
-class ActionPolicyTestV1OutputBeforePolicyTransformItem(TypedDict):
-    """One program of a chain."""
-
-    args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
-    image: str
-    """Where its module is, like `file://resize.wasm`."""
-    name: str
-    """Its name in errors."""
-    resources: ActionPolicyTestV1OutputBeforePolicyTransformItemResources
-    """Its limits."""
-    trigger: Literal['on-read', 'on-write']
-    """When it runs."""
-    verification: ActionPolicyTestV1OutputBeforePolicyTransformItemVerification
-    """The hash and the signature that its image must have."""
-
-
-class ActionPolicyTestV1OutputBeforePolicy(TypedDict):
-    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
-
-    compression: Literal['zstd', 'lz4', 'none']
-    """How stored chunks are compressed."""
-    dedupe: bool
-    """Whether equal chunks are stored once."""
-    encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
-    """How stored chunks are encrypted."""
-    placement: NotRequired[ActionPolicyTestV1OutputBeforePolicyPlacement | None]
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-    require_signature: bool
-    """Whether each transform needs the signature of a trusted publisher."""
-    transform: list[ActionPolicyTestV1OutputBeforePolicyTransformItem]
-    """The programs in their order: each gets the output of the one before it."""
-    trash: NotRequired[str | None]
-    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
-
-
-class ActionPolicyTestV1OutputBefore(TypedDict):
-    """The policy that holds at the prefix now."""
-
-    policy: ActionPolicyTestV1OutputBeforePolicy
-    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
-    prefix: str
-    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
-    publishers: list[str]
-    """Public keys of the publishers that signed its modules."""
-    seekable: bool
-    """Whether a range can be cut out of the original before the `on-read` transforms run."""
-
-
-class ActionPolicyTestV1OutputSample(TypedDict):
-    """A read of one capsule, now and under the new policy."""
-
-    after_bytes: int | None
-    """Bytes that a read would give. Null if the read would fail."""
-    before_bytes: int | None
-    """Bytes that a read gives now. Null if the read fails."""
-    failure: str | None
-    """The reason why the read would fail."""
-    path: str
-    """The path."""
-
-
-class ActionPolicyTestV1Output(TypedDict):
-    """The changes that a policy would make."""
-
-    after: ActionPolicyTestV1OutputAfter
-    """The policy as it would be set."""
-    before: ActionPolicyTestV1OutputBefore
-    """The policy that holds at the prefix now."""
-    capsules: int
-    """The number of capsules for which it would hold."""
-    samples: list[ActionPolicyTestV1OutputSample]
-    """Reads of the first ten of them."""
-
-
-class ActionProgramActivateV1Input(TypedDict):
-    """The staged image of a program."""
-
-    image: str
-    """BLAKE3 of the component, in hexadecimal."""
-    program: str
-    """The program's id."""
-
-
-class ActionProgramActivateV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionProgramCallV1Input(TypedDict):
-    """A call. Without args and args_base64 the args are empty."""
-
-    args: NotRequired[Any]
-    """The args, as any JSON. The program gets the JSON text."""
-    args_base64: NotRequired[str | None]
-    """The args, as bytes in base64."""
-    capsules: NotRequired[list[str] | None]
-    """
-    The capsules that the contract may open: paths, or ids of held capsules. With this field, even if
-    the list is empty, the contract may also write capsules.
-    """
-    method: str
-    """The method."""
-    program: str
-    """The program's id."""
-
-
-class ActionProgramCallV1OutputEvent(TypedDict):
-    """An event that a call emitted."""
-
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data, in base64, if it is not JSON and not empty."""
-    program: str
-    """The program that emitted the event."""
-    topic: str
-    """The event's topic."""
-
-
-class ActionProgramCallV1Output(TypedDict):
-    """The result of a call."""
-
-    events: list[ActionProgramCallV1OutputEvent]
-    """Events that the call emitted."""
-    fuel: int
-    """Fuel used."""
-    index: int
-    """Index of the log entry."""
-    output: NotRequired[Any]
-    """The output, if it is JSON."""
-    output_base64: NotRequired[str | None]
-    """The output, in base64, if it is not JSON and not empty."""
-
-
-class ActionProgramDisableV1Input(TypedDict):
-    """Names a program."""
-
-    program: str
-    """The program's id."""
-
-
-class ActionProgramDisableV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionProgramEnableV1Input(TypedDict):
-    """Names a program."""
-
-    program: str
-    """The program's id."""
-
-
-class ActionProgramEnableV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionProgramRemoveV1Input(TypedDict):
-    """Names a program."""
-
-    program: str
-    """The program's id."""
-
-
-class ActionProgramRemoveV1Output(TypedDict):
-    """One round of the removal of a program."""
-
-    grants: int
-    """Grants to the program that were deleted with it."""
-    index: int
-    """Index of the log entry."""
-    keys: int
-    """Keys deleted."""
-    more: bool
-    """Whether the program has more keys. If so, it still exists: remove it again."""
-
-
-class ActionProgramRollbackV1Input(TypedDict):
-    """A program, and the version to go back to."""
-
-    image: NotRequired[str | None]
-    """
-    BLAKE3 of the image of a kept version, in hexadecimal. Default: the version that was active
-    before the current one.
-    """
-    program: str
-    """The program's id."""
-
-
-class ActionProgramRollbackV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionProgramRulesV1Input(TypedDict):
-    """The owner, role and publishers of a program."""
-
-    owner: NotRequired[str | None]
-    """Public key of the new owner, in hexadecimal."""
-    program: str
-    """The program's id."""
-    publishers: NotRequired[list[str] | None]
-    """
-    Public keys of at most 16 publishers, in hexadecimal. One of them must have signed each new
-    image. Empty: images need no signature.
-    """
-    role: NotRequired[str | None]
-    """The role whose members may manage the program like its owner. Empty: no role."""
-
-
-class ActionProgramRulesV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionProgramStageV1InputManifest(TypedDict):
-    """Version, description and limits of the package."""
-
-    description: NotRequired[str]
-    """One sentence about the package."""
-    fuel_max: NotRequired[int]
-    """The most fuel that one call may use. 0: the default limit."""
-    memory_bytes_max: NotRequired[int]
-    """The most linear memory that one call may use, in bytes. 0: the default limit."""
-    version: NotRequired[str]
-    """The package's version."""
-
-
-class ActionProgramStageV1InputSignature(TypedDict):
-    """A publisher's signature. A program that has publishers requires it."""
-
-    publisher: str
-    """The publisher's public key, in hexadecimal."""
-    signature: str
-    """64 bytes, in hexadecimal."""
-
-
-class ActionProgramStageV1Input(TypedDict):
-    """An image, and the program that gets it."""
-
-    image: str
-    """BLAKE3 of the component, in hexadecimal. Upload the component first."""
-    manifest: NotRequired[ActionProgramStageV1InputManifest]
-    """Version, description and limits of the package."""
-    program: str
-    """The program's id."""
-    signature: NotRequired[ActionProgramStageV1InputSignature | None]
-    """A publisher's signature. A program that has publishers requires it."""
-
-
-class ActionProgramStageV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionReadingsImportV1Input(TypedDict):
-    """Values of one series. The lists have one length."""
-
-    interval_us: int
-    """The usual time between two values, in microseconds. A chart shows a gap after three of them."""
-    ranges: NotRequired[list[list[float]] | None]
-    """
-    The least and the greatest value at each time, if the values are means. Each time is a whole minute
-    then, and a request has all values of its hours.
-    """
-    series: str
-    """`NODE/PLUGIN/NAME`."""
-    times_us: list[int]
-    """Rising times, in microseconds since the Unix epoch: at most 36,000, in at most 200 different hours."""
-    unit: NotRequired[str]
-    """The unit of all values."""
-    values: list[float]
-    """The value at each time."""
-
-
-class ActionReadingsImportV1Output(TypedDict):
-    """The result of an import."""
-
-    added: int
-    """Values that are new in the history."""
-    known: int
-    """
-    Values that were left out, because the history has a value of their millisecond, or only means of
-    their hour.
-    """
-
-
-class ActionReadingsKeepV1Input(TypedDict):
-    """
-    How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
-    and null.
-    """
-
-    hour_days: NotRequired[int | None]
-    """Mean, least and greatest value of each hour."""
-    minute_days: NotRequired[int | None]
-    """Mean, least and greatest value of each minute."""
-    raw_days: NotRequired[int | None]
-    """Measured values."""
-
-
-class ActionReadingsKeepV1Output(TypedDict):
-    """The answer to a change."""
-
-    index: int
-    """Index of the log entry."""
-
-
-class ActionRoleAddV1Input(TypedDict):
-    """A key, and a role that it has."""
-
-    key: str
-    """The public key, in hexadecimal."""
-    role: str
-    """The role's name."""
-
-
-class ActionRoleAddV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionRoleRemoveV1Input(TypedDict):
-    """A key, and a role that it has."""
-
-    key: str
-    """The public key, in hexadecimal."""
-    role: str
-    """The role's name."""
-
-
-class ActionRoleRemoveV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionSemanticsRaiseV1Input(TypedDict):
-    """A switch of the semantics."""
-
-    anyway: NotRequired[bool]
-    """Go on without learners that do not answer or cannot run the new number."""
-    to: int
-    """The new number. It must be higher than the number in force."""
-
-
-class ActionSemanticsRaiseV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionSessionCloseV1Input(TypedDict):
-    """Names a session."""
-
-    session: int
-    """The session's number, as query:session.list.v1 shows it."""
-
-
-class ActionSessionCloseV1Output(TypedDict):
-    """The output of an action that has nothing else to say."""
-
-    index: int
-    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
-
-
-class ActionSnapshotSaveV1Input(TypedDict):
-    """A snapshot's name."""
-
-    name: NotRequired[str | None]
-    """
-    Name of the file in the realm's `snapshots` directory, without its ending. Default:
-    `at-INDEX`, with the index of the state.
-    """
-
-
-class ActionSnapshotSaveV1Output(TypedDict):
-    """A snapshot that the node wrote."""
-
-    index: int
-    """Index of the last entry that the snapshot includes."""
-    pairs: int
-    """Number of pairs of keys and values."""
-    path: str
-    """Path of the file on this node."""
-    realm: str
-    """The realm's id."""
-    state_hash: str
-    """Hash of the state. A restore recomputes it."""
-
-
-class ActionTokenCreateV1Input(TypedDict):
-    name: str
-    """The caller's name."""
-
-
-class ActionTokenCreateV1Output(TypedDict):
-    """A new token."""
-
-    key: str
-    """Public key that the node keeps for it, in hexadecimal: grants go to `key:KEY`."""
-    name: str
-    """The caller's name."""
-    token: str
-    """The token. It is shown this once."""
-
-
-class ActionTokenRevokeV1Input(TypedDict):
-    name: str
-    """The caller's name."""
-
-
-class ActionTokenRevokeV1Output(TypedDict):
-    """A token that was revoked."""
-
-    name: str
-    """The caller's name."""
-
-
-class ActionTokenSealV1Input(TypedDict):
-    """A token that is to work over S3 too."""
-
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    token: str
-    """A token that every node takes."""
-
-
-class ActionTokenSealV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionTokenSealV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionTokenSealV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionTrashEmptyV1Input(TypedDict):
-    """The versions to destroy."""
-
-    after: NotRequired[str | None]
-    """The `next` of the call before."""
-    dry_run: NotRequired[bool]
-    """Only count all these versions."""
-    exact: NotRequired[bool]
-    """Leave out the paths below `path`."""
-    path: str
-    """A file or a folder; `/` for the whole trash."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    snapshots: NotRequired[bool]
-    """Destroy the versions that snapshots of folders have too, also under the earlier paths of these capsules."""
-
-
-class ActionTrashEmptyV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionTrashEmptyV1Output(TypedDict):
-    """One transaction on the trash."""
-
-    bytes: int
-    """The sum of their sizes."""
-    capsules: int
-    """Capsules that came back, or that were destroyed."""
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    next: NotRequired[str | None]
-    """If work may be left, call again with this as `after`."""
-    paths: NotRequired[list[str]]
-    """The paths that came back."""
-    skipped: int
-    """Capsules that stay: their paths are taken, or a snapshot has them."""
-    taken: NotRequired[list[str]]
-    """The first 100 paths that are taken."""
-    unsigned: NotRequired[ActionTrashEmptyV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionTrashUndeleteV1Input(TypedDict):
-    """The versions to bring back. By default, the newest one of each free path."""
-
-    after: NotRequired[str | None]
-    """The `next` of the call before."""
-    path: str
-    """A file or a folder."""
-    replace: NotRequired[bool]
-    """Replace the present values too. Capsules among them go to the trash."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    since_us: NotRequired[int | None]
-    """Of each path, the first version that was deleted or replaced at this time or later."""
-    snapshot: NotRequired[str | None]
-    """The versions of this snapshot."""
-    version: NotRequired[str | None]
-    """Only the version of the file `path` whose UUID begins so."""
-
-
-class ActionTrashUndeleteV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionTrashUndeleteV1Output(TypedDict):
-    """One transaction on the trash."""
-
-    bytes: int
-    """The sum of their sizes."""
-    capsules: int
-    """Capsules that came back, or that were destroyed."""
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    next: NotRequired[str | None]
-    """If work may be left, call again with this as `after`."""
-    paths: NotRequired[list[str]]
-    """The paths that came back."""
-    skipped: int
-    """Capsules that stay: their paths are taken, or a snapshot has them."""
-    taken: NotRequired[list[str]]
-    """The first 100 paths that are taken."""
-    unsigned: NotRequired[ActionTrashUndeleteV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionTrustAddV1Input(TypedDict):
-    """A publisher to trust."""
-
-    key: str
-    """The publisher's public key, in hexadecimal."""
-    name: NotRequired[str]
-    """A name for people."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionTrustAddV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionTrustAddV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionTrustAddV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionTrustRemoveV1Input(TypedDict):
-    """A publisher that the realm trusts."""
-
-    key: str
-    """The publisher's public key, in hexadecimal."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-
-
-class ActionTrustRemoveV1OutputUnsigned(TypedDict):
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-    action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
-    ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
-    txn: Any
-    """The input for `action:kv.txn.v1`."""
-
-
-class ActionTrustRemoveV1Output(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
-
-    index: NotRequired[int | None]
-    """Index of the entry that made the change."""
-    unsigned: NotRequired[ActionTrustRemoveV1OutputUnsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
-
-
-class ActionVdfsCreateEntryV1InputUpload(TypedDict):
-    """The content, as an upload for `path`."""
-
-    name: str
-    """The name that the caller gave the upload."""
-    size: int
-    """The number of bytes that were sent."""
-
-
-class ActionVdfsCreateEntryV1Input(TypedDict):
-    """A new entry."""
-
-    content_type: NotRequired[str | None]
-    """The media type. Default: by the ending of the path."""
-    data: NotRequired[str | None]
-    """The content, as text."""
-    data_base64: NotRequired[str | None]
-    """The content, in base64."""
-    entry_type: NotRequired[str | None]
-    """A type of the caller's choice. Default: `file`."""
-    metadata: NotRequired[dict[str, dict[str, Any]]]
-    """Fields by namespace."""
-    name: NotRequired[str | None]
-    """The name for people. Default: the last part of the path."""
-    on_conflict: NotRequired[Literal['fail', 'rename']]
-    """Default: `fail`."""
-    path: str
-    """The path. A missing slash in front is added."""
-    upload: NotRequired[ActionVdfsCreateEntryV1InputUpload | None]
-    """The content, as an upload for `path`."""
-
-
-class ActionVdfsCreateEntryV1Output(TypedDict):
-    """An entry after a change."""
-
-    id: str
-    """The UUID."""
-    index: int
-    """Index of the log entry that made the change."""
-    path: str
-    """The path. With `on_conflict`, it may have a number."""
-
-
-class ActionVdfsDeleteEntryV1Input(TypedDict):
-    """An entry."""
-
-    entry: str
-    """Its UUID, or its path."""
-
-
-class ActionVdfsDeleteEntryV1Output(TypedDict):
-    """An entry after a change."""
-
-    id: str
-    """The UUID."""
-    index: int
-    """Index of the log entry that made the change."""
-    path: str
-    """The path. With `on_conflict`, it may have a number."""
-
-
-class ActionVdfsIndexEntriesV1Input(TypedDict):
-    """A page of a folder."""
-
-    after: NotRequired[str | None]
-    """The `next` of the page before."""
-    path: NotRequired[str]
-    """The folder, with all folders in it. Default: `/`."""
-    values: NotRequired[bool]
-    """Index plain values too, and not only files."""
-
-
-class ActionVdfsIndexEntriesV1OutputUnreadItem(TypedDict):
-    """An entry whose content was not read. If the caller may write the entry, its name and metadata are indexed."""
-
-    path: str
-    """The path."""
-    reason: str
-    """The reason, with the remedy."""
-
-
-class ActionVdfsIndexEntriesV1Output(TypedDict):
-    """One page of indexing."""
-
-    indexed: int
-    """Entries that got a new embedding."""
-    next: NotRequired[str | None]
-    """If there is another page, its `after`."""
-    unchanged: int
-    """Entries whose embedding was up to date."""
-    unread: list[ActionVdfsIndexEntriesV1OutputUnreadItem]
-    """Entries whose content was not read."""
-
-
-class ActionVdfsMoveEntryV1Input(TypedDict):
-    """An entry, and its new path."""
-
-    entry: str
-    """The UUID or the path of the entry."""
-    on_conflict: NotRequired[Literal['fail', 'rename']]
-    """Default: `fail`."""
-    to: str
-    """The new path."""
-
-
-class ActionVdfsMoveEntryV1Output(TypedDict):
-    """An entry after a change."""
-
-    id: str
-    """The UUID."""
-    index: int
-    """Index of the log entry that made the change."""
-    path: str
-    """The path. With `on_conflict`, it may have a number."""
-
-
-class ActionVdfsSetEmbeddingsV1InputEntry(TypedDict):
-    """An entry, with either `text` or `embedding`. Indexing keeps this embedding until the content changes."""
-
-    embedding: NotRequired[list[float] | None]
-    """The numbers that `query:ai.generate_embedding.v1` gave."""
-    entry: str
-    """The UUID or the path of the entry."""
-    text: NotRequired[str | None]
-    """The words by which a search finds the entry."""
-
-
-class ActionVdfsSetEmbeddingsV1Input(TypedDict):
-    """Entries with their embeddings. All of them change, or none."""
-
-    entries: list[ActionVdfsSetEmbeddingsV1InputEntry]
-    """1 to 64 entries."""
-
-
-class ActionVdfsSetEmbeddingsV1Output(TypedDict):
-    """The effect of new embeddings."""
-
-    changed: int
-    """Entries that had no embedding or another one."""
-
-
-class ActionVdfsUpdateMetadataV1Input(TypedDict):
-    """New fields of one namespace."""
-
-    entry: str
-    """The UUID or the path of the entry."""
-    fields: dict[str, Any]
-    """The fields to set. `null` removes a field."""
-    if_revision: NotRequired[int | None]
-    """Write only while the entry's content has this revision."""
-    namespace: str
-    """The namespace. It goes with its last field."""
-    replace: NotRequired[bool]
-    """Remove all other fields of the namespace."""
-
-
-class ActionVdfsUpdateMetadataV1Output(TypedDict):
-    """An entry after a change."""
-
-    id: str
-    """The UUID."""
-    index: int
-    """Index of the log entry that made the change."""
-    path: str
-    """The path. With `on_conflict`, it may have a number."""
-
-
-class ActionVdfsWriteSidecarV1InputUpload(TypedDict):
-    """The bytes, as an upload for the path of the entry with `/.vdfs` behind it."""
-
-    name: str
-    """The name that the caller gave the upload."""
-    size: int
-    """The number of bytes that were sent."""
-
-
-class ActionVdfsWriteSidecarV1Input(TypedDict):
-    """A sidecar with its bytes."""
-
-    data: NotRequired[str | None]
-    """The bytes, as text."""
-    data_base64: NotRequired[str | None]
-    """The bytes, in base64."""
-    entry: str
-    """The UUID or the path of the entry."""
-    if_revision: NotRequired[int | None]
-    """Write only while the entry's content has this revision."""
-    name: str
-    """Any name."""
-    upload: NotRequired[ActionVdfsWriteSidecarV1InputUpload | None]
-    """The bytes, as an upload for the path of the entry with `/.vdfs` behind it."""
-
-
-class ActionVdfsWriteSidecarV1Output(TypedDict):
-    """An entry after a change."""
-
-    id: str
-    """The UUID."""
-    index: int
-    """Index of the log entry that made the change."""
-    path: str
-    """The path. With `on_conflict`, it may have a number."""
-
-
-class EntryCheckpoint(TypedDict):
-    """What a checkpoint says."""
-
-    entry_chain: str
-    """Chain over entries."""
-    index: int
-    """The entry they hold after."""
-    result_chain: str
-    """Chain over results."""
-    state_hash: str
-    """Hash of the state."""
-
-
-class EntryInstructionOutcomeEvent(TypedDict):
-    """An event."""
-
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
-    data_text: NotRequired[str | None]
-    """The data, if it is text and not JSON."""
-    program: str
-    """Who emitted it."""
-    topic: str
-    """What it is about."""
-
-
-class EntryInstructionOutcome(TypedDict):
-    """What it gave."""
-
-    events: NotRequired[list[EntryInstructionOutcomeEvent]]
-    """What it emitted."""
-    fuel: int
-    """Fuel used."""
-    index: int
-    """Index of the entry in which it ran: for a retry, the first one."""
-    kind: NotRequired[str | None]
-    """Kind of error."""
-    message: NotRequired[str | None]
-    """The error's text."""
-    ok: bool
-    """Whether it succeeded."""
-    output: NotRequired[Any]
-    """The output, if it is JSON; that of native programs is shown as JSON."""
-    output_base64: NotRequired[str | None]
-    """The output in base64, if it is not."""
-    retry_after_ms: NotRequired[int | None]
-    """When to try again, in milliseconds."""
-
-
-class EntryInstruction(TypedDict):
-    """An instruction and its outcome."""
-
-    args: NotRequired[Any]
-    """The args, if they are JSON; those of native programs are shown as JSON."""
-    args_base64: NotRequired[str | None]
-    """The args in base64, if they are not."""
-    method: str
-    """Its method."""
-    outcome: NotRequired[EntryInstructionOutcome | None]
-    """What it gave."""
-    program: str
-    """The program."""
-
-
-class EntryOutcomeEvent(TypedDict):
-    """An event."""
-
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
-    data_text: NotRequired[str | None]
-    """The data, if it is text and not JSON."""
-    program: str
-    """Who emitted it."""
-    topic: str
-    """What it is about."""
-
-
-class EntryOutcome(TypedDict):
-    """What a tick gave, when it has something to tell."""
-
-    events: NotRequired[list[EntryOutcomeEvent]]
-    """What it emitted."""
-    fuel: int
-    """Fuel used."""
-    index: int
-    """Index of the entry in which it ran: for a retry, the first one."""
-    kind: NotRequired[str | None]
-    """Kind of error."""
-    message: NotRequired[str | None]
-    """The error's text."""
-    ok: bool
-    """Whether it succeeded."""
-    output: NotRequired[Any]
-    """The output, if it is JSON; that of native programs is shown as JSON."""
-    output_base64: NotRequired[str | None]
-    """The output in base64, if it is not."""
-    retry_after_ms: NotRequired[int | None]
-    """When to try again, in milliseconds."""
-
-
-class Entry(TypedDict):
-    """An entry, for people and programs that read JSON."""
-
-    author: NotRequired[str | None]
-    """Who signed it."""
-    checkpoint: NotRequired[EntryCheckpoint | None]
-    """What a checkpoint says."""
-    index: int
-    """Its index."""
-    instructions: NotRequired[list[EntryInstruction]]
-    """What was to be done, and what it gave."""
-    kind: str
-    """`signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own."""
-    outcome: NotRequired[EntryOutcome | None]
-    """What a tick gave, when it has something to tell."""
-    sequence: NotRequired[int | None]
-    """Sequence number of the first instruction."""
-    session: NotRequired[int | None]
-    """The author's session."""
-    signature: NotRequired[str | None]
-    """The author's signature, in hexadecimal."""
-    summary: str
-    """What it did, in a few words that leave out who signed it: `put /notes/first`."""
-    term: int
-    """Term of the leader that proposed it."""
-    timestamp_us: NotRequired[int | None]
-    """When it was proposed, in microseconds since the Unix epoch."""
-
-
-class Error(TypedDict):
-    """Why a request failed."""
-
-    kind: Literal[
-        'invalid',
-        'not-found',
-        'denied',
-        'conflict',
-        'exhausted',
-        'contract-violation',
-        'guest-failed',
-        'unavailable',
-        'internal',
-    ]
-    """What a program can act on."""
-    message: str
-    """The thing, the reason and the remedy, for people."""
-    retry_after_ms: NotRequired[int]
-    """Milliseconds after which it is worth trying again, if the node can tell."""
-
-
-class Event(TypedDict):
-    """An event."""
-
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
-    data_text: NotRequired[str | None]
-    """The data, if it is text and not JSON."""
-    program: str
-    """Who emitted it."""
-    topic: str
-    """What it is about."""
-
-
-class KeyChange(TypedDict):
-    """A change of a key."""
-
-    deleted: NotRequired[Literal[True]]
-    """Present if the key was deleted."""
-    key: NotRequired[str]
-    """The key. Present if the key is text."""
-    key_base64: NotRequired[str]
-    """The key in base64. Present if the key is not text."""
-    modify: int
-    """Index of an entry."""
-    value: NotRequired[str]
-    """The new value. Present if the value is text."""
-    value_base64: NotRequired[str]
-    """The new value in base64. Present if the value is not text."""
-
-
-class OutcomeEvent(TypedDict):
-    """An event."""
-
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
-    data_text: NotRequired[str | None]
-    """The data, if it is text and not JSON."""
-    program: str
-    """Who emitted it."""
-    topic: str
-    """What it is about."""
-
-
-class Outcome(TypedDict):
-    """What an instruction gave."""
-
-    events: NotRequired[list[OutcomeEvent]]
-    """What it emitted."""
-    fuel: int
-    """Fuel used."""
-    index: int
-    """Index of the entry in which it ran: for a retry, the first one."""
-    kind: NotRequired[str | None]
-    """Kind of error."""
-    message: NotRequired[str | None]
-    """The error's text."""
-    ok: bool
-    """Whether it succeeded."""
-    output: NotRequired[Any]
-    """The output, if it is JSON; that of native programs is shown as JSON."""
-    output_base64: NotRequired[str | None]
-    """The output in base64, if it is not."""
-    retry_after_ms: NotRequired[int | None]
-    """When to try again, in milliseconds."""
-
-
-class QueryAccessKeyV1Input(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The public key, in hexadecimal. Default: the caller's key."""
-
-
-class QueryAccessKeyV1OutputGrant(TypedDict):
-    """A permission to use a method."""
+class AuditGrant(TypedDict):
+    """A grant under which an instruction ran."""
 
     exclusive: bool
     """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
@@ -7170,1221 +262,13 @@ class QueryAccessKeyV1OutputGrant(TypedDict):
     """Path prefix in base64. Present if it is not text."""
     program: str
     """A program, or `*`."""
+    revoked: bool
+    """Whether the realm no longer has the grant."""
     subject: str
     """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
 
 
-QueryAccessKeyV1Output = TypedDict(
-    'QueryAccessKeyV1Output',
-    {
-        'ends_us': NotRequired[int | None],
-        'except': list[str],
-        'grants': list[QueryAccessKeyV1OutputGrant],
-        'manages_node': bool,
-        'private': list[str],
-    },
-)
-
-
-class QueryAccessPathV1Input(TypedDict):
-    """A place in the tree."""
-
-    path: str
-    """A key, a file or a folder."""
-
-
-class QueryAccessPathV1OutputRightGrant(TypedDict):
-    """The grant. Its prefix may lie below the path."""
-
-    exclusive: bool
-    """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
-    expires_us: NotRequired[int | None]
-    """When the grant ends, in microseconds since the Unix epoch."""
-    id: int
-    """The grant's number. `action:grant.revoke.v1` needs it."""
-    method: str
-    """A method, several with `|` between, or `*`."""
-    prefix: NotRequired[str | None]
-    """Path prefix. Present if it is text. Without any prefix the grant holds everywhere."""
-    prefix_base64: NotRequired[str | None]
-    """Path prefix in base64. Present if it is not text."""
-    program: str
-    """A program, or `*`."""
-    subject: str
-    """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
-
-
-class QueryAccessPathV1OutputRight(TypedDict):
-    """The methods that one grant gives to one key or program."""
-
-    detour: NotRequired[str | None]
-    """Present if the method shows contents without a grant for the path: its effect, in words."""
-    grant: QueryAccessPathV1OutputRightGrant
-    """The grant. Its prefix may lie below the path."""
-    methods: list[str]
-    """The methods, each as `PROGRAM/METHOD`."""
-    subject: str
-    """`key:HEX` or `program:ID`."""
-
-
-class QueryAccessPathV1Output(TypedDict):
-    """The rights at a path and below it."""
-
-    private: list[str]
-    """The reserved paths above, at and below the path."""
-    rights: list[QueryAccessPathV1OutputRight]
-    """The rights, by subject."""
-
-
-class QueryActorDescribeV1Input(TypedDict):
-    """Names a program."""
-
-    program: str
-    """The program's id."""
-
-
-class QueryActorDescribeV1Output(TypedDict):
-    """The description that a program gives of itself."""
-
-    description: NotRequired[Any]
-    """
-    The program's description of its messages and states. Programs made with an SDK give an object
-    with the JSON schemas `message` and `state`. Absent if the program has no description.
-    """
-    index: int
-    """Index of the last entry that this read saw."""
-
-
-class QueryActorHistoryV1Input(TypedDict):
-    """A page of a history."""
-
-    actor: str
-    """The actor's id."""
-    after: NotRequired[int | None]
-    """Only steps after this one. For the next page, give the last step of this page."""
-    descending: NotRequired[bool]
-    """Return the newest step first."""
-    limit: NotRequired[int | None]
-    """Most steps to return, up to 1,000. Default: 100."""
-
-
-class QueryActorHistoryV1OutputStepsFailure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryActorHistoryV1OutputStepsSend(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryActorHistoryV1OutputSteps(TypedDict):
-    """The actor was made."""
-
-    after: str
-    """BLAKE3 of the state after the step. A refused message does not change the state."""
-    before: NotRequired[str | None]
-    """BLAKE3 of the state before the step. Absent in the first step."""
-    failure: NotRequired[QueryActorHistoryV1OutputStepsFailure | None]
-    """Why the message was refused."""
-    fuel: int
-    """Fuel used."""
-    image: str
-    """BLAKE3 of the component that ran."""
-    index: int
-    """Index of the log entry."""
-    previous: str
-    """Hash chain over the steps before this one."""
-    sends: NotRequired[list[QueryActorHistoryV1OutputStepsSend]]
-    """Messages that the actor sent, in order."""
-    step: int
-    """The step's number. The first step is 1."""
-    timestamp_us: int
-    """Time of the entry, in microseconds since the Unix epoch."""
-    kind: Literal['begun']
-
-
-class QueryActorHistoryV1OutputSteps1Failure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryActorHistoryV1OutputSteps1Send(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryActorHistoryV1OutputSteps1From(TypedDict):
-    """A signed instruction."""
-
-    key: str
-    """The public key that signed it."""
-    kind: Literal['key']
-
-
-class QueryActorHistoryV1OutputSteps1From1(TypedDict):
-    """Another actor."""
-
-    actor: str
-    """The actor's id."""
-    kind: Literal['actor']
-    program: str
-    """The actor's program at that time."""
-
-
-class QueryActorHistoryV1OutputSteps1From2(TypedDict):
-    """A timer."""
-
-    author: str
-    """Public key that signed the timer."""
-    kind: Literal['timer']
-    timer: str
-    """The timer's name."""
-
-
-class QueryActorHistoryV1OutputSteps1From3(TypedDict):
-    """An event."""
-
-    author: str
-    """Public key that signed the subscription."""
-    kind: Literal['topic']
-    program: str
-    """The program that emitted the event."""
-    topic: str
-    """The event's topic."""
-
-
-class QueryActorHistoryV1OutputSteps1From4(TypedDict):
-    """A kind of sender that this version of althing does not know."""
-
-    kind: Literal['unknown']
-
-
-QueryActorHistoryV1OutputSteps1 = TypedDict(
-    'QueryActorHistoryV1OutputSteps1',
-    {
-        'after': str,
-        'before': NotRequired[str | None],
-        'failure': NotRequired[QueryActorHistoryV1OutputSteps1Failure | None],
-        'fuel': int,
-        'image': str,
-        'index': int,
-        'previous': str,
-        'sends': NotRequired[list[QueryActorHistoryV1OutputSteps1Send]],
-        'step': int,
-        'timestamp_us': int,
-        'from': QueryActorHistoryV1OutputSteps1From
-        | QueryActorHistoryV1OutputSteps1From1
-        | QueryActorHistoryV1OutputSteps1From2
-        | QueryActorHistoryV1OutputSteps1From3
-        | QueryActorHistoryV1OutputSteps1From4,
-        'hops': int,
-        'kind': Literal['message'],
-        'message': Any,
-        'sent': int,
-    },
-)
-
-
-class QueryActorHistoryV1OutputSteps2Failure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryActorHistoryV1OutputSteps2Send(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryActorHistoryV1OutputSteps2(TypedDict):
-    """A rollback restored an earlier state."""
-
-    after: str
-    """BLAKE3 of the state after the step. A refused message does not change the state."""
-    before: NotRequired[str | None]
-    """BLAKE3 of the state before the step. Absent in the first step."""
-    failure: NotRequired[QueryActorHistoryV1OutputSteps2Failure | None]
-    """Why the message was refused."""
-    fuel: int
-    """Fuel used."""
-    image: str
-    """BLAKE3 of the component that ran."""
-    index: int
-    """Index of the log entry."""
-    previous: str
-    """Hash chain over the steps before this one."""
-    sends: NotRequired[list[QueryActorHistoryV1OutputSteps2Send]]
-    """Messages that the actor sent, in order."""
-    step: int
-    """The step's number. The first step is 1."""
-    timestamp_us: int
-    """Time of the entry, in microseconds since the Unix epoch."""
-    author: str
-    """Public key that signed the rollback."""
-    kind: Literal['rollback']
-    to: int
-    """The step whose state was restored."""
-
-
-class QueryActorHistoryV1OutputSteps3Failure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryActorHistoryV1OutputSteps3Send(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryActorHistoryV1OutputSteps3(TypedDict):
-    """An upgrade migrated the state to another version of the program."""
-
-    after: str
-    """BLAKE3 of the state after the step. A refused message does not change the state."""
-    before: NotRequired[str | None]
-    """BLAKE3 of the state before the step. Absent in the first step."""
-    failure: NotRequired[QueryActorHistoryV1OutputSteps3Failure | None]
-    """Why the message was refused."""
-    fuel: int
-    """Fuel used."""
-    image: str
-    """BLAKE3 of the component that ran."""
-    index: int
-    """Index of the log entry."""
-    previous: str
-    """Hash chain over the steps before this one."""
-    sends: NotRequired[list[QueryActorHistoryV1OutputSteps3Send]]
-    """Messages that the actor sent, in order."""
-    step: int
-    """The step's number. The first step is 1."""
-    timestamp_us: int
-    """Time of the entry, in microseconds since the Unix epoch."""
-    from_image: str
-    """BLAKE3 of the previous component."""
-    from_version: str
-    """The previous version, from its manifest."""
-    kind: Literal['migrated']
-
-
-class QueryActorHistoryV1OutputSteps4Failure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryActorHistoryV1OutputSteps4Send(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryActorHistoryV1OutputSteps4(TypedDict):
-    """A kind of step that this version of althing does not know."""
-
-    after: str
-    """BLAKE3 of the state after the step. A refused message does not change the state."""
-    before: NotRequired[str | None]
-    """BLAKE3 of the state before the step. Absent in the first step."""
-    failure: NotRequired[QueryActorHistoryV1OutputSteps4Failure | None]
-    """Why the message was refused."""
-    fuel: int
-    """Fuel used."""
-    image: str
-    """BLAKE3 of the component that ran."""
-    index: int
-    """Index of the log entry."""
-    previous: str
-    """Hash chain over the steps before this one."""
-    sends: NotRequired[list[QueryActorHistoryV1OutputSteps4Send]]
-    """Messages that the actor sent, in order."""
-    step: int
-    """The step's number. The first step is 1."""
-    timestamp_us: int
-    """Time of the entry, in microseconds since the Unix epoch."""
-    kind: Literal['unknown']
-
-
-class QueryActorHistoryV1Output(TypedDict):
-    """A page of an actor's history."""
-
-    chain: str
-    """Hash chain over all steps."""
-    index: int
-    """Index of the last entry that this read saw."""
-    last: int
-    """Number of the actor's newest step."""
-    more: bool
-    """Whether there are more steps after this page."""
-    steps: list[
-        QueryActorHistoryV1OutputSteps
-        | QueryActorHistoryV1OutputSteps1
-        | QueryActorHistoryV1OutputSteps2
-        | QueryActorHistoryV1OutputSteps3
-        | QueryActorHistoryV1OutputSteps4
-    ]
-    """The steps of this page."""
-
-
-class QueryActorLettersV1Input(TypedDict):
-    """A page of dead letters."""
-
-    actor: NotRequired[str | None]
-    """Only letters for this actor. Default: letters for all actors."""
-    after: NotRequired[int | None]
-    """Only letters with a number above this one."""
-    limit: NotRequired[int | None]
-    """Most letters to return, up to 1,000. Default: 100."""
-
-
-class QueryActorLettersV1OutputLetterFailure(TypedDict):
-    """Why the message could not be delivered."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryActorLettersV1OutputLetterFrom(TypedDict):
-    """A signed instruction."""
-
-    key: str
-    """The public key that signed it."""
-    kind: Literal['key']
-
-
-class QueryActorLettersV1OutputLetterFrom1(TypedDict):
-    """Another actor."""
-
-    actor: str
-    """The actor's id."""
-    kind: Literal['actor']
-    program: str
-    """The actor's program at that time."""
-
-
-class QueryActorLettersV1OutputLetterFrom2(TypedDict):
-    """A timer."""
-
-    author: str
-    """Public key that signed the timer."""
-    kind: Literal['timer']
-    timer: str
-    """The timer's name."""
-
-
-class QueryActorLettersV1OutputLetterFrom3(TypedDict):
-    """An event."""
-
-    author: str
-    """Public key that signed the subscription."""
-    kind: Literal['topic']
-    program: str
-    """The program that emitted the event."""
-    topic: str
-    """The event's topic."""
-
-
-class QueryActorLettersV1OutputLetterFrom4(TypedDict):
-    """A kind of sender that this version of althing does not know."""
-
-    kind: Literal['unknown']
-
-
-QueryActorLettersV1OutputLetter = TypedDict(
-    'QueryActorLettersV1OutputLetter',
-    {
-        'actor': str,
-        'failure': QueryActorLettersV1OutputLetterFailure,
-        'from': QueryActorLettersV1OutputLetterFrom
-        | QueryActorLettersV1OutputLetterFrom1
-        | QueryActorLettersV1OutputLetterFrom2
-        | QueryActorLettersV1OutputLetterFrom3
-        | QueryActorLettersV1OutputLetterFrom4,
-        'hops': int,
-        'index': int,
-        'letter': int,
-        'message': Any,
-        'sent': int,
-        'timestamp_us': int,
-    },
-)
-
-
-class QueryActorLettersV1Output(TypedDict):
-    """A page of dead letters."""
-
-    index: int
-    """Index of the last entry that this read saw."""
-    letters: list[QueryActorLettersV1OutputLetter]
-    """The letters, oldest first."""
-    next: NotRequired[int | None]
-    """
-    For the next page, give this number as `after`. Absent on the last page. A page can be empty
-    without being the last one, because letters for other actors count too.
-    """
-
-
-class QueryActorListV1Input(TypedDict):
-    """A page of actors."""
-
-    after: NotRequired[str | None]
-    """Only actors after this id. For the next page, give the last id of this page."""
-    limit: NotRequired[int | None]
-    """Most actors to return, up to 1,000. Default: 100."""
-    program: NotRequired[str | None]
-    """Only actors of this program."""
-    under: NotRequired[str | None]
-    """Only the actor with this id, and actors below it. `bank` matches `bank/alice`, not `bankrupt`."""
-
-
-class QueryActorListV1OutputActor(TypedDict):
-    """An actor."""
-
-    actor: str
-    """The actor's id."""
-    author: str
-    """Public key that signed that entry."""
-    chain: str
-    """Hash chain over all steps."""
-    generation: int
-    """Number of the program's upgrade that the actor is at. 0: before any upgrade."""
-    history_bytes: int
-    """Length of the history, in bytes."""
-    program: str
-    """The program that handles the actor's messages."""
-    spawned: int
-    """Index of the entry that made the actor."""
-    state_bytes: int
-    """Length of the state, in bytes."""
-    state_hash: str
-    """BLAKE3 of the state as canonical JSON."""
-    state_step: int
-    """The step that made the current state."""
-    status: str
-    """`running`, `stopped`, or `removing` if some of its keys are already deleted."""
-    step: int
-    """Number of the actor's newest step. Step 1 made the actor."""
-    waiting: int
-    """Number of messages that wait for the actor."""
-
-
-class QueryActorListV1Output(TypedDict):
-    """A page of actors."""
-
-    actors: list[QueryActorListV1OutputActor]
-    """The actors, sorted by id."""
-    index: int
-    """Index of the last entry that this read saw."""
-    more: bool
-    """Whether there are more actors after this page."""
-
-
-class QueryActorLogsV1Input(TypedDict):
-    """Lines of an actor's log."""
-
-    actor: str
-    """The actor's id."""
-    after: NotRequired[int]
-    """Only lines with a number above this one."""
-    limit: NotRequired[int | None]
-    """Most lines to return, up to 1,000. Default: 100."""
-
-
-class QueryActorLogsV1OutputLine(TypedDict):
-    """A line of a program's log."""
-
-    actor: NotRequired[str | None]
-    """The actor that wrote the line, if the program has actors."""
-    index: int
-    """Index of the entry that wrote the line. For a query: the last entry that the query saw."""
-    level: str
-    """`debug`, `info`, `warn` or `error`."""
-    number: int
-    """
-    Number of the line, counted for each program since the node started. Give it as `after` to read
-    the lines that follow.
-    """
-    text: str
-    """The text."""
-
-
-class QueryActorLogsV1Output(TypedDict):
-    """Lines that a guest logged on this node."""
-
-    lines: list[QueryActorLogsV1OutputLine]
-    """The lines, oldest first."""
-
-
-QueryActorReplayV1Input = TypedDict(
-    'QueryActorReplayV1Input',
-    {
-        'actor': str,
-        'from': NotRequired[int | None],
-        'state': NotRequired[Any],
-        'to': NotRequired[int | None],
-    },
-)
-
-
-class QueryActorReplayV1OutputFirstDifference(TypedDict):
-    """The first difference from the history."""
-
-    recorded: str
-    """The field's value in the history."""
-    replayed: str
-    """The field's value in the replay."""
-    step: int
-    """The step that differs."""
-    what: str
-    """The field of the step that differs."""
-
-
-class QueryActorReplayV1Output(TypedDict):
-    """The result of running an actor's steps again."""
-
-    chain: NotRequired[str | None]
-    """Hash chain over the history. Present if the replay agreed up to the newest step."""
-    first_difference: NotRequired[QueryActorReplayV1OutputFirstDifference | None]
-    """The first difference from the history."""
-    index: int
-    """Index of the last entry that this read saw."""
-    last: int
-    """The last step that ran and agreed."""
-    next: NotRequired[int | None]
-    """
-    The next page starts with this step: give it as `from`, together with `state`. Absent on the last
-    page.
-    """
-    state: Any
-    """The state after the last step."""
-    steps: int
-    """Number of steps that ran and agreed with the history."""
-    to: int
-    """The last step of the whole replay."""
-
-
-class QueryActorStateV1Input(TypedDict):
-    """An actor, and the step whose state to read."""
-
-    actor: str
-    """The actor's id."""
-    step: NotRequired[int | None]
-    """Read the state after this step. Default: the newest step."""
-
-
-class QueryActorStateV1OutputInfo(TypedDict):
-    """The actor as it is now."""
-
-    actor: str
-    """The actor's id."""
-    author: str
-    """Public key that signed that entry."""
-    chain: str
-    """Hash chain over all steps."""
-    generation: int
-    """Number of the program's upgrade that the actor is at. 0: before any upgrade."""
-    history_bytes: int
-    """Length of the history, in bytes."""
-    program: str
-    """The program that handles the actor's messages."""
-    spawned: int
-    """Index of the entry that made the actor."""
-    state_bytes: int
-    """Length of the state, in bytes."""
-    state_hash: str
-    """BLAKE3 of the state as canonical JSON."""
-    state_step: int
-    """The step that made the current state."""
-    status: str
-    """`running`, `stopped`, or `removing` if some of its keys are already deleted."""
-    step: int
-    """Number of the actor's newest step. Step 1 made the actor."""
-    waiting: int
-    """Number of messages that wait for the actor."""
-
-
-class QueryActorStateV1Output(TypedDict):
-    """An actor's state at one step."""
-
-    hash: str
-    """BLAKE3 of the state as canonical JSON."""
-    index: int
-    """Index of the last entry that this read saw."""
-    info: QueryActorStateV1OutputInfo
-    """The actor as it is now."""
-    replay_from: NotRequired[int | None]
-    """If the state is absent, a replay from this step computes it."""
-    state: NotRequired[Any]
-    """The state. Absent if the realm no longer keeps it."""
-    step: int
-    """The step after which the actor had this state."""
-
-
-class QueryActorSubscriptionsV1InputAfter(TypedDict):
-    """Only subscriptions after this one. For the next page, give the last one of this page."""
-
-    prefix: NotRequired[str | None]
-    """The prefix of the keys, as text."""
-    prefix_base64: NotRequired[str | None]
-    """The prefix of the keys, in base64."""
-    program: str
-    """The program that emits the events."""
-    topic: str
-    """The events' topic."""
-
-
-class QueryActorSubscriptionsV1Input(TypedDict):
-    """A page of an actor's subscriptions."""
-
-    actor: str
-    """The actor's id."""
-    after: NotRequired[QueryActorSubscriptionsV1InputAfter | None]
-    """Only subscriptions after this one. For the next page, give the last one of this page."""
-    limit: NotRequired[int | None]
-    """Most subscriptions to return, up to 1,000. Default: 100."""
-
-
-class QueryActorSubscriptionsV1OutputSubscription(TypedDict):
-    """A subscription of an actor: events that it gets as messages."""
-
-    actor: str
-    """The actor's id."""
-    author: str
-    """Public key that signed the subscription."""
-    index: int
-    """Index of the entry that made the subscription."""
-    prefix: NotRequired[str | None]
-    """Only keys under this prefix count. Present if the prefix is text."""
-    prefix_base64: NotRequired[str | None]
-    """The prefix in base64. Present if the prefix is not text."""
-    program: str
-    """The program that emits the events. Program sys with topic kv stands for keys that change."""
-    topic: str
-    """The events' topic."""
-
-
-class QueryActorSubscriptionsV1Output(TypedDict):
-    """A page of subscriptions."""
-
-    index: int
-    """Index of the last entry that this read saw."""
-    more: bool
-    """Whether there are more items after this page."""
-    subscriptions: list[QueryActorSubscriptionsV1OutputSubscription]
-    """The subscriptions of this page."""
-
-
-class QueryActorTimersV1Input(TypedDict):
-    """A page of an actor's timers."""
-
-    actor: str
-    """The actor's id."""
-    after: NotRequired[str | None]
-    """Only timers after this name. For the next page, give the last name of this page."""
-    limit: NotRequired[int | None]
-    """Most timers to return, up to 1,000. Default: 100."""
-
-
-class QueryActorTimersV1OutputTimer(TypedDict):
-    """A timer of an actor."""
-
-    actor: str
-    """The actor's id."""
-    author: str
-    """Public key that signed the timer."""
-    due_us: int
-    """When the timer sends next, in microseconds since the Unix epoch."""
-    index: int
-    """Index of the entry that set the timer."""
-    message: Any
-    """The message that the timer sends."""
-    period_us: NotRequired[int | None]
-    """Microseconds between two messages. Absent if the timer sends only one."""
-    timer: str
-    """The timer's name."""
-
-
-class QueryActorTimersV1Output(TypedDict):
-    """A page of timers."""
-
-    index: int
-    """Index of the last entry that this read saw."""
-    more: bool
-    """Whether there are more items after this page."""
-    timers: list[QueryActorTimersV1OutputTimer]
-    """The timers of this page."""
-
-
-class QueryActorUpgradeV1Input(TypedDict):
-    """Names a program."""
-
-    program: str
-    """The program's id."""
-
-
-class QueryActorUpgradeV1OutputLastFailure(TypedDict):
-    """Why the upgrade failed. The previous version keeps running."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryActorUpgradeV1OutputLast(TypedDict):
-    """How the last upgrade ended."""
-
-    actor: NotRequired[str | None]
-    """The actor at which the upgrade failed."""
-    failure: NotRequired[QueryActorUpgradeV1OutputLastFailure | None]
-    """Why the upgrade failed. The previous version keeps running."""
-    image: str
-    """BLAKE3 of the new component."""
-    index: int
-    """Index of the entry that ended the upgrade."""
-    migrated: int
-    """Number of actors whose states were migrated."""
-
-
-class QueryActorUpgradeV1OutputUpgrade(TypedDict):
-    """The upgrade in progress."""
-
-    image: str
-    """BLAKE3 of the new component."""
-    index: int
-    """Index of the entry that began the upgrade."""
-    migrated: int
-    """Number of actors whose states are already migrated."""
-    version: str
-    """Version of the new component."""
-
-
-class QueryActorUpgradeV1Output(TypedDict):
-    """The upgrades of a program's actors."""
-
-    actors: int
-    """Number of the program's actors."""
-    generation: int
-    """Number of the last upgrade that changed the program's version. 0: none did."""
-    index: int
-    """Index of the last entry that this read saw."""
-    last: NotRequired[QueryActorUpgradeV1OutputLast | None]
-    """How the last upgrade ended."""
-    program: str
-    """The program's id."""
-    upgrade: NotRequired[QueryActorUpgradeV1OutputUpgrade | None]
-    """The upgrade in progress."""
-
-
-class QueryAiClassifyTextV1Input(TypedDict):
-    """A text, with either `labels` or a `prompt`."""
-
-    labels: NotRequired[list[str] | None]
-    """2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`."""
-    may_leave: NotRequired[bool | None]
-    """If false, the call fails rather than send the text to an endpoint on another machine. Default: true."""
-    prompt: NotRequired[str | None]
-    """The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`."""
-    schema: NotRequired[Any]
-    """With a prompt: the JSON schema that the answer must match."""
-    text: str
-    """The text, up to 256 KiB."""
-
-
-class QueryAiClassifyTextV1Output(TypedDict):
-    """The answer about a text."""
-
-    member: int
-    """The member that ran the model, or that asked the endpoint."""
-    model: str
-    """The name of the model."""
-    provider: str
-    """`local`, or scheme, host and port of the endpoint."""
-    result: Any
-    """With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model."""
-
-
-class QueryAiGenerateEmbeddingV1Input(TypedDict):
-    """A text."""
-
-    text: str
-    """The text, up to 256 KiB. The model reads the first 256 tokens, which are about 190 English words."""
-
-
-class QueryAiGenerateEmbeddingV1Output(TypedDict):
-    """The embedding of a text."""
-
-    embedding: list[float]
-    """384 numbers. Their squares add up to 1, so the dot product of two embeddings is their cosine similarity."""
-    member: int
-    """The member that ran the model."""
-    model: str
-    """The name of the model."""
-    provider: str
-    """`local`."""
-    truncated: bool
-    """Whether the model has read only the beginning of the text."""
-
-
-class QueryAiOcrV1InputPages(TypedDict):
-    """The pages to read, at most 50. Default: all pages."""
-
-    first: NotRequired[int | None]
-    """The first page to read. Default: 1."""
-    last: NotRequired[int | None]
-    """The last page to read. If this is absent or beyond the end, OCR reads to the end."""
-
-
-class QueryAiOcrV1InputUpload(TypedDict):
-    """Bytes that the caller has sent for the path `/.althing/scratch`."""
-
-    name: str
-    """The name that the caller gave the upload."""
-    size: int
-    """The number of bytes that were sent."""
-
-
-class QueryAiOcrV1Input(TypedDict):
-    """A JPEG, PNG, WebP or PDF. Give one of `path`, `data_base64` and `upload`."""
-
-    data_base64: NotRequired[str | None]
-    """The bytes, in base64."""
-    pages: NotRequired[QueryAiOcrV1InputPages | None]
-    """The pages to read, at most 50. Default: all pages."""
-    path: NotRequired[str | None]
-    """The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first."""
-    upload: NotRequired[QueryAiOcrV1InputUpload | None]
-    """Bytes that the caller has sent for the path `/.althing/scratch`."""
-
-
-class QueryAiOcrV1OutputAttachment(TypedDict):
-    """An XML file inside a PDF."""
-
-    name: str
-    """The name that the PDF gives the file."""
-    text: str
-    """The content."""
-
-
-class QueryAiOcrV1OutputLineBox(TypedDict):
-    """The place on the upright page."""
-
-    height: float
-    """The height."""
-    width: float
-    """The width."""
-    x: float
-    """The distance from the left edge of the page."""
-    y: float
-    """The distance from the top edge of the page."""
-
-
-class QueryAiOcrV1OutputLine(TypedDict):
-    """Words that stand together, like a label or an amount."""
-
-    box: QueryAiOcrV1OutputLineBox
-    """The place on the upright page."""
-    confidence: float
-    """From 0 to 1: the mean probability of the characters."""
-    page: int
-    """The number of the page, from 1."""
-    row: int
-    """The index of the row in the whole text, from 0."""
-    text: str
-    """The words, without control characters."""
-
-
-class QueryAiOcrV1OutputPage(TypedDict):
-    """A page that was read. A picture is one page."""
-
-    height: float
-    """The height of that rectangle."""
-    number: int
-    """The number in the file, from 1."""
-    rotation: float
-    """Degrees by which OCR turned the page clockwise, starting from the page as a viewer shows it."""
-    source: Literal['text', 'pixels']
-    """The origin of the text."""
-    width: float
-    """The width of the rectangle around the upright page, in the unit of the boxes."""
-
-
-class QueryAiOcrV1Output(TypedDict):
-    """The text of a picture or PDF."""
-
-    attachments: list[QueryAiOcrV1OutputAttachment]
-    """The XML files that a PDF embeds, like the invoice of ZUGFeRD or Factur-X."""
-    lines: list[QueryAiOcrV1OutputLine]
-    """The pieces of the rows, in the order of `text`."""
-    model: str
-    """The model that read the pixels, or `none` if all text comes from a text layer."""
-    page_count: int
-    """The number of pages in the file."""
-    pages: list[QueryAiOcrV1OutputPage]
-    """The pages that were read."""
-    provider: str
-    """`local`: the node read the file itself."""
-    text: str
-    """The rows as printed. One space joins the lines of a row. An empty row parts two pages."""
-
-
-class QueryAiProvidersV1Input(TypedDict):
-    pass
-
-
-class QueryAiProvidersV1OutputPrompts(TypedDict):
-    """The endpoint that would get the text now."""
-
-    leaves: bool
-    """Whether the endpoint is on another machine than that member."""
-    member: int
-    """The member whose owner has set the endpoint."""
-    model: str
-    """The name of the language model."""
-    provider: str
-    """Scheme, host and port of the endpoint."""
-
-
-class QueryAiProvidersV1Output(TypedDict):
-    """The way of a text with a prompt."""
-
-    member: int
-    """The node that was asked."""
-    prompts: QueryAiProvidersV1OutputPrompts
-    """The endpoint that would get the text now."""
-
-
-class QueryAlarmListV1Input(TypedDict):
-    pass
-
-
-class QueryAlarmListV1OutputAlarmFailingItem(TypedDict):
-    """The way of a notice to one receiver."""
-
-    reason: str | None
-    """Why the receiver did not get the notice."""
-    state: Literal['owed', 'sent', 'failed']
-    """How far the delivery is."""
-    to: str
-    """`mqtt` or `webhook:NAME`."""
-
-
-class QueryAlarmListV1OutputAlarm(TypedDict):
-    """An alarm."""
-
-    above: float | None
-    """A greater value is trouble."""
-    below: float | None
-    """A smaller value is trouble."""
-    calm_seconds: int
-    """The series must be back for so long before the alarm ends."""
-    failing: list[QueryAlarmListV1OutputAlarmFailingItem]
-    """Deliveries that have failed several times. The leader keeps trying."""
-    for_seconds: int
-    """Trouble must last so long before the alarm comes on."""
-    mqtt: bool
-    """Whether the MQTT broker gets its notices."""
-    name: str
-    """Its name."""
-    needs: bool
-    """Whether it sends each need of the house."""
-    rule: str
-    """The rule in words."""
-    series: str
-    """The series that it watches. Empty for an alarm on needs."""
-    set_by: str
-    """The caller that set the rule."""
-    silent: bool
-    """Whether a series without values is trouble."""
-    since_us: int | None
-    """The beginning of that trouble, in microseconds since the Unix epoch."""
-    state: Literal['quiet', 'waiting', 'on', 'removed']
-    """How the alarm is now."""
-    trouble: str | None
-    """While it waits or is on: the trouble in words, such as `above -15 °C`."""
-    unit: str
-    """The unit of both limits."""
-    webhooks: list[str]
-    """The credentials of the webhooks that get its notices."""
-
-
-class QueryAlarmListV1OutputHindrance(TypedDict):
-    """Present while no alarm on a series can be set or can fire."""
-
-    command: str
-    """The command that mends it."""
-    reason: str
-    """The thing that is missing."""
-
-
-class QueryAlarmListV1Output(TypedDict):
-    """The alarms of a realm."""
-
-    alarms: list[QueryAlarmListV1OutputAlarm]
-    """The alarms, by name."""
-    hindrance: NotRequired[QueryAlarmListV1OutputHindrance | None]
-    """Present while no alarm on a series can be set or can fire."""
-    stalled: int
-    """The number of alarms that the hindrance stops."""
-
-
-class QueryAlarmShowV1Input(TypedDict):
-    """Names an alarm."""
-
-    name: str
-    """The alarm's name."""
-
-
-class QueryAlarmShowV1OutputAlarmFailingItem(TypedDict):
-    """The way of a notice to one receiver."""
-
-    reason: str | None
-    """Why the receiver did not get the notice."""
-    state: Literal['owed', 'sent', 'failed']
-    """How far the delivery is."""
-    to: str
-    """`mqtt` or `webhook:NAME`."""
-
-
-class QueryAlarmShowV1OutputAlarm(TypedDict):
-    """The alarm."""
-
-    above: float | None
-    """A greater value is trouble."""
-    below: float | None
-    """A smaller value is trouble."""
-    calm_seconds: int
-    """The series must be back for so long before the alarm ends."""
-    failing: list[QueryAlarmShowV1OutputAlarmFailingItem]
-    """Deliveries that have failed several times. The leader keeps trying."""
-    for_seconds: int
-    """Trouble must last so long before the alarm comes on."""
-    mqtt: bool
-    """Whether the MQTT broker gets its notices."""
-    name: str
-    """Its name."""
-    needs: bool
-    """Whether it sends each need of the house."""
-    rule: str
-    """The rule in words."""
-    series: str
-    """The series that it watches. Empty for an alarm on needs."""
-    set_by: str
-    """The caller that set the rule."""
-    silent: bool
-    """Whether a series without values is trouble."""
-    since_us: int | None
-    """The beginning of that trouble, in microseconds since the Unix epoch."""
-    state: Literal['quiet', 'waiting', 'on', 'removed']
-    """How the alarm is now."""
-    trouble: str | None
-    """While it waits or is on: the trouble in words, such as `above -15 °C`."""
-    unit: str
-    """The unit of both limits."""
-    webhooks: list[str]
-    """The credentials of the webhooks that get its notices."""
-
-
-class QueryAlarmShowV1OutputHistoryItemDelivery(TypedDict):
-    """The way of a notice to one receiver."""
-
-    reason: str | None
-    """Why the receiver did not get the notice."""
-    state: Literal['owed', 'sent', 'failed']
-    """How far the delivery is."""
-    to: str
-    """`mqtt` or `webhook:NAME`."""
-
-
-class QueryAlarmShowV1OutputHistoryItem(TypedDict):
-    """The beginning or the end of a firing."""
-
-    deliveries: list[QueryAlarmShowV1OutputHistoryItemDelivery]
-    """Its way to each receiver."""
-    id: str
-    """The id that receivers get."""
-    text: str
-    """The notice in one line."""
-    time_us: int
-    """Its time, in microseconds since the Unix epoch."""
-
-
-class QueryAlarmShowV1Output(TypedDict):
-    """An alarm with its history."""
-
-    alarm: QueryAlarmShowV1OutputAlarm
-    """The alarm."""
-    history: list[QueryAlarmShowV1OutputHistoryItem]
-    """The notices of its last firings, newest first."""
-    lost: int
-    """Notices that made room for newer ones before each receiver had them."""
-
-
-class QueryAuditListV1Input(TypedDict):
+class AuditInput(TypedDict):
     """Which instructions to list. An instruction must pass all filters."""
 
     backwards: NotRequired[bool | None]
@@ -8411,30 +295,7 @@ class QueryAuditListV1Input(TypedDict):
     """Includes the upkeep of the realm: sessions, reports of members, renewals, readings."""
 
 
-class QueryAuditListV1OutputGrant(TypedDict):
-    """A grant under which an instruction ran."""
-
-    exclusive: bool
-    """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
-    expires_us: NotRequired[int | None]
-    """When the grant ends, in microseconds since the Unix epoch."""
-    id: int
-    """The grant's number. `action:grant.revoke.v1` needs it."""
-    method: str
-    """A method, several with `|` between, or `*`."""
-    prefix: NotRequired[str | None]
-    """Path prefix. Present if it is text. Without any prefix the grant holds everywhere."""
-    prefix_base64: NotRequired[str | None]
-    """Path prefix in base64. Present if it is not text."""
-    program: str
-    """A program, or `*`."""
-    revoked: bool
-    """Whether the realm no longer has the grant."""
-    subject: str
-    """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
-
-
-class QueryAuditListV1OutputRecord(TypedDict):
+class AuditRecord(TypedDict):
     """One instruction."""
 
     failure: NotRequired[str | None]
@@ -8462,30 +323,8 @@ class QueryAuditListV1OutputRecord(TypedDict):
     """When the entry was proposed, in microseconds since the Unix epoch."""
 
 
-class QueryAuditListV1Output(TypedDict):
-    """A page of the audit."""
-
-    first_kept: int
-    """First entry that this node keeps. The audit knows nothing of earlier entries."""
-    grants: list[QueryAuditListV1OutputGrant]
-    """
-    The grants that the records name. A revoked grant is missing if the log no longer has the entry that
-    gave it.
-    """
-    last: int
-    """Last entry that is applied."""
-    next: NotRequired[int | None]
-    """Present if entries are left to search. Pass it as `since`; with `backwards`, pass it as `before`."""
-    records: list[QueryAuditListV1OutputRecord]
-    """The instructions that were found, oldest first. A page may have none although `next` is present."""
-
-
-class QueryBackupStatusV1Input(TypedDict):
-    pass
-
-
-class QueryBackupStatusV1OutputFlaw(TypedDict):
-    """Present if the newest backup cannot be restored in full."""
+class BackupFlaw(TypedDict):
+    """A backup with gaps or damage. The next complete backup ends the flaw."""
 
     capsules: bool
     """Whether it should hold the bytes of capsules. If so, only a backup with capsules ends the flaw."""
@@ -8497,8 +336,1780 @@ class QueryBackupStatusV1OutputFlaw(TypedDict):
     """Its file, folder or bucket."""
 
 
-class QueryBackupStatusV1OutputLast(TypedDict):
-    """The last good backup, by hand or by the schedule."""
+class BackupHeader(TypedDict):
+    """The facts of a backup that its writer gives. They are not encrypted."""
+
+    capsules: bool
+    """Whether the backup holds the bytes of capsules."""
+    index: int
+    """The last entry in the backup's state."""
+    realm: str
+    """The realm's id."""
+    scheduled: bool
+    """Whether the schedule took the backup. Retention deletes no other backups."""
+    time_us: int
+    """The start of the backup, in microseconds since the Unix epoch."""
+
+
+class BackupSchedule(TypedDict):
+    """The state of the schedule."""
+
+    interval_seconds: int
+    """The time from one backup to the next."""
+    last_us: NotRequired[int | None]
+    """The start of its last backup, in microseconds since the Unix epoch."""
+    may_pass: bool
+    """Whether the fault may end without a person, as when a bucket is away."""
+    member: int
+    """The number of the member that ran the schedule last."""
+    recipient: NotRequired[str | None]
+    """The public half of the recovery key that opens its last backup."""
+    since_us: int
+    """The beginning of the schedule, in microseconds since the Unix epoch."""
+    to: str
+    """The folder or the bucket."""
+    trouble: NotRequired[str | None]
+    """If the last try has failed: the fault, a semicolon, and the remedy."""
+
+
+class BeepInput(TypedDict):
+    """A sound for the buzzer."""
+
+    duration_ms: NotRequired[int | None]
+    """The length, 1 to 10,000. Default: 200."""
+    frequency_hz: NotRequired[int | None]
+    """The pitch, 20 to 20,000. Default: 880."""
+    node: str
+    """The machine: a member with a board, or a spoke."""
+    within_ms: NotRequired[int | None]
+    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
+
+
+class BlobPutInput(TypedDict):
+    """
+    One chunk of a blob. Send the chunks in order. Each chunk carries its own hash and the hash of
+    the whole blob.
+    """
+
+    chunk_base64: str
+    """The chunk, in base64; at most 1 MiB."""
+    chunk_hash: str
+    """BLAKE3 of this chunk, in hexadecimal."""
+    hash: str
+    """BLAKE3 of the whole blob, in hexadecimal."""
+    offset: int
+    """Where this chunk starts, in bytes."""
+    size: int
+    """Size of the whole blob, in bytes."""
+
+
+class BlobStatInput(TypedDict):
+    """Names a blob."""
+
+    hash: str
+    """BLAKE3 of the blob, in hexadecimal."""
+
+
+class Broker(TypedDict):
+    """The broker of a realm."""
+
+    address: str
+    """`mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS."""
+    ca: NotRequired[str | None]
+    """The certificates of the issuers to trust, in PEM. Without them, a node trusts the issuers of its machine."""
+    credential: NotRequired[str | None]
+    """The credential with the user's password."""
+    discovery: str
+    """The topic below which Home Assistant looks for sensors."""
+    lease_s: int
+    """If the holder of the lease dies, another node takes over after at most this many seconds."""
+    topic: str
+    """The base topic: the realm publishes below it."""
+    user: NotRequired[str | None]
+    """The name of the user at the broker."""
+
+
+class BytesShown(TypedDict):
+    """Bytes, or the start of them."""
+
+    base64: NotRequired[str | None]
+    """In base64, if it is no text that people read."""
+    bytes: int
+    """How many there are in all."""
+    text: NotRequired[str | None]
+    """As text."""
+
+
+class CallInput(TypedDict):
+    """A call. Without args and args_base64 the args are empty."""
+
+    args: NotRequired[Any]
+    """The args, as any JSON. The program gets the JSON text."""
+    args_base64: NotRequired[str | None]
+    """The args, as bytes in base64."""
+    capsules: NotRequired[list[str] | None]
+    """
+    The capsules that the contract may open: paths, or ids of held capsules. With this field, even if
+    the list is empty, the contract may also write capsules.
+    """
+    method: str
+    """The method."""
+    program: str
+    """The program's id."""
+
+
+class CallShown(TypedDict):
+    """A call of a host function."""
+
+    args: list[tuple[str, str]]
+    """Its arguments, long ones cut."""
+    calls: NotRequired[list[CallShown]]
+    """What that program asked of the host, in order."""
+    fuel: int
+    """What it cost, and what the program cost that it called."""
+    function: str
+    """The function."""
+    granted_to: NotRequired[str | None]
+    """The grant that let it call another program."""
+    result: NotRequired[str]
+    """What it gave, if anything."""
+
+
+class Called(TypedDict):
+    """A call of an operation. The journal keeps no payload."""
+
+    count: int
+    """The number of such calls in a row."""
+    error: str | None
+    """If the call failed, the kind and the message, like `denied: ...`."""
+    index: int | None
+    """If the call wrote an entry of the log, its index."""
+    operation: str
+    """The operation, as the guest named it."""
+    target: str | None
+    """The path, entry, actor or program that the input named."""
+    time_us: int
+    """The end of the call, in microseconds since the Unix epoch."""
+
+
+class CancelInput(TypedDict):
+    """Names a timer."""
+
+    actor: str
+    """The actor's id."""
+    timer: str
+    """The timer's name."""
+
+
+class CapsuleExplainInput(TypedDict):
+    """A capsule."""
+
+    path: str
+    """Its path, or its UUID."""
+
+
+class CapsuleFacts(TypedDict):
+    """A capsule, as a placement program sees it."""
+
+    content_type: str
+    """The media type."""
+    labels: dict[str, str]
+    """The metadata."""
+    path: str
+    """The path."""
+    reads_a_day: int
+    """Reads on all nodes in the last day."""
+    size: int
+    """Bytes. At a put: the size that the sender gave, or else the size of the first bytes."""
+
+
+class CapsuleKeyInput(TypedDict):
+    """A key."""
+
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+
+
+class CapsuleListInput(TypedDict):
+    """A page of capsules."""
+
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    limit: NotRequired[int | None]
+    """Most capsules and folders to return, up to 1,000. Default: 100."""
+    prefix: NotRequired[str]
+    """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
+    recursive: NotRequired[bool]
+    """List the capsules of deeper folders too, and no folders."""
+
+
+class CapsuleNothingInput(TypedDict):
+    pass
+
+
+class CapsulePutInput(TypedDict):
+    """An upload that is complete, and the attributes of its capsule."""
+
+    content_type: NotRequired[str | None]
+    """The media type. Default: by the ending of the path."""
+    if_revision: NotRequired[int | None]
+    """Write only while the path has this revision. 0 stands for a free path."""
+    metadata: NotRequired[dict[str, str]]
+    """Names and values to keep with the capsule."""
+    path: str
+    """The path for which the bytes were sent."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    size: int
+    """The number of bytes that were sent. If the node has another number, nothing is written."""
+    upload: str
+    """The name of the upload."""
+
+
+class CapsuleReadInput(TypedDict):
+    """A piece of a capsule."""
+
+    length: NotRequired[int | None]
+    """Most bytes to return, up to 1 MiB, which is the default."""
+    offset: NotRequired[int]
+    """The first byte. Default: 0."""
+    path: str
+    """The path of the capsule."""
+
+
+class CapsuleRemoveInput(TypedDict):
+    """The path to remove."""
+
+    if_revision: NotRequired[int | None]
+    """Remove only while the path has this revision."""
+    path: str
+    """The path of a capsule."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class CapsuleStatInput(TypedDict):
+    """A capsule."""
+
+    path: str
+    """Its path, or its UUID."""
+
+
+CapsuleState: TypeAlias = Literal['whole', 'being-repaired', 'degraded', 'lost']
+"""The state of a capsule. A later state is worse."""
+
+
+class CapsuleUploadInput(TypedDict):
+    """An upload of the caller at this node."""
+
+    path: str
+    """The path of the capsule to be."""
+    sign: NotRequired[bool]
+    """Whether the client will sign the put with its own key."""
+    upload: str
+    """The name that the caller gave the upload."""
+
+
+class ChangeShown(TypedDict):
+    """A key that was written."""
+
+    key: BytesShown
+    """The key."""
+    keyspace: str
+    """Whose it is: a program, or one of the machine's own keyspaces."""
+    new: NotRequired[BytesShown | None]
+    """Its value after; absent when it is deleted."""
+    old: NotRequired[BytesShown | None]
+    """Its value before; absent when there was none."""
+
+
+class Changed(TypedDict):
+    """An entry after a change."""
+
+    id: str
+    """The UUID."""
+    index: int
+    """Index of the log entry that made the change."""
+    path: str
+    """The path. With `on_conflict`, it may have a number."""
+
+
+class Checked(TypedDict):
+    """The findings of one node. A node that keeps no chunks checks nothing."""
+
+    bytes: int
+    """Their stored bytes."""
+    chunks: int
+    """Chunks that were read."""
+    damaged: int
+    """Capsules with a chunk that no node has."""
+    damaged_paths: list[str]
+    """The first 100 of their paths."""
+    mended: int
+    """Missing or damaged chunks that another node replaced."""
+
+
+class CheckedAnswer(TypedDict):
+    """The answer of one member, or its error."""
+
+    answer: Checked | None
+    """The answer. Null if there is an error."""
+    error: str | None
+    """The reason why there is no answer."""
+    member: int
+    """The number of the member."""
+
+
+class CheckedAnswers(TypedDict):
+    """The answers of all members that know capsules."""
+
+    members: list[CheckedAnswer]
+    """The answers, in the order of the members' numbers."""
+
+
+class Classified(TypedDict):
+    """The answer about a text."""
+
+    member: int
+    """The member that ran the model, or that asked the endpoint."""
+    model: str
+    """The name of the model."""
+    provider: str
+    """`local`, or scheme, host and port of the endpoint."""
+    result: Any
+    """With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model."""
+
+
+class ClassifyInput(TypedDict):
+    """A text, with either `labels` or a `prompt`."""
+
+    labels: NotRequired[list[str] | None]
+    """2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`."""
+    may_leave: NotRequired[bool | None]
+    """If false, the call fails rather than send the text to an endpoint on another machine. Default: true."""
+    prompt: NotRequired[str | None]
+    """The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`."""
+    schema: NotRequired[Any]
+    """With a prompt: the JSON schema that the answer must match."""
+    text: str
+    """The text, up to 256 KiB."""
+
+
+class ClockAccepted(TypedDict):
+    """A clock that a person has accepted."""
+
+    lead_us: int
+    """How far the log's clock is ahead of this machine's clock, in microseconds."""
+
+
+class CloseInput(TypedDict):
+    """Names a session."""
+
+    session: int
+    """The session's number, as query:session.list.v1 shows it."""
+
+
+class Collected(TypedDict):
+    """The result of a collection on one node."""
+
+    freed_bytes: int
+    """Their stored bytes."""
+    freed_chunks: int
+    """Chunks that were deleted."""
+    held_bytes: int
+    """The part of these bytes that only saved snapshots, or running puts and reads, need."""
+    kept_bytes: int
+    """Their stored bytes."""
+    kept_chunks: int
+    """Chunks that stay."""
+
+
+class CollectedAnswer(TypedDict):
+    """The answer of one member, or its error."""
+
+    answer: Collected | None
+    """The answer. Null if there is an error."""
+    error: str | None
+    """The reason why there is no answer."""
+    member: int
+    """The number of the member."""
+
+
+class CollectedAnswers(TypedDict):
+    """The answers of all members that know capsules."""
+
+    members: list[CollectedAnswer]
+    """The answers, in the order of the members' numbers."""
+
+
+class CommandListInput(TypedDict):
+    """Which commands."""
+
+    node: NotRequired[str | None]
+    """Only the commands for this machine. Default: all."""
+
+
+class CommandShowInput(TypedDict):
+    """One command."""
+
+    device: str
+    """`buzzer`, `fan` or `led/INDEX`."""
+    id: int
+    """The id that the sender got."""
+    node: str
+    """The machine."""
+
+
+CommandState: TypeAlias = Literal[
+    'waiting', 'taken', 'done', 'failed', 'late', 'replaced', 'unknown'
+]
+"""How far a command has come."""
+
+
+ComparisonInput: TypeAlias = Literal['equal', 'not-equal', 'less', 'greater']
+
+
+Compression: TypeAlias = Literal['zstd', 'lz4', 'none']
+"""How stored chunks are compressed."""
+
+
+CompressionInput: TypeAlias = Literal['zstd', 'lz4', 'none']
+"""How stored chunks are compressed."""
+
+
+class ConditionInput(TypedDict):
+    """A condition on a key. Give exactly one of value, value_base64, create and modify."""
+
+    comparison: NotRequired[ComparisonInput]
+    """
+    How the key's current state must compare with the one given here. Less: the current one is
+    less.
+    """
+    create: NotRequired[int | None]
+    """Index of the entry that created the key; 0 for an absent key."""
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+    modify: NotRequired[int | None]
+    """Index of the entry that last changed the key; 0 for an absent key."""
+    value: NotRequired[str | None]
+    """The value, as text. An absent key has no value, so only not-equal holds."""
+    value_base64: NotRequired[str | None]
+    """The value, in base64."""
+
+
+class ConfigureInput(TypedDict):
+    """
+    A change of the queue's rules. A selector is `*` for all jobs, `type=NAME` for the jobs of a type,
+    and `gpu` or `gpu=yes` for the jobs that require this label.
+    """
+
+    keep_jobs: NotRequired[int | None]
+    """This number of jobs stays in each of the states done, dead and cancelled."""
+    keep_us: NotRequired[int | None]
+    """A job that has ended stays for this time, in microseconds."""
+    limit: NotRequired[dict[str, int]]
+    """The most jobs that run at once, by selector."""
+    pause: NotRequired[list[str]]
+    """Selectors whose jobs no worker may claim."""
+    queue_jobs: NotRequired[int | None]
+    """The most open jobs of one author."""
+    resume: NotRequired[list[str]]
+    """Selectors whose pause ends."""
+    unlimit: NotRequired[list[str]]
+    """Selectors whose limit ends."""
+
+
+class ConfirmInput(TypedDict):
+    """A change whose transaction the client has submitted."""
+
+    ticket: str
+    """The ticket that came with the transaction."""
+
+
+CopyInput = TypedDict(
+    'CopyInput',
+    {
+        'from': str,
+        'if_revision': NotRequired[int | None],
+        'sign': NotRequired[bool],
+        'to': str,
+    },
+)
+
+
+CredentialKind: TypeAlias = Literal[
+    'webhook', 'password', 'api-key', 'oauth', 'unreadable'
+]
+"""The use of a credential."""
+
+
+class CredentialSecret(TypedDict):
+    """The secret of a credential. It has no `Debug`, so no log can show it."""
+
+    expires_us: NotRequired[int | None]
+    """The end of the access token, in microseconds since the Unix epoch."""
+    header: NotRequired[str | None]
+    """The header that takes the API key, unless the key is a bearer token."""
+    kind: CredentialKind
+    """`password`, `api-key` or `oauth`."""
+    name: str
+    """The name of the credential."""
+    secret: str
+    """The password, the key or the access token. No operation gives a refresh token."""
+    user: NotRequired[str | None]
+    """The user that goes with the password or the token."""
+
+
+CredentialState: TypeAlias = Literal['connected', 'failing', 'reconnect']
+"""The state of an account with OAuth."""
+
+
+class CredentialsDeleteInput(TypedDict):
+    """A credential."""
+
+    name: str
+    """Its name."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class CredentialsGetInput(TypedDict):
+    """A password, an API key or an account with OAuth."""
+
+    name: str
+    """The name of the credential."""
+
+
+class CredentialsListInput(TypedDict):
+    extension: NotRequired[str | None]
+    """List only the credentials that this extension has stored."""
+
+
+class DeleteOutput(TypedDict):
+    """The result of a delete."""
+
+    existed: bool
+    """Whether the key existed."""
+    index: int
+    """Index of the log entry."""
+
+
+DeliveryState: TypeAlias = Literal['owed', 'sent', 'failed']
+"""How far a delivery is."""
+
+
+class Denial(TypedDict):
+    """A permission that a plugin lacks."""
+
+    line: str
+    """The line that grants it. It replaces a line with the same key."""
+    section: str
+    """The head of the plugin's section in permission.toml."""
+    what: str
+    """What the plugin asked for, such as `the I²C address 0x48`."""
+
+
+class DescribeInput(TypedDict):
+    """Names a program."""
+
+    program: str
+    """The program's id."""
+
+
+class Device(TypedDict):
+    """A device of a simulated board."""
+
+    bus: str
+    """The bus and the address."""
+    fault: str | None
+    """The fault that it shows on command."""
+    name: str
+    """Its name."""
+
+
+class Difference(TypedDict):
+    """A step whose replay differs from its record."""
+
+    recorded: str
+    """The field's value in the history."""
+    replayed: str
+    """The field's value in the replay."""
+    step: int
+    """The step that differs."""
+    what: str
+    """The field of the step that differs."""
+
+
+class Disabled(TypedDict):
+    """The entry that disabled a program."""
+
+    index: int
+    """Index of the entry that disabled the program."""
+    key: str
+    """Public key that signed that entry."""
+    removing: bool
+    """Whether the program's keys are being deleted. If so, the program cannot be enabled again."""
+
+
+class DisconnectInput(TypedDict):
+    """The account to forget."""
+
+    account: str
+    """The name of the account."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class DispatchInput(TypedDict):
+    """A request for a job."""
+
+    after: NotRequired[list[int]]
+    """The job waits until these jobs are done."""
+    arguments: NotRequired[dict[str, Any]]
+    """The arguments, as the schema of the type describes them."""
+    attempts: NotRequired[int | None]
+    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    backoff_us: NotRequired[int | None]
+    """
+    The longest wait after the first failed attempt, in microseconds. Each further attempt
+    doubles the wait. Default: 10 seconds.
+    """
+    deadline_at_us: NotRequired[int | None]
+    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    deadline_in_us: NotRequired[int | None]
+    """The same, in microseconds from the time at which the job may start."""
+    folder: NotRequired[str | None]
+    """Files go into this folder of the first place, like `2026/june`."""
+    group: NotRequired[str | None]
+    """The realm counts the jobs of a group together."""
+    idempotency_key: NotRequired[str | None]
+    """While the realm keeps a job of the caller with this key, the answer is that job."""
+    inputs: NotRequired[list[str]]
+    """Paths of the capsules that the job reads."""
+    places: NotRequired[list[str]]
+    """The result may write at and below these paths only. Files go to the first place."""
+    priority: NotRequired[int | None]
+    """Higher numbers run first. Default: 0."""
+    requires: NotRequired[list[str]]
+    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    start_at_us: NotRequired[int | None]
+    """The job waits until this time, in microseconds since the Unix epoch."""
+    start_in_us: NotRequired[int | None]
+    """The same, in microseconds from the entry that makes the job."""
+    type: str
+    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+
+
+class DispatchManyInput(TypedDict):
+    """Requests for several jobs."""
+
+    jobs: list[DispatchInput]
+    """
+    1 to 256 requests. A refusal of one request does not undo the others. If each request has an
+    idempotency key, the call is safe to repeat.
+    """
+
+
+class DoctorCheck(TypedDict):
+    """One check."""
+
+    check: str
+    """
+    `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
+    `backup` or `house`.
+    """
+    seen: str
+    """The facts that the check has seen, in a few sentences."""
+
+
+class DoctorFinding(TypedDict):
+    """A problem and its remedy."""
+
+    check: str
+    """The check that found the problem."""
+    command: NotRequired[str | None]
+    """A command that applies the remedy or shows more."""
+    finding: str
+    """The problem and its consequence, in whole sentences."""
+    id: str
+    """Stays the same for as long as the problem lasts. A need of the house keeps its id."""
+    remedy: str
+    """The remedy, in whole sentences."""
+
+
+class Done(TypedDict):
+    """The output of an action that has nothing else to say."""
+
+    index: int
+    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
+
+
+class DrainInput(TypedDict):
+    """The member whose membership is about to end."""
+
+    member: NotRequired[int | None]
+    """The number of the member. Default: this node."""
+
+
+class EmbedInput(TypedDict):
+    """A text."""
+
+    text: str
+    """The text, up to 256 KiB. The model reads the first 256 tokens, which are about 190 English words."""
+
+
+class Embedded(TypedDict):
+    """The effect of new embeddings."""
+
+    changed: int
+    """Entries that had no embedding or another one."""
+
+
+class Embedding(TypedDict):
+    """The embedding of a text."""
+
+    embedding: list[float]
+    """384 numbers. Their squares add up to 1, so the dot product of two embeddings is their cosine similarity."""
+    member: int
+    """The member that ran the model."""
+    model: str
+    """The name of the model."""
+    provider: str
+    """`local`."""
+    truncated: bool
+    """Whether the model has read only the beginning of the text."""
+
+
+class Emitted(TypedDict):
+    """An event that a call emitted."""
+
+    data: NotRequired[Any]
+    """The data, if it is JSON."""
+    data_base64: NotRequired[str | None]
+    """The data, in base64, if it is not JSON and not empty."""
+    program: str
+    """The program that emitted the event."""
+    topic: str
+    """The event's topic."""
+
+
+class EmptyInput(TypedDict):
+    """The versions to destroy."""
+
+    after: NotRequired[str | None]
+    """The `next` of the call before."""
+    dry_run: NotRequired[bool]
+    """Only count all these versions."""
+    exact: NotRequired[bool]
+    """Leave out the paths below `path`."""
+    path: str
+    """A file or a folder; `/` for the whole trash."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    snapshots: NotRequired[bool]
+    """Destroy the versions that snapshots of folders have too, also under the earlier paths of these capsules."""
+
+
+Encryption: TypeAlias = Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
+"""How stored chunks are encrypted."""
+
+
+EncryptionInput: TypeAlias = Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
+"""How stored chunks are encrypted."""
+
+
+class EntryEmbeddingInput(TypedDict):
+    """An entry, with either `text` or `embedding`. Indexing keeps this embedding until the content changes."""
+
+    embedding: NotRequired[list[float] | None]
+    """The numbers that `query:ai.generate_embedding.v1` gave."""
+    entry: str
+    """The UUID or the path of the entry."""
+    text: NotRequired[str | None]
+    """The words by which a search finds the entry."""
+
+
+class EntryInput(TypedDict):
+    """An entry."""
+
+    entry: str
+    """Its UUID, or its path."""
+
+
+class Error(TypedDict):
+    """Why a request failed."""
+
+    kind: Literal[
+        'invalid',
+        'not-found',
+        'denied',
+        'conflict',
+        'exhausted',
+        'contract-violation',
+        'guest-failed',
+        'unavailable',
+        'internal',
+    ]
+    """What a program can act on."""
+    message: str
+    """The thing, the reason and the remedy, for people."""
+    retry_after_ms: NotRequired[int]
+    """Milliseconds after which it is worth trying again, if the node can tell."""
+
+
+class EventLogged(TypedDict):
+    """The place of an event in the log."""
+
+    index: int
+    """Index of the entry."""
+
+
+class ExpectedInput(TypedDict):
+    """The state in which the key must be now: exactly one of absent, value, value_base64 and modify."""
+
+    absent: NotRequired[bool | None]
+    """The key does not exist. The only value is true."""
+    modify: NotRequired[int | None]
+    """The entry with this index was the last to change the key."""
+    value: NotRequired[str | None]
+    """The key has this value, as text."""
+    value_base64: NotRequired[str | None]
+    """The key has this value, in base64."""
+
+
+class Export(TypedDict):
+    """The realm keys in the clear."""
+
+    keys: list[str]
+    """The keys in hexadecimal, the oldest first."""
+    realm: str
+    """The id of the realm."""
+
+
+class ExportInput(TypedDict):
+    """The realm keys in the clear."""
+
+    keys: list[str]
+    """The keys in hexadecimal, the oldest first."""
+    realm: str
+    """The id of the realm."""
+
+
+class ExtensionListInput(TypedDict):
+    """All extensions, or one."""
+
+    name: NotRequired[str | None]
+    """Only this extension. If the realm does not have it, the answer is `not-found`."""
+
+
+class ExtensionNamedInput(TypedDict):
+    """An extension."""
+
+    name: str
+    """Its name."""
+
+
+class ExtensionRollbackInput(TypedDict):
+    """An earlier version."""
+
+    name: str
+    """The name of the extension."""
+    to: NotRequired[str | None]
+    """Its `version`, or at least 8 digits of its `id`. Default: the version that was active last."""
+
+
+class ExtensionSignatureInput(TypedDict):
+    """A publisher's signature of name, component and version."""
+
+    publisher: str
+    """The publisher's public key, in hexadecimal."""
+    signature: str
+    """The signature, in hexadecimal."""
+
+
+ExtensionState: TypeAlias = Literal[
+    'waiting', 'starting', 'running', 'failing', 'disabled'
+]
+"""The state of an extension."""
+
+
+class ExtensionUploadInput(TypedDict):
+    """Bytes that the caller has sent to this node, by HTTP or by `action:capsule.append.v1`."""
+
+    name: str
+    """The name that the caller gave the upload."""
+    size: int
+    """The number of bytes that were sent."""
+
+
+class FanInput(TypedDict):
+    """A speed for the fan."""
+
+    node: str
+    """The machine: a member with a board, or a spoke."""
+    speed: NotRequired[float | None]
+    """From 0, off, to 1. Null gives the fan back to the plugins."""
+    within_ms: NotRequired[int | None]
+    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
+
+
+class FaultInput(TypedDict):
+    """A device of the simulated board, and the fault that it is to show."""
+
+    device: str
+    """Name of the device, as the list of devices has it."""
+    fault: NotRequired[str | None]
+    """`unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null mends the device."""
+
+
+class FaultOutput(TypedDict):
+    """A device after a change of its fault."""
+
+    device: str
+    """Name of the device."""
+    fault: str | None
+    """The fault that it shows now."""
+
+
+class FolderListInput(TypedDict):
+    """A place in the tree."""
+
+    path: NotRequired[str]
+    """A file or a folder. Default: `/`."""
+
+
+class FolderRemoveInput(TypedDict):
+    """The snapshot to remove."""
+
+    folder: str
+    """The folder."""
+    name: str
+    """The name."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class FolderScheduleInput(TypedDict):
+    """The schedule of a folder."""
+
+    every_seconds: NotRequired[int | None]
+    """The time between two snapshots. Without it, the schedule ends, and its snapshots stay."""
+    folder: str
+    """The folder."""
+    keep: NotRequired[int | None]
+    """The number of its own snapshots that the schedule keeps. Default: as before, or 30."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class FolderSnapshot(TypedDict):
+    """The files that a folder had at one moment."""
+
+    folder: str
+    """The folder."""
+    index: int
+    """The moment, as an entry of the log."""
+    name: str
+    """The name."""
+    scheduled: bool
+    """Whether a schedule took the snapshot, and will remove it."""
+    time_us: int
+    """The moment, in microseconds since the Unix epoch."""
+
+
+class FolderTakeInput(TypedDict):
+    """A snapshot to take."""
+
+    folder: str
+    """The folder."""
+    name: NotRequired[str | None]
+    """The name. Default: the time."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class GenesisNothingInput(TypedDict):
+    """No input."""
+
+
+class GenesisShown(TypedDict):
+    """The document that founded the realm."""
+
+    genesis_base64: str
+    """The genesis, a message in base64."""
+    realm: str
+    """The realm's id: the hash of the genesis."""
+
+
+class Given(TypedDict):
+    """The outcome of one instruction."""
+
+    fuel: int
+    """Fuel used."""
+    output_base64: str
+    """The output, in base64."""
+
+
+class Grant(TypedDict):
+    """A permission to use a method."""
+
+    exclusive: bool
+    """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
+    expires_us: NotRequired[int | None]
+    """When the grant ends, in microseconds since the Unix epoch."""
+    id: int
+    """The grant's number. `action:grant.revoke.v1` needs it."""
+    method: str
+    """A method, several with `|` between, or `*`."""
+    prefix: NotRequired[str | None]
+    """Path prefix. Present if it is text. Without any prefix the grant holds everywhere."""
+    prefix_base64: NotRequired[str | None]
+    """Path prefix in base64. Present if it is not text."""
+    program: str
+    """A program, or `*`."""
+    subject: str
+    """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
+
+
+class GrantAddInput(TypedDict):
+    """A grant: a subject, the method that it may use, and the path at which it may."""
+
+    exclusive: NotRequired[bool]
+    """Reserves this path: grants for shorter prefixes no longer apply here."""
+    expires_us: NotRequired[int]
+    """When the grant ends, in microseconds since the Unix epoch. 0: never."""
+    method: str
+    """A method, or `*`. Queries are methods too."""
+    prefix: NotRequired[str | None]
+    """
+    Path prefix of whole segments, as text. Without prefix and prefix_base64 the grant holds
+    everywhere.
+    """
+    prefix_base64: NotRequired[str | None]
+    """Path prefix of whole segments, in base64."""
+    program: str
+    """A program's id, or `*`."""
+    subject: str
+    """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
+
+
+class GrantNeeded(TypedDict):
+    """The grant that an operation needs, for people. A name in braces is a field of the input."""
+
+    method: str
+    """The method."""
+    path: NotRequired[str | None]
+    """The field of the input that holds the path."""
+    program: str
+    """The program, as `sys` or `{program}`; empty when no grant is needed."""
+
+
+class GrantShown(TypedDict):
+    """A need and the grant that met it."""
+
+    method: str
+    """The method, or `*`."""
+    need: str
+    """What was to be done."""
+    prefix: NotRequired[str]
+    """Where it reaches; empty is everywhere."""
+    program: str
+    """The program it is for, or `*`."""
+    subject: str
+    """Whom the grant is given to."""
+
+
+class Grants(TypedDict):
+    """The grants of the realm."""
+
+    grants: list[Grant]
+    """One item for each grant."""
+
+
+class Guests(TypedDict):
+    """How this node runs programs."""
+
+    backend: str
+    """How their code runs: `native` or `portable`."""
+    images_preparing: int
+    """Images that the node compiles, or will soon."""
+    images_ready: int
+    """Images that can be called at once."""
+    memory: str
+    """How their memory is reserved: `full`, `small` or `on-demand`."""
+    queries_waiting: int
+    """Queries that wait."""
+    query_threads: int
+    """Number of queries that can run at the same time."""
+
+
+class Header(TypedDict):
+    """A header."""
+
+    name: str
+    """The name."""
+    value: str
+    """The value."""
+
+
+class HeldInput(TypedDict):
+    """A lease of the caller."""
+
+    fence: int
+    """The fence that came with the lease."""
+    name: str
+    """The name."""
+
+
+class Hindrance(TypedDict):
+    """The reason why alarms do not work."""
+
+    command: str
+    """The command that mends it."""
+    reason: str
+    """The thing that is missing."""
+
+
+class HistoryOutput(TypedDict):
+    """Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap."""
+
+    max: list[float | None]
+    """The greatest value of each row."""
+    mean: list[float | None]
+    """The mean of each row."""
+    min: list[float | None]
+    """The least value of each row."""
+    series: str
+    """`NODE/PLUGIN/NAME`."""
+    simulated: bool
+    """Whether some of the values come from a simulated device."""
+    step_us: int
+    """The time that one value stands for, at most."""
+    times_us: list[int]
+    """The time of each row, in microseconds since the Unix epoch."""
+    unit: str
+    """The unit of all values."""
+
+
+HouseState: TypeAlias = Literal['well', 'catching-up', 'away', 'unfit']
+"""How a machine is."""
+
+
+class HttpAnswer(TypedDict):
+    """The answer of a web server, whatever its status."""
+
+    body: NotRequired[str | None]
+    """The body, if it is UTF-8."""
+    body_base64: NotRequired[str | None]
+    """Any other body, in base64."""
+    capsule: NotRequired[str | None]
+    """The path of the capsule, if the body is there."""
+    headers: dict[str, str]
+    """
+    The headers, with names in small letters. The values of one name have `, ` between them; those of
+    `set-cookie` have a line end.
+    """
+    status: int
+    """The status, like 200."""
+    url: str
+    """The address that answered, after all redirects."""
+
+
+class HttpRequestInput(TypedDict):
+    """A request to a web server."""
+
+    body: NotRequired[str | None]
+    """The body, as text."""
+    body_base64: NotRequired[str | None]
+    """The body, in base64."""
+    capsule: NotRequired[str | None]
+    """Only for the action: if the status is 2xx, the body becomes the capsule at this path."""
+    credential: NotRequired[str | None]
+    """The name of a credential. The node adds its header, and the caller never sees the secret."""
+    follow_redirects: NotRequired[bool | None]
+    """With `false`, a redirect is the answer. Default: `true`."""
+    headers: NotRequired[dict[str, str]]
+    """Names and values of headers."""
+    method: NotRequired[str | None]
+    """Default: `GET`. The query takes only `GET` and `HEAD`."""
+    timeout_ms: NotRequired[int | None]
+    """The time for all hops and the whole body. Default: 30,000. At most 300,000."""
+    url: str
+    """The address, like `https://api.example.com/v1/rates?of=EUR`."""
+
+
+class IdInput(TypedDict):
+    """Names a job."""
+
+    id: int
+    """The number of the job."""
+
+
+class IdsInput(TypedDict):
+    """Names several jobs."""
+
+    ids: list[int]
+    """The numbers of 1 to 256 jobs."""
+
+
+class Image(TypedDict):
+    """A version of a program: a component and its manifest."""
+
+    activated_index: NotRequired[int | None]
+    """Index of the entry that last activated the image."""
+    description: str
+    """One sentence about the package."""
+    fuel_max: int
+    """The most fuel that one call may use. 0: the default limit."""
+    image: str
+    """BLAKE3 of the component."""
+    kind: str
+    """`contract`, `actor` or `placement`."""
+    memory_bytes_max: int
+    """The most linear memory that one call may use, in bytes. 0: the default limit."""
+    publisher: NotRequired[str | None]
+    """Public key of the publisher that signed the image."""
+    staged_index: int
+    """Index of the entry that staged the image."""
+    version: str
+    """The package's version."""
+
+
+class ImageInput(TypedDict):
+    """An image."""
+
+    image: str
+    """BLAKE3 of the component."""
+
+
+ImageState: TypeAlias = Literal['absent', 'present', 'compiling', 'ready', 'refused']
+"""How far an image is."""
+
+
+class ImageStatus(TypedDict):
+    """The state of an image on this node."""
+
+    functions_done: int
+    """Number of functions that are compiled."""
+    functions_total: int
+    """Number of functions in the image. 0 until the node begins to compile."""
+    reason: NotRequired[str | None]
+    """Why the image was refused, or why this node could not compile it."""
+    state: ImageState
+    """How far this node is with the image."""
+
+
+class Imported(TypedDict):
+    """The result of an import."""
+
+    added: int
+    """Values that are new in the history."""
+    known: int
+    """
+    Values that were left out, because the history has a value of their millisecond, or only means of
+    their hour.
+    """
+
+
+class IndexInput(TypedDict):
+    """A page of a folder."""
+
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    path: NotRequired[str]
+    """The folder, with all folders in it. Default: `/`."""
+    values: NotRequired[bool]
+    """Index plain values too, and not only files."""
+
+
+class Indexed(TypedDict):
+    """One page of indexing."""
+
+    indexed: int
+    """Entries that got a new embedding."""
+    next: NotRequired[str | None]
+    """If there is another page, its `after`."""
+    unchanged: int
+    """Entries whose embedding was up to date."""
+    unread: list[ActionVdfsIndexEntriesV1Unread]
+    """Entries whose content was not read."""
+
+
+class InfoOutput(TypedDict):
+    """The actor after the entry."""
+
+    actor: str
+    """The actor's id."""
+    author: str
+    """Public key that signed that entry."""
+    chain: str
+    """Hash chain over all steps."""
+    generation: int
+    """Number of the program's upgrade that the actor is at. 0: before any upgrade."""
+    history_bytes: int
+    """Length of the history, in bytes."""
+    index: int
+    """Index of the log entry."""
+    program: str
+    """The program that handles the actor's messages."""
+    spawned: int
+    """Index of the entry that made the actor."""
+    state_bytes: int
+    """Length of the state, in bytes."""
+    state_hash: str
+    """BLAKE3 of the state as canonical JSON."""
+    state_step: int
+    """The step that made the current state."""
+    status: str
+    """`running`, `stopped`, or `removing` if some of its keys are already deleted."""
+    step: int
+    """Number of the actor's newest step. Step 1 made the actor."""
+    waiting: int
+    """Number of messages that wait for the actor."""
+
+
+class Input(TypedDict):
+    """A topic whose messages become a series."""
+
+    field: NotRequired[str | None]
+    """If the messages are JSON: the field with the value, such as `AM2301.Temperature`."""
+    interval_s: int
+    """The time between two messages, in seconds. After three such times without a value, the reading is stale."""
+    topic: str
+    """The topic."""
+    unit: str
+    """The unit of the values."""
+
+
+class InstallModelInput(TypedDict):
+    """A model and its files."""
+
+    name: str
+    """The name of the model: `ocr` or `embeddings`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    uploads: list[ExtensionUploadInput]
+    """An upload for each of the `paths` that `query:models.list.v1` gives, in the same order."""
+
+
+class InstanceInput(TypedDict):
+    """An instance of an extension."""
+
+    member: NotRequired[int | None]
+    """The id of the member to ask. Default: a member that runs the extension, this node first."""
+    name: str
+    """The name of the extension."""
+
+
+class InstructionInput(TypedDict):
+    """One call of one program."""
+
+    args_base64: NotRequired[str]
+    """The args, in base64, in the encoding that the program reads."""
+    method: str
+    """The method."""
+    program: str
+    """The program's id."""
+
+
+class InviteShown(TypedDict):
+    """An invitation that is open."""
+
+    author: str
+    """Public key of who made it."""
+    expires_us: int
+    """Not valid from this time on, in microseconds since the Unix epoch."""
+    index: int
+    """Index of the entry that made it."""
+    invite: str
+    """Its public key, in hexadecimal: what takes it back."""
+    role: str
+    """What the machine becomes: `voter` or `learner`."""
+
+
+class Item(TypedDict):
+    """A key with its value."""
+
+    capsule_bytes: NotRequired[int | None]
+    """Present if the value is the record of a capsule: the size of the capsule, in bytes."""
+    create: int
+    """Index of the entry that created the key."""
+    key: NotRequired[str | None]
+    """The key. Present if the key is text."""
+    key_base64: NotRequired[str | None]
+    """The key in base64. Present if the key is not text."""
+    modify: int
+    """Index of the entry that last changed the key."""
+    value: NotRequired[str | None]
+    """The value. Present if the value is text."""
+    value_base64: NotRequired[str | None]
+    """The value in base64. Present if the value is not text."""
+
+
+class JobCheckpoint(TypedDict):
+    """The bytes that the next attempt of a job begins with."""
+
+    checkpoint_base64: str | None
+    """The bytes, if an attempt has saved any."""
+
+
+class JobCounts(TypedDict):
+    """Numbers of jobs by state."""
+
+    blocked: int
+    """Jobs that wait for other jobs."""
+    cancelled: int
+    """Cancelled jobs."""
+    dead: int
+    """Dead letters."""
+    delayed: int
+    """Jobs that wait for a time."""
+    done: int
+    """Jobs with a result."""
+    queued: int
+    """Jobs that a worker may claim."""
+    running: int
+    """Jobs that a worker holds."""
+
+
+class JobGroup(TypedDict):
+    """Jobs that the realm counts together."""
+
+    begun_us: int
+    """Time of the first request."""
+    changed_us: int
+    """Time of the last change."""
+    counts: JobCounts
+    """Jobs that the realm no longer keeps still count."""
+    name: str
+    """The name of the group."""
+
+
+class JobHeldInput(TypedDict):
+    """One attempt of a job."""
+
+    fence: int
+    """The fence of the attempt's lease."""
+    id: int
+    """The number of the job."""
+
+
+class JobProgress(TypedDict):
+    """How far an attempt is."""
+
+    done: int
+    """Finished steps."""
+    note: str
+    """The worker's words for the current step."""
+    total: int
+    """All steps; 0 if unknown."""
+
+
+class JobRefusal(TypedDict):
+    """Why the realm refused one of several items."""
+
+    kind: str
+    """The kind of the error, like `exhausted` for a full queue."""
+    message: str
+    """The reason and the remedy."""
+    position: int
+    """The position of the item in the input, from 0."""
+
+
+class JobRules(TypedDict):
+    """The rules of the queue."""
+
+    keep_jobs: int
+    """This number of jobs stays in each of the states done, dead and cancelled."""
+    keep_us: int
+    """A job that has ended stays for this time, in microseconds."""
+    limits: dict[str, int]
+    """The most jobs that run at once, by selector."""
+    paused: list[str]
+    """Selectors whose jobs no worker may claim."""
+    queue_jobs: int
+    """The most open jobs of one author."""
+
+
+JobState: TypeAlias = Literal[
+    'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+]
+"""The state of a job."""
+
+
+JobStateInput: TypeAlias = Literal[
+    'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+]
+"""The state of a job."""
+
+
+class JobStatus(TypedDict):
+    """A job after an action."""
+
+    existed: bool
+    """Whether the idempotency key named an earlier job."""
+    id: int
+    """The number of the job."""
+    index: int
+    """Index of the log entry."""
+    state: JobState
+    """The state of the job."""
+
+
+class JobType(TypedDict):
+    """A type of job."""
+
+    description: str
+    """The purpose of the type."""
+    kind: str
+    """`command` or `task`."""
+    labels: list[str]
+    """The labels of these workers, like `gpu=yes`."""
+    name: str
+    """The name that a request gives as `type`."""
+    place: str | None
+    """The place that the package of a task suggests for results."""
+    schema: Any
+    """JSON Schema of the arguments."""
+    workers: list[str]
+    """The workers that run the type and are not away."""
+
+
+class JobTypes(TypedDict):
+    """The catalogue of job types."""
+
+    types: list[JobType]
+    """The types, by name. If workers describe a command differently, each description is listed."""
+
+
+class JobWait(TypedDict):
+    """Why a job waits."""
+
+    is_stuck: bool
+    """Whether the job waits until a person acts."""
+    reason: str
+    """
+    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+    `next`, `silent`, `start`, `backoff` or `after`.
+    """
+    remedy: str | None
+    """A shell command that helps."""
+    text: str
+    """The reason in words, like `no worker has the label gpu=yes`."""
+
+
+class JobsChanged(TypedDict):
+    """The outcome of an action on several jobs."""
+
+    jobs: list[JobStatus]
+    """The jobs that the realm accepted, in the order of the input."""
+    refused: list[JobRefusal]
+    """The other items of the input."""
+
+
+class JobsListInput(TypedDict):
+    """A page of jobs. A job must match all given fields."""
+
+    group: NotRequired[str | None]
+    """Only jobs of this group."""
+    limit: NotRequired[int | None]
+    """Most jobs to return, up to 1,000. Default: 100."""
+    next: NotRequired[str | None]
+    """The field `next` of the previous page."""
+    state: NotRequired[JobStateInput | None]
+    """Only jobs in this state."""
+    type: NotRequired[str | None]
+    """Only jobs of this type."""
+
+
+JobsLogsInput = TypedDict(
+    'JobsLogsInput',
+    {
+        'from': NotRequired[int],
+        'id': int,
+    },
+)
+
+
+class JobsWaiting(TypedDict):
+    """Queued jobs of one type that wait for the same reason."""
+
+    jobs: int
+    """The number of the jobs."""
+    type: str
+    """The type of the jobs."""
+    waits: JobWait
+    """Why the first of these jobs waits."""
+
+
+class Keep(TypedDict):
+    """
+    How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
+    and null.
+    """
+
+    hour_days: int | None
+    """Mean, least and greatest value of each hour."""
+    minute_days: int | None
+    """Mean, least and greatest value of each minute."""
+    raw_days: int | None
+    """Measured values."""
+
+
+class KeepInput(TypedDict):
+    """
+    How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
+    and null.
+    """
+
+    hour_days: NotRequired[int | None]
+    """Mean, least and greatest value of each hour."""
+    minute_days: NotRequired[int | None]
+    """Mean, least and greatest value of each minute."""
+    raw_days: NotRequired[int | None]
+    """Measured values."""
+
+
+class Keeper(TypedDict):
+    """The chunks of one capsule on one member."""
+
+    forms: dict[str, Any] | None
+    """The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer."""
+    member: int
+    """The id of the member."""
+
+
+class Kept(TypedDict):
+    """The answer to a change."""
+
+    index: int
+    """Index of the log entry."""
+
+
+KeyAccess = TypedDict(
+    'KeyAccess',
+    {
+        'ends_us': NotRequired[int | None],
+        'except': list[str],
+        'grants': list[Grant],
+        'manages_node': bool,
+        'private': list[str],
+    },
+)
+
+
+class KeyChange(TypedDict):
+    """A change of a key."""
+
+    deleted: NotRequired[Literal[True]]
+    """Present if the key was deleted."""
+    key: NotRequired[str]
+    """The key. Present if the key is text."""
+    key_base64: NotRequired[str]
+    """The key in base64. Present if the key is not text."""
+    modify: int
+    """Index of an entry."""
+    value: NotRequired[str]
+    """The new value. Present if the value is text."""
+    value_base64: NotRequired[str]
+    """The new value in base64. Present if the value is not text."""
+
+
+class KeysImportInput(TypedDict):
+    """Keys to bring back."""
+
+    export: ExportInput
+    """The output of `action:keys.export.v1`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class KvDeleteInput(TypedDict):
+    """A key."""
+
+    fence: NotRequired[int | None]
+    """The fence that the lease must have. Default: any fence."""
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+    lease: NotRequired[str | None]
+    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
+
+
+class KvGetInput(TypedDict):
+    """A key."""
+
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+
+
+class KvListInput(TypedDict):
+    """A page of keys."""
+
+    after: NotRequired[str | None]
+    """Only keys after this one, as text. For the next page, give the last key of this page."""
+    after_base64: NotRequired[str | None]
+    """The key of `after`, in base64."""
+    keys_only: NotRequired[bool]
+    """Return the keys without their values."""
+    limit: NotRequired[int | None]
+    """Most keys to return, up to 1,000. Default: 100."""
+    prefix: NotRequired[str | None]
+    """Only keys that start with this prefix, as text. Default: all keys."""
+    prefix_base64: NotRequired[str | None]
+    """The prefix, in base64."""
+
+
+class KvPage(TypedDict):
+    """A page of keys."""
+
+    index: int
+    """Index of the state that was read."""
+    items: list[Item]
+    """The keys, in order."""
+    more: bool
+    """Whether there are more keys after this page."""
+
+
+class KvPutInput(TypedDict):
+    """The key to write, and its value."""
+
+    bind: NotRequired[bool | None]
+    """Whether the key disappears with the lease. Default, if there is a lease: true."""
+    fence: NotRequired[int | None]
+    """The fence that the lease must have. Default: any fence."""
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+    lease: NotRequired[str | None]
+    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
+    value: NotRequired[str | None]
+    """The value, as text. Exactly one of value and value_base64."""
+    value_base64: NotRequired[str | None]
+    """The value, in base64."""
+
+
+class Lag(TypedDict):
+    """How far an instance is behind."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class LastBackup(TypedDict):
+    """A backup that was written whole."""
 
     bytes: int
     """The size of its contents."""
@@ -8522,441 +2133,811 @@ class QueryBackupStatusV1OutputLast(TypedDict):
     """Its file, folder or bucket."""
 
 
-class QueryBackupStatusV1OutputSchedule(TypedDict):
-    """The schedule, if a member has one."""
+class LeasesGetInput(TypedDict):
+    """A name."""
 
-    interval_seconds: int
-    """The time from one backup to the next."""
-    last_us: NotRequired[int | None]
-    """The start of its last backup, in microseconds since the Unix epoch."""
-    may_pass: bool
-    """Whether the fault may end without a person, as when a bucket is away."""
-    member: int
-    """The number of the member that ran the schedule last."""
-    recipient: NotRequired[str | None]
-    """The public half of the recovery key that opens its last backup."""
-    since_us: int
-    """The beginning of the schedule, in microseconds since the Unix epoch."""
-    to: str
-    """The folder or the bucket."""
-    trouble: NotRequired[str | None]
-    """If the last try has failed: the fault, a semicolon, and the remedy."""
+    name: str
+    """The name."""
 
 
-class QueryBackupStatusV1Output(TypedDict):
-    """The backups of the realm."""
+class LeasesListInput(TypedDict):
+    """A page of leases."""
 
-    flaw: NotRequired[QueryBackupStatusV1OutputFlaw | None]
-    """Present if the newest backup cannot be restored in full."""
-    last: NotRequired[QueryBackupStatusV1OutputLast | None]
-    """The last good backup, by hand or by the schedule."""
-    recovery_key: NotRequired[str | None]
-    """The public half of the realm's recovery key, if the realm has one."""
-    schedule: NotRequired[QueryBackupStatusV1OutputSchedule | None]
-    """The schedule, if a member has one."""
+    after: NotRequired[str | None]
+    """Only names after this one. For the next page, give the last name of this page."""
+    limit: NotRequired[int | None]
+    """Most leases to return, up to 500. Default: 100."""
+    prefix: NotRequired[str]
+    """Only names that start with this."""
 
 
-class QueryBlobStatV1Input(TypedDict):
-    """Names a blob."""
+class LedInput(TypedDict):
+    """A colour for one LED."""
 
-    hash: str
-    """BLAKE3 of the blob, in hexadecimal."""
+    colour: NotRequired[str | None]
+    """Like `#ff8000`. Null gives the LED back to the plugins."""
+    index: int
+    """The place of the LED in its row, from 0."""
+    node: str
+    """The machine: a member with a board, or a spoke."""
+    within_ms: NotRequired[int | None]
+    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
 
 
-class QueryBlobStatV1Output(TypedDict):
-    """How much of a blob the node has."""
+class Left(TypedDict):
+    """The end of a membership."""
 
-    complete: bool
-    """Whether the blob is whole, verified and on disk."""
-    received: int
-    """Bytes that the node has. The next chunk starts at this offset."""
+    index: NotRequired[int | None]
+    """Index of the entry that ended the membership; absent when it could not be heard any more."""
 
 
-class QueryCapsuleExplainV1Input(TypedDict):
-    """A capsule."""
+class LettersInput(TypedDict):
+    """A page of dead letters."""
 
-    path: str
-    """Its path, or its UUID."""
+    actor: NotRequired[str | None]
+    """Only letters for this actor. Default: letters for all actors."""
+    after: NotRequired[int | None]
+    """Only letters with a number above this one."""
+    limit: NotRequired[int | None]
+    """Most letters to return, up to 1,000. Default: 100."""
 
 
-class QueryCapsuleExplainV1OutputAgainDecisionScheme(TypedDict):
-    """So many whole copies, each on a node of its own."""
+LimitInput: TypeAlias = float | str
+"""A number, or a number as a person typed it, such as `-15,5`."""
 
-    replicate: int
 
+class Limits(TypedDict):
+    """The limits of an extension."""
 
-class QueryCapsuleExplainV1OutputAgainDecisionScheme1Erasure(TypedDict):
-    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
 
-    data: int
-    """Shards that hold a part of the chunk."""
-    parity: int
-    """Further shards. So many nodes may be lost."""
 
+class LimitsInput(TypedDict):
+    """The limits of an extension."""
 
-class QueryCapsuleExplainV1OutputAgainDecisionScheme1(TypedDict):
-    """Shards, each on a node of its own."""
+    calls_per_minute: NotRequired[int]
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: NotRequired[int]
+    """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
+    memory_bytes_max: NotRequired[int]
+    """Linear memory."""
+    payload_bytes_max: NotRequired[int]
+    """The input of an operation."""
+    reply_bytes_max: NotRequired[int]
+    """The output of an operation."""
+    wall_ms_max: NotRequired[int]
+    """Time on the clock for one call of an export, with all waiting."""
 
-    erasure: QueryCapsuleExplainV1OutputAgainDecisionScheme1Erasure
-    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
 
+class LineShown(TypedDict):
+    """A line of a plugin's log."""
 
-class QueryCapsuleExplainV1OutputAgainDecision(TypedDict):
-    """The answer, if there is one."""
+    level: str
+    """`debug`, `info`, `warn` or `error`."""
+    message: str
+    """The text."""
+    time_us: int
+    """In microseconds since the Unix epoch."""
 
-    avoid: NotRequired[list[tuple[str, str]]]
-    """No node with any of these labels."""
-    compression: NotRequired[Literal['zstd', 'lz4', 'none'] | None]
-    """If absent, the policy decides."""
-    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none'] | None]
-    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
-    require: NotRequired[list[tuple[str, str]]]
-    """Only nodes with all of these labels, each as name and value."""
-    scheme: (
-        QueryCapsuleExplainV1OutputAgainDecisionScheme
-        | QueryCapsuleExplainV1OutputAgainDecisionScheme1
-    )
-    """Copies or shards."""
-    spread_by: NotRequired[str | None]
-    """No two of the nodes have the same value of this label."""
 
+LinkState: TypeAlias = Literal['starting', 'delivering', 'delivered', 'away', 'refused']
+"""Whether the hub gets the readings."""
 
-class QueryCapsuleExplainV1OutputAgain(TypedDict):
-    """The same image on the same facts, once more. Null if no program has decided."""
 
-    decision: QueryCapsuleExplainV1OutputAgainDecision | None
-    """The answer, if there is one."""
-    failure: str | None
-    """Otherwise, the reason."""
-    is_same: bool | None
-    """Whether the image gave the recorded answer. Null if the image could not run."""
-
-
-class QueryCapsuleExplainV1OutputDecidedDecisionScheme(TypedDict):
-    """So many whole copies, each on a node of its own."""
-
-    replicate: int
-
-
-class QueryCapsuleExplainV1OutputDecidedDecisionScheme1Erasure(TypedDict):
-    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
-
-    data: int
-    """Shards that hold a part of the chunk."""
-    parity: int
-    """Further shards. So many nodes may be lost."""
-
-
-class QueryCapsuleExplainV1OutputDecidedDecisionScheme1(TypedDict):
-    """Shards, each on a node of its own."""
-
-    erasure: QueryCapsuleExplainV1OutputDecidedDecisionScheme1Erasure
-    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
-
-
-class QueryCapsuleExplainV1OutputDecidedDecision(TypedDict):
-    """Its answer. Null if it gave none."""
-
-    avoid: NotRequired[list[tuple[str, str]]]
-    """No node with any of these labels."""
-    compression: NotRequired[Literal['zstd', 'lz4', 'none'] | None]
-    """If absent, the policy decides."""
-    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none'] | None]
-    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
-    require: NotRequired[list[tuple[str, str]]]
-    """Only nodes with all of these labels, each as name and value."""
-    scheme: (
-        QueryCapsuleExplainV1OutputDecidedDecisionScheme
-        | QueryCapsuleExplainV1OutputDecidedDecisionScheme1
-    )
-    """Copies or shards."""
-    spread_by: NotRequired[str | None]
-    """No two of the nodes have the same value of this label."""
-
-
-class QueryCapsuleExplainV1OutputDecidedFactsCapsule(TypedDict):
-    """The capsule."""
-
-    content_type: str
-    """The media type."""
-    labels: dict[str, str]
-    """The metadata."""
-    path: str
-    """The path."""
-    reads_a_day: int
-    """Reads on all nodes in the last day."""
-    size: int
-    """Bytes. At a put: the size that the sender gave, or else the size of the first bytes."""
-
-
-class QueryCapsuleExplainV1OutputDecidedFactsNode(TypedDict):
-    """A member that offers to keep chunks."""
-
-    free_bytes: int
-    """Free space, in coarse steps. A member with 0 is full."""
-    id: int
-    """The id of the member."""
-    is_absent: bool
-    """Whether the member has been away for so long that it counts as gone."""
-    labels: dict[str, str]
-    """The labels of the member."""
-
-
-class QueryCapsuleExplainV1OutputDecidedFacts(TypedDict):
-    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
-
-    args: dict[str, str]
-    """The `args` of `placement` in the policy."""
-    capsule: QueryCapsuleExplainV1OutputDecidedFactsCapsule
-    """The capsule."""
-    nodes: list[QueryCapsuleExplainV1OutputDecidedFactsNode]
-    """The members that offer to keep chunks."""
-
-
-class QueryCapsuleExplainV1OutputDecidedLayoutStripe(TypedDict):
-    """Absent if each of the members has whole copies."""
-
-    data: int
-    """Shards that hold a part of the chunk."""
-    parity: int
-    """Further shards. So many nodes may be lost."""
-
-
-class QueryCapsuleExplainV1OutputDecidedLayout(TypedDict):
-    """The members for that answer. Null if the default holds."""
-
-    members: list[int]
-    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
-    stripe: NotRequired[QueryCapsuleExplainV1OutputDecidedLayoutStripe | None]
-    """Absent if each of the members has whole copies."""
-
-
-class QueryCapsuleExplainV1OutputDecided(TypedDict):
-    """The run that decided. Null if no program has decided."""
-
-    decision: QueryCapsuleExplainV1OutputDecidedDecision | None
-    """Its answer. Null if it gave none."""
-    facts: QueryCapsuleExplainV1OutputDecidedFacts | None
-    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
-    image: str | None
-    """Its active image. Null if it had none."""
-    layout: QueryCapsuleExplainV1OutputDecidedLayout | None
-    """The members for that answer. Null if the default holds."""
-    program: str
-    """The id of the program."""
-    warning: str | None
-    """The reason why the default holds."""
-
-
-class QueryCapsuleExplainV1OutputLayoutStripe(TypedDict):
-    """Absent if each of the members has whole copies."""
-
-    data: int
-    """Shards that hold a part of the chunk."""
-    parity: int
-    """Further shards. So many nodes may be lost."""
-
-
-class QueryCapsuleExplainV1OutputLayout(TypedDict):
-    """The members that are to keep the chunks."""
-
-    members: list[int]
-    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
-    stripe: NotRequired[QueryCapsuleExplainV1OutputLayoutStripe | None]
-    """Absent if each of the members has whole copies."""
-
-
-class QueryCapsuleExplainV1OutputMember(TypedDict):
-    """The chunks of one capsule on one member."""
-
-    forms: dict[str, Any] | None
-    """The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer."""
-    member: int
-    """The id of the member."""
-
-
-class QueryCapsuleExplainV1OutputNowDecisionScheme(TypedDict):
-    """So many whole copies, each on a node of its own."""
-
-    replicate: int
-
-
-class QueryCapsuleExplainV1OutputNowDecisionScheme1Erasure(TypedDict):
-    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
-
-    data: int
-    """Shards that hold a part of the chunk."""
-    parity: int
-    """Further shards. So many nodes may be lost."""
-
-
-class QueryCapsuleExplainV1OutputNowDecisionScheme1(TypedDict):
-    """Shards, each on a node of its own."""
-
-    erasure: QueryCapsuleExplainV1OutputNowDecisionScheme1Erasure
-    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
-
-
-class QueryCapsuleExplainV1OutputNowDecision(TypedDict):
-    """Its answer. Null if it gave none."""
-
-    avoid: NotRequired[list[tuple[str, str]]]
-    """No node with any of these labels."""
-    compression: NotRequired[Literal['zstd', 'lz4', 'none'] | None]
-    """If absent, the policy decides."""
-    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none'] | None]
-    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
-    require: NotRequired[list[tuple[str, str]]]
-    """Only nodes with all of these labels, each as name and value."""
-    scheme: (
-        QueryCapsuleExplainV1OutputNowDecisionScheme
-        | QueryCapsuleExplainV1OutputNowDecisionScheme1
-    )
-    """Copies or shards."""
-    spread_by: NotRequired[str | None]
-    """No two of the nodes have the same value of this label."""
-
-
-class QueryCapsuleExplainV1OutputNowFactsCapsule(TypedDict):
-    """The capsule."""
-
-    content_type: str
-    """The media type."""
-    labels: dict[str, str]
-    """The metadata."""
-    path: str
-    """The path."""
-    reads_a_day: int
-    """Reads on all nodes in the last day."""
-    size: int
-    """Bytes. At a put: the size that the sender gave, or else the size of the first bytes."""
-
-
-class QueryCapsuleExplainV1OutputNowFactsNode(TypedDict):
-    """A member that offers to keep chunks."""
-
-    free_bytes: int
-    """Free space, in coarse steps. A member with 0 is full."""
-    id: int
-    """The id of the member."""
-    is_absent: bool
-    """Whether the member has been away for so long that it counts as gone."""
-    labels: dict[str, str]
-    """The labels of the member."""
-
-
-class QueryCapsuleExplainV1OutputNowFacts(TypedDict):
-    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
-
-    args: dict[str, str]
-    """The `args` of `placement` in the policy."""
-    capsule: QueryCapsuleExplainV1OutputNowFactsCapsule
-    """The capsule."""
-    nodes: list[QueryCapsuleExplainV1OutputNowFactsNode]
-    """The members that offer to keep chunks."""
-
-
-class QueryCapsuleExplainV1OutputNowLayoutStripe(TypedDict):
-    """Absent if each of the members has whole copies."""
-
-    data: int
-    """Shards that hold a part of the chunk."""
-    parity: int
-    """Further shards. So many nodes may be lost."""
-
-
-class QueryCapsuleExplainV1OutputNowLayout(TypedDict):
-    """The members for that answer. Null if the default holds."""
-
-    members: list[int]
-    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
-    stripe: NotRequired[QueryCapsuleExplainV1OutputNowLayoutStripe | None]
-    """Absent if each of the members has whole copies."""
-
-
-class QueryCapsuleExplainV1OutputNow(TypedDict):
-    """The active program on the facts of now. Null if the policy names no program."""
-
-    decision: QueryCapsuleExplainV1OutputNowDecision | None
-    """Its answer. Null if it gave none."""
-    facts: QueryCapsuleExplainV1OutputNowFacts | None
-    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
-    image: str | None
-    """Its active image. Null if it had none."""
-    layout: QueryCapsuleExplainV1OutputNowLayout | None
-    """The members for that answer. Null if the default holds."""
-    program: str
-    """The id of the program."""
-    warning: str | None
-    """The reason why the default holds."""
-
-
-class QueryCapsuleExplainV1Output(TypedDict):
-    """Where a capsule lies, and why."""
-
-    again: QueryCapsuleExplainV1OutputAgain | None
-    """The same image on the same facts, once more. Null if no program has decided."""
-    chunks: int | None
-    """The number of chunks that were looked for: those of the capsule, up to 4,096. Null if their list is lost."""
-    decided: QueryCapsuleExplainV1OutputDecided | None
-    """The run that decided. Null if no program has decided."""
-    is_settled: bool
-    """False while chunks are on their way to these members."""
-    layout: QueryCapsuleExplainV1OutputLayout
-    """The members that are to keep the chunks."""
-    members: list[QueryCapsuleExplainV1OutputMember]
-    """The members that have some of these chunks, or that do not answer."""
-    now: QueryCapsuleExplainV1OutputNow | None
-    """The active program on the facts of now. Null if the policy names no program."""
-    path: str
-    """The path."""
-
-
-class QueryCapsuleHealthV1Input(TypedDict):
+class ListModelsInput(TypedDict):
     pass
 
 
-class QueryCapsuleHealthV1OutputBeingRepaired(TypedDict):
-    """The capsules that are being repaired."""
+class Listed(TypedDict):
+    """A token, without its secret."""
 
-    count: int
-    """Their number."""
+    created_us: int
+    """When it was made, in microseconds since 1970, UTC. 0 if every node takes the token: nobody notes it."""
+    ends_us: int | None
+    """The end of the token, or else of its last grant, in microseconds since 1970, UTC. 0: never. Null: it may do nothing."""
+    has_ended: bool
+    """Whether every node took the token, and none does any more."""
+    is_everywhere: bool
+    """Whether every node of the realm takes the token. Otherwise only this one does."""
+    key: str
+    """Its public key, in hexadecimal."""
+    name: str
+    """The caller's name."""
+
+
+class ListedModel(TypedDict):
+    """A model that this node can run."""
+
+    installed: bool
+    """Whether the realm has the files."""
+    licence: str
+    """The licence, as an identifier of SPDX."""
+    model: str
+    """The name that the makers gave the model."""
+    name: str
+    """The name for `althing models install`."""
     paths: list[str]
-    """Up to 100 of their paths. A held capsule has the path of its first hold."""
+    """The paths of the files in the realm."""
+    size: int
+    """Bytes of all files."""
 
 
-class QueryCapsuleHealthV1OutputDegraded(TypedDict):
-    """The capsules that are degraded."""
+class LogExplainInput(TypedDict):
+    """An entry to look into."""
 
-    count: int
-    """Their number."""
-    paths: list[str]
-    """Up to 100 of their paths. A held capsule has the path of its first hold."""
-
-
-class QueryCapsuleHealthV1OutputLost(TypedDict):
-    """The capsules that are lost."""
-
-    count: int
-    """Their number."""
-    paths: list[str]
-    """Up to 100 of their paths. A held capsule has the path of its first hold."""
+    index: int
+    """Index of the entry."""
+    snapshot: NotRequired[str | None]
+    """
+    The snapshot in the realm's `snapshots` directory to start from, without its ending; the
+    nearest one before the entry if absent, or genesis.
+    """
 
 
-class QueryCapsuleHealthV1OutputMember(TypedDict):
-    """The part of one member in the health of the capsules."""
+class LogLine(TypedDict):
+    """A line that the extension logged, or that the host logged about it."""
 
-    left_bytes: int
-    """Bytes of capsules that the member has yet to obtain or to read back."""
-    member: int
-    """The number of the member."""
-    obstacle: str | None
-    """The reason why the member does not answer, or does not get on."""
-    state: Literal['answers', 'silent', 'gone', 'leaving']
-    """Whether the member takes part."""
+    level: str
+    """`debug`, `info`, `warn` or `error`."""
+    text: str
+    """The text."""
+    time_us: int
+    """The time, in microseconds since the Unix epoch."""
 
 
-class QueryCapsuleHealthV1OutputWarning(TypedDict):
+LogListInput = TypedDict(
+    'LogListInput',
+    {
+        'before': NotRequired[int | None],
+        'changes': NotRequired[bool | None],
+        'from': NotRequired[int | None],
+        'limit': NotRequired[int | None],
+    },
+)
+
+
+class LogShown(TypedDict):
+    """A line of a program's log."""
+
+    actor: NotRequired[str | None]
+    """The actor that wrote it, when the program is one."""
+    level: str
+    """`debug`, `info`, `warn` or `error`."""
+    program: str
+    """The program."""
+    text: str
+    """The text."""
+
+
+class LoggedLine(TypedDict):
+    """A line of a program's log."""
+
+    actor: NotRequired[str | None]
+    """The actor that wrote the line, if the program has actors."""
+    index: int
+    """Index of the entry that wrote the line. For a query: the last entry that the query saw."""
+    level: str
+    """`debug`, `info`, `warn` or `error`."""
+    number: int
+    """
+    Number of the line, counted for each program since the node started. Give it as `after` to read
+    the lines that follow.
+    """
+    text: str
+    """The text."""
+
+
+class Logs(TypedDict):
+    """The last lines of an extension on one node, since that node started."""
+
+    lines: list[LogLine]
+    """The lines, the oldest first."""
+
+
+class Machine(TypedDict):
+    """A machine of the realm."""
+
+    address: NotRequired[str | None]
+    """Where other members reach it."""
+    behind: NotRequired[int | None]
+    """Entries that the leader has and it has not."""
+    heard_us: NotRequired[int | None]
+    """
+    When it was heard last, in microseconds since the Unix epoch. If the leader has not heard it since
+    it began to lead, that time.
+    """
+    here: bool
+    """Whether it is the one that says all this."""
+    id: int
+    """Its number among the members."""
+    key: str
+    """Its public key, in hexadecimal."""
+    leads: bool
+    """Whether it leads."""
+    name: str
+    """Its name for people."""
+    role: str
+    """`voter` or `learner`."""
+    says: str
+    """Its present part in the realm, in a few words."""
+    state: HouseState
+    """`well`, `catching-up`, `away` or `unfit`."""
+    version: NotRequired[str | None]
+    """Version of its binary."""
+
+
+class MailFetched(TypedDict):
+    """The result of a fetch."""
+
+    known: int
+    """Messages with a new UID that the folder of the capsules has had before."""
+    more: bool
+    """Whether the fetch has stopped at its limit. The next fetch goes on."""
+    stored: list[str]
+    """The paths of the new capsules."""
+    too_large: int
+    """Messages that were passed over for their size."""
+
+
+class MailSourceInput(TypedDict):
+    """A mailbox, and the folder that gets its messages."""
+
+    address: str
+    """`imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS."""
+    ca: NotRequired[str | None]
+    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
+    credential: str
+    """The credential with the password, or with the OAuth grant. It must be stored for `address`."""
+    folders: NotRequired[list[str]]
+    """The folders on the server. The server announces new mail of the first one only."""
+    mark_read: NotRequired[bool]
+    """Mark the fetched messages as read. Otherwise, nothing changes in the mailbox."""
+    path: NotRequired[str]
+    """The folder of the capsules. Default: `/receipts/mail/ACCOUNT`."""
+    since: NotRequired[str | None]
+    """Pass over messages that arrived before this day: `YYYY-MM-DD`."""
+    timeout_s: NotRequired[int]
+    """If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300."""
+
+
+MailState: TypeAlias = Literal[
+    'connecting', 'connected', 'failing', 'reconnect', 'fetched'
+]
+"""The state of a mail account."""
+
+
+class Mailbox(TypedDict):
+    """A sender or a receiver."""
+
+    address: str | None
+    """The address."""
+    name: str | None
+    """The name for people."""
+
+
+class McpPicks(TypedDict):
+    """The tools that the realm offers to each token whose grants reach them."""
+
+    read_only: bool
+    """Of these tools, the realm offers only the reading ones."""
+    tools: list[str]
+    """Names of tools. A name that ends with `*` stands for all names that begin so."""
+
+
+class Measure(TypedDict):
+    """Size and ETag of the bytes that a read gives."""
+
+    etag: str
+    """The ETag for S3, without quotes."""
+    size: int
+    """The number of bytes."""
+
+
+class Member(TypedDict):
+    """A key, and a role that the key has."""
+
+    key: str
+    """Public key that holds the role."""
+    role: str
+    """The role."""
+
+
+class MemberListInput(TypedDict):
+    """Which members."""
+
+    removed: NotRequired[bool]
+    """Those as well whose membership has ended."""
+
+
+MemberNow = TypedDict(
+    'MemberNow',
+    {
+        'behind': NotRequired[int | None],
+        'clock_us': NotRequired[int | None],
+        'heard_ms_ago': NotRequired[int | None],
+        'is': str,
+        'semantics': NotRequired[int | None],
+        'silent_ms': NotRequired[int | None],
+        'unfit': NotRequired[str | None],
+        'version': NotRequired[str | None],
+    },
+)
+
+
+MemberPresence: TypeAlias = Literal['answers', 'silent', 'gone', 'leaving']
+"""Whether a member takes part."""
+
+
+class MemberRemoveInput(TypedDict):
+    """Names a member."""
+
+    id: int
+    """The member's number, as query:member.list.v1 shows it."""
+
+
+MemberRoleInput: TypeAlias = Literal['voter', 'learner']
+
+
+class MemberSemantics(TypedDict):
+    """A member, and the semantics that its binary runs."""
+
+    answers: bool
+    """Whether the member answered within 3 seconds."""
+    id: int
+    """The member's number."""
+    runs: NotRequired[int | None]
+    """The highest number that the member's binary runs. Absent if the member does not answer."""
+    version: NotRequired[str | None]
+    """Version of the member's binary. Absent if the member does not answer."""
+    votes: bool
+    """Whether the member votes, or will vote once it has caught up."""
+
+
+class MemberSetInput(TypedDict):
+    """Changes of a member."""
+
+    address: NotRequired[str | None]
+    """
+    HOST:PORT at which other members reach this member, until the member reports another one.
+    Empty: other members cannot reach it.
+    """
+    given: NotRequired[dict[str, Any] | None]
+    """
+    All labels that people give the member, by name. They override the labels that the member
+    reports.
+    """
+    id: int
+    """The member's number, as query:member.list.v1 shows it."""
+    priority: NotRequired[int | None]
+    """Leader priority. Of the voters that can lead, the voter with the highest number leads."""
+    role: NotRequired[MemberRoleInput | None]
+    """Whether the member votes."""
+
+
+class MemberShown(TypedDict):
+    """A member, as it is to be, and as it is."""
+
+    address: NotRequired[str | None]
+    """`HOST:PORT` at which other members reach it."""
+    id: int
+    """Its number, which no other member ever has."""
+    joined: int
+    """Index of the entry that made it a member; 0 for the first one."""
+    key: str
+    """The node's public key, in hexadecimal."""
+    labels: dict[str, str]
+    """What it says of itself, and what others say of it, which counts more."""
+    live: NotRequired[MemberNow | None]
+    """How it is."""
+    priority: int
+    """The voter with the highest number leads, where it can."""
+    removed: NotRequired[int | None]
+    """Index of the entry that ended its membership."""
+    role: str
+    """`voter` or `learner`."""
+
+
+class MessageInput(TypedDict):
+    """A message for an actor."""
+
+    actor: str
+    """The actor's id."""
+    message: Any
+    """Any JSON; 64 KiB at most."""
+
+
+Missed: TypeAlias = Literal['one', 'all', 'none']
+"""The jobs for firings that passed while the realm was off."""
+
+
+MissedInput: TypeAlias = Literal['one', 'all', 'none']
+"""The jobs for firings that passed while the realm was off."""
+
+
+class Models(TypedDict):
+    """The models that this node can run."""
+
+    lack: str | None
+    """If no member can run the models: the reason, and the remedy."""
+    models: list[ListedModel]
+    """The models, installed or not."""
+
+
+class MqttAddInput(TypedDict):
+    """A topic, and the series that it becomes."""
+
+    field: NotRequired[str | None]
+    """If the messages are JSON: the field with the value. Dots lead into objects and arrays."""
+    interval_s: NotRequired[int | None]
+    """The time between two messages, in seconds. Default: 3600."""
+    name: str
+    """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    topic: str
+    """One topic, without wildcards."""
+    unit: NotRequired[str]
+    """The unit of the values."""
+
+
+class MqttRemoveInput(TypedDict):
+    """An input."""
+
+    name: str
+    """`DEVICE/NAME`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class MqttSetInput(TypedDict):
+    """A broker."""
+
+    address: str
+    """`mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS."""
+    ca: NotRequired[str | None]
+    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
+    credential: NotRequired[str | None]
+    """The credential with the user's password. It must be stored for `address`."""
+    discovery: NotRequired[str | None]
+    """The topic below which Home Assistant looks for sensors. Default: `homeassistant`."""
+    lease_s: NotRequired[int | None]
+    """If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    topic: NotRequired[str | None]
+    """The base topic. Default: `althing/` and the first eight digits of the realm's id."""
+    user: NotRequired[str | None]
+    """The name of the user at the broker."""
+
+
+class MqttShowInput(TypedDict):
+    pass
+
+
+MqttState: TypeAlias = Literal['off', 'connecting', 'connected', 'failing']
+"""The state of the connection to the broker."""
+
+
+class MqttTrouble(TypedDict):
+    """A fault between the realm and its broker."""
+
+    command: NotRequired[str | None]
+    """The command that mends the fault, where there is one."""
+    may_pass: bool
+    """Whether the fault may end without a person, as when the broker restarts."""
+    reason: str
+    """The fault, as a sentence."""
+    remedy: str
+    """The remedy, as a sentence."""
+
+
+class NameInput(TypedDict):
+    """Names a group or a schedule."""
+
+    name: str
+    """The name."""
+
+
+Named = TypedDict(
+    'Named',
+    {
+        'is': str,
+        'key': str,
+        'name': str,
+    },
+)
+
+
+class Names(TypedDict):
+    """The names that the node knows for keys."""
+
+    names: list[Named]
+    """Names that this node knows for public keys. A key may have several."""
+
+
+class Need(TypedDict):
+    """Something that a person has to do."""
+
+    command: NotRequired[str | None]
+    """The command that does it or shows more, where there is one."""
+    id: str
+    """Stays the same for as long as the same thing is needed."""
+    reason: str
+    """The beginning of the fault, and its consequence."""
+    remedy: str
+    """The remedy."""
+    since_us: NotRequired[int | None]
+    """Since when, in microseconds since the Unix epoch, where that is known."""
+    title: str
+    """The fault, in a few words."""
+
+
+class NodeFacts(TypedDict):
+    """A member that offers to keep chunks."""
+
+    free_bytes: int
+    """Free space, in coarse steps. A member with 0 is full."""
+    id: int
+    """The id of the member."""
+    is_absent: bool
+    """Whether the member has been away for so long that it counts as gone."""
+    labels: dict[str, str]
+    """The labels of the member."""
+
+
+class Nothing(TypedDict):
+    pass
+
+
+class OauthClient(TypedDict):
+    """The program that a person has registered with a provider."""
+
+    auth_url: str
+    """The provider's authorization endpoint, which the browser opens."""
+    client_id: str
+    """The id that the provider gave."""
+    port: NotRequired[int | None]
+    """The port on loopback, if the provider takes the browser back only to a registered port."""
+    scopes: list[str]
+    """The permissions to ask for."""
+    token_url: str
+    """The provider's token endpoint, which the nodes ask."""
+
+
+class OauthClientInput(TypedDict):
+    """The program that a person has registered with a provider."""
+
+    auth_url: str
+    """The provider's authorization endpoint, which the browser opens."""
+    client_id: str
+    """The id that the provider gave."""
+    port: NotRequired[int | None]
+    """The port on loopback, if the provider takes the browser back only to a registered port."""
+    scopes: NotRequired[list[str]]
+    """The permissions to ask for."""
+    token_url: str
+    """The provider's token endpoint, which the nodes ask."""
+
+
+class OcrAttachment(TypedDict):
+    """An XML file inside a PDF."""
+
+    name: str
+    """The name that the PDF gives the file."""
+    text: str
+    """The content."""
+
+
+class OcrBox(TypedDict):
+    """A rectangle, in pixels of a picture or in points of a PDF."""
+
+    height: float
+    """The height."""
+    width: float
+    """The width."""
+    x: float
+    """The distance from the left edge of the page."""
+    y: float
+    """The distance from the top edge of the page."""
+
+
+class OcrLine(TypedDict):
+    """Words that stand together, like a label or an amount."""
+
+    box: OcrBox
+    """The place on the upright page."""
+    confidence: float
+    """From 0 to 1: the mean probability of the characters."""
+    page: int
+    """The number of the page, from 1."""
+    row: int
+    """The index of the row in the whole text, from 0."""
+    text: str
+    """The words, without control characters."""
+
+
+class OcrPagesInput(TypedDict):
+    """A range of pages. Pages count from 1."""
+
+    first: NotRequired[int | None]
+    """The first page to read. Default: 1."""
+    last: NotRequired[int | None]
+    """The last page to read. If this is absent or beyond the end, OCR reads to the end."""
+
+
+OcrSource: TypeAlias = Literal['text', 'pixels']
+"""The origin of the text of a page."""
+
+
+class OffInput(TypedDict):
+    """The signer of the change."""
+
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+OnConflictInput: TypeAlias = Literal['fail', 'rename']
+"""The way out if a path is taken."""
+
+
+OperationKind: TypeAlias = Literal['query', 'action']
+"""Whether an operation reads or changes."""
+
+
+Overlap: TypeAlias = Literal['skip', 'queue', 'allow']
+"""The fate of a firing while the previous job of the schedule is open."""
+
+
+OverlapInput: TypeAlias = Literal['skip', 'queue', 'allow']
+"""The fate of a firing while the previous job of the schedule is open."""
+
+
+class PageInput(TypedDict):
+    """A page plugin of this machine."""
+
+    plugin: str
+    """Name of the plugin."""
+
+
+class PageOutput(TypedDict):
+    """The address of a plugin's page."""
+
+    path: str
+    """Path at this node that shows the page once, within a minute, without a token."""
+
+
+class Pair(TypedDict):
+    """A key with its value. Bytes that are not UTF-8 come in base64."""
+
+    create: int
+    """Index of the entry that created the key."""
+    key: NotRequired[str | None]
+    """The key. Present if the key is text."""
+    key_base64: NotRequired[str | None]
+    """The key in base64. Present if the key is not text."""
+    modify: int
+    """Index of the entry that last changed the key."""
+    value: NotRequired[str | None]
+    """The value. Present if the value is text."""
+    value_base64: NotRequired[str | None]
+    """The value in base64. Present if the value is not text."""
+
+
+Parsed = TypedDict(
+    'Parsed',
+    {
+        'attachments': list[Attachment],
+        'cc': list[Mailbox],
+        'date': str | None,
+        'faults': list[str],
+        'from': list[Mailbox],
+        'headers': list[Header],
+        'message_id': str | None,
+        'subject': str | None,
+        'text': str,
+        'to': list[Mailbox],
+    },
+)
+
+
+class PathInput(TypedDict):
+    """A place in the tree."""
+
+    path: str
+    """A key, a file or a folder."""
+
+
+class PathRight(TypedDict):
+    """The methods that one grant gives to one key or program."""
+
+    detour: NotRequired[str | None]
+    """Present if the method shows contents without a grant for the path: its effect, in words."""
+    grant: Grant
+    """The grant. Its prefix may lie below the path."""
+    methods: list[str]
+    """The methods, each as `PROGRAM/METHOD`."""
+    subject: str
+    """`key:HEX` or `program:ID`."""
+
+
+class Permit(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class PermitInput(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: NotRequired[str]
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class PickInput(TypedDict):
+    """The owner's picks."""
+
+    read_only: NotRequired[bool]
+    """Of these tools, offer only the reading ones."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    tools: NotRequired[list[str] | None]
+    """Names of tools. `vdfs_*` stands for all names that begin so. Default: the tools of a new realm."""
+
+
+class Piece(TypedDict):
+    """Some bytes of a capsule or a sidecar."""
+
+    data_base64: str
+    """The bytes, in base64."""
+    hash: str
+    """Names all bytes. If two pieces differ here, a writer came between them."""
+    next: NotRequired[int | None]
+    """If more bytes follow, their `offset`."""
+
+
+class PieceInput(TypedDict):
+    """Some bytes of an attachment."""
+
+    length: NotRequired[int | None]
+    """Most bytes to return, up to 8 MiB, which is the default."""
+    number: int
+    """The number of the attachment."""
+    offset: NotRequired[int]
+    """The first byte. Default: 0."""
+
+
+class PingInput(TypedDict):
+    """A text to get back."""
+
+    text: NotRequired[str]
+    """Any text."""
+
+
+class PlacementWarning(TypedDict):
     """A warning of a placement program."""
 
     count: int
@@ -8969,195 +2950,620 @@ class QueryCapsuleHealthV1OutputWarning(TypedDict):
     """The reason why its answer does not hold."""
 
 
-class QueryCapsuleHealthV1Output(TypedDict):
-    """The health of all capsules of the realm."""
+class PluginShown(TypedDict):
+    """A plugin."""
 
-    being_repaired: QueryCapsuleHealthV1OutputBeingRepaired
-    """The capsules that are being repaired."""
-    bytes: int
-    """The sum of their sizes."""
-    bytes_per_second_max: int | None
-    """The rate limit of the node that answers. Null for no limit."""
-    capsules: int
-    """Capsules, held ones too. A capsule with several paths counts once."""
-    degraded: QueryCapsuleHealthV1OutputDegraded
-    """The capsules that are degraded."""
-    done_bytes: int
-    """Bytes of capsules that the running repairs and moves have done, summed over the members."""
-    is_settled: bool
-    """Whether all capsules are whole, and nothing is left to check, decide, move or delete."""
-    left_bytes: int
-    """Bytes that they have left."""
-    lost: QueryCapsuleHealthV1OutputLost
-    """The capsules that are lost."""
-    members: list[QueryCapsuleHealthV1OutputMember]
-    """The members, in the order of their numbers."""
-    moving: int
-    """Capsules on their way to another layout."""
-    seconds_left: int | None
-    """The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left."""
-    state: Literal['whole', 'being-repaired', 'degraded', 'lost']
-    """The worst state of any capsule."""
-    surplus: int
-    """Copies and shards that members have yet to delete."""
-    to_check: int
-    """Capsules whose parts a member has yet to look for."""
-    to_decide: int
-    """Capsules for which the leader has yet to decide."""
-    waiting: int
-    """Capsules that move if the answer of their placement program stays the same."""
-    warnings: list[QueryCapsuleHealthV1OutputWarning]
-    """The most frequent warnings of placement programs."""
+    denials: list[Denial]
+    """The permissions that it asked for and lacks."""
+    error: str | None
+    """Why it failed."""
+    file: str | None
+    """Its file in the folder of plugins."""
+    interval_us: int
+    """Time from one of its polls to the next, in microseconds."""
+    kinds: list[str]
+    """What it does: driver, display, page."""
+    late: int
+    """Calls that it did not answer in time."""
+    log: list[LineShown]
+    """The last lines of its log."""
+    memory_bytes: int
+    """Its memory."""
+    name: str
+    """Its name."""
+    poll_us: int
+    """Duration of the last call, in microseconds."""
+    polls: int
+    """Calls that it answered."""
+    reload_error: str | None
+    """Why its changed file or settings are not in force. The old version goes on."""
+    reloads: int
+    """How often a new version has taken over since the node started."""
+    since_us: int
+    """Since when it is in this state, in microseconds since the Unix epoch."""
+    start_us: int
+    """Duration of its last start, in microseconds. The first start on a machine compiles the plugin."""
+    state: str
+    """`starting`, `running`, `failed` or `off`."""
+    world: str | None
+    """The world that it is in. A component imports what it needs, and names none."""
 
 
-class QueryCapsuleListV1Input(TypedDict):
-    """A page of capsules."""
+class PolicyGetInput(TypedDict):
+    """A place in the tree."""
 
-    after: NotRequired[str | None]
-    """The `next` of the page before."""
+    path: str
+    """The path of a capsule or a folder. It need not exist."""
+
+
+class PolicyPlacement(TypedDict):
+    """A placement program with its arguments. The name alone stands for the program without arguments."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written."""
+    program: str
+    """The id of a program of the realm. Its active image decides."""
+
+
+class PolicyPlacementInput(TypedDict):
+    """A placement program with its arguments. The name alone stands for the program without arguments."""
+
+    args: NotRequired[dict[str, str]]
+    """Its arguments. Each value is a text, exactly as it is written."""
+    program: str
+    """The id of a program of the realm. Its active image decides."""
+
+
+class PolicyRemoveInput(TypedDict):
+    """The policy to remove."""
+
+    prefix: str
+    """The prefix for which the policy was set."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class PollInput(TypedDict):
+    """A worker waits for work."""
+
+    has_suspect: NotRequired[bool]
+    """Whether the worker runs a job that may have killed workers."""
+    held: NotRequired[list[JobHeldInput]]
+    """The attempts that the worker runs, up to 4,096."""
+    jobs_max: int
+    """The free slots of the worker. With 0, the poll only watches `held`."""
+    key: NotRequired[str | None]
+    """The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`."""
+    room: NotRequired[dict[str, int]]
+    """The worker's own limits less the jobs that it runs, by selector."""
+    seen: NotRequired[int]
+    """Index of the worker's last entry. The node answers from no older state."""
+    wait_ms: NotRequired[int]
+    """The longest wait in milliseconds, up to 20,000. Default: no wait."""
+    worker: str
+    """The name in the worker's offer."""
+
+
+class Polled(TypedDict):
+    """The news for a worker."""
+
+    has_work: bool
+    """Whether a claim would get a job."""
+    index: int
+    """Index of the last entry that this read saw."""
+    needs_offer: bool
+    """Whether the realm has no offer of the worker."""
+    over: list[int]
+    """The jobs in `held` whose attempt is over. The worker should stop these jobs."""
+
+
+class Pong(TypedDict):
+    """The answer to a ping."""
+
+    key: str
+    """The public key whose grants count for the caller."""
+    text: str
+    """The text of the input."""
+
+
+class Program(TypedDict):
+    """A program of the realm."""
+
+    active: NotRequired[Image | None]
+    """The image that calls run."""
+    disabled: NotRequired[Disabled | None]
+    """Present while the program is disabled: it refuses calls and queries."""
+    held_bytes: NotRequired[int]
+    """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
+    held_capsules: NotRequired[int]
+    """Number of the capsules that the program holds. Absent if there are none."""
+    owner: str
+    """Public key of the program's owner, who may manage it."""
+    program: str
+    """The program's id."""
+    publishers: list[str]
+    """
+    Public keys of the program's publishers. One of them must have signed each new image. Empty:
+    images need no signature.
+    """
+    role: NotRequired[str | None]
+    """The role whose members may manage the program like its owner."""
+    staged: NotRequired[Image | None]
+    """The image that can be activated next."""
+    versions: list[Image]
+    """Earlier images, newest first. A rollback can activate them again."""
+
+
+class ProgramActivateInput(TypedDict):
+    """The staged image of a program."""
+
+    image: str
+    """BLAKE3 of the component, in hexadecimal."""
+    program: str
+    """The program's id."""
+
+
+class ProgramDescription(TypedDict):
+    """The description that a program gives of itself."""
+
+    description: Any
+    """
+    What the version that runs says of itself; `null` if it says nothing. For a contract, an object
+    with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
+    perhaps a text `about`. For actors, an object with the JSON schemas `message` and `state`.
+    """
+    index: int
+    """Index of the last entry that this read saw."""
+    kind: str
+    """`contract`, `actor` or `placement`."""
+    program: str
+    """The program's id."""
+    version: str
+    """The version that runs."""
+
+
+class ProgramInput(TypedDict):
+    """Names a program."""
+
+    program: str
+    """The program's id."""
+
+
+class ProgramLogsInput(TypedDict):
+    """Lines of a program's log."""
+
+    after: NotRequired[int]
+    """Only lines with a number above this one."""
     limit: NotRequired[int | None]
-    """Most capsules and folders to return, up to 1,000. Default: 100."""
-    prefix: NotRequired[str]
-    """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
-    recursive: NotRequired[bool]
-    """List the capsules of deeper folders too, and no folders."""
+    """Most lines to return, up to 1,000. Default: 100."""
+    program: str
+    """The program's id."""
 
 
-class QueryCapsuleListV1OutputCapsuleResult(TypedDict):
-    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
+class ProgramManifestInput(TypedDict):
+    """Version, description and limits of a package. Fields left out have their defaults."""
 
-    etag: str
-    """The ETag for S3, without quotes."""
-    size: int
-    """The number of bytes."""
-
-
-class QueryCapsuleListV1OutputCapsule(TypedDict):
-    """A capsule at one of its paths."""
-
-    content_type: str
-    """The media type, like `image/jpeg`."""
-    encrypted: bool
-    """Whether the chunks are encrypted."""
-    failure: NotRequired[str | None]
-    """The error of the transforms, if they failed on this capsule."""
-    hash: NotRequired[str | None]
-    """BLAKE3 of the original. Absent if the caller may not read the original."""
-    id: str
-    """The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew."""
-    metadata: dict[str, str]
-    """Names and values that the writer gave."""
-    modified_us: int
-    """The time of the put, in microseconds since the Unix epoch."""
-    path: str
-    """The path."""
-    policy: NotRequired[str | None]
-    """The prefix of the policy that holds. Absent where no policy is set."""
-    result: NotRequired[QueryCapsuleListV1OutputCapsuleResult | None]
-    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
-    revision: int
-    """Index of the entry that wrote the record."""
-    size: int
-    """Bytes of the original."""
-    transforms: list[str]
-    """Names of the transforms that a read runs."""
+    description: NotRequired[str]
+    """One sentence about the package."""
+    fuel_max: NotRequired[int]
+    """The most fuel that one call may use. 0: the default limit."""
+    memory_bytes_max: NotRequired[int]
+    """The most linear memory that one call may use, in bytes. 0: the default limit."""
+    version: NotRequired[str]
+    """The package's version."""
 
 
-class QueryCapsuleListV1Output(TypedDict):
-    """Capsules and folders, each in the order of their paths."""
+class ProgramRemoveOutput(TypedDict):
+    """One round of the removal of a program."""
 
-    capsules: list[QueryCapsuleListV1OutputCapsule]
-    """The capsules. An empty capsule whose path ends with a slash marks a folder, for clients of S3."""
-    folders: list[str]
-    """The folders, each with a slash at its end."""
-    next: NotRequired[str | None]
-    """If there is another page, its `after`."""
-
-
-class QueryCapsuleReadV1Input(TypedDict):
-    """A piece of a capsule."""
-
-    length: NotRequired[int | None]
-    """Most bytes to return, up to 1 MiB, which is the default."""
-    offset: NotRequired[int]
-    """The first byte. Default: 0."""
-    path: str
-    """The path of the capsule."""
+    grants: int
+    """Grants to the program that were deleted with it."""
+    index: int
+    """Index of the log entry."""
+    keys: int
+    """Keys deleted."""
+    more: bool
+    """Whether the program has more keys. If so, it still exists: remove it again."""
 
 
-class QueryCapsuleReadV1Output(TypedDict):
-    """Some bytes of a capsule or a sidecar."""
+class ProgramRollbackInput(TypedDict):
+    """A program, and the version to go back to."""
 
-    data_base64: str
-    """The bytes, in base64."""
-    hash: str
-    """Names all bytes. If two pieces differ here, a writer came between them."""
-    next: NotRequired[int | None]
-    """If more bytes follow, their `offset`."""
-
-
-class QueryCapsuleStatV1Input(TypedDict):
-    """A capsule."""
-
-    path: str
-    """Its path, or its UUID."""
+    image: NotRequired[str | None]
+    """
+    BLAKE3 of the image of a kept version, in hexadecimal. Default: the version that was active
+    before the current one.
+    """
+    program: str
+    """The program's id."""
 
 
-class QueryCapsuleStatV1OutputCapsuleResult(TypedDict):
-    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
+class ProgramShowInput(TypedDict):
+    """Names a program."""
 
-    etag: str
-    """The ETag for S3, without quotes."""
-    size: int
-    """The number of bytes."""
-
-
-class QueryCapsuleStatV1OutputCapsule(TypedDict):
-    """The capsule at the path that was asked for."""
-
-    content_type: str
-    """The media type, like `image/jpeg`."""
-    encrypted: bool
-    """Whether the chunks are encrypted."""
-    failure: NotRequired[str | None]
-    """The error of the transforms, if they failed on this capsule."""
-    hash: NotRequired[str | None]
-    """BLAKE3 of the original. Absent if the caller may not read the original."""
-    id: str
-    """The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew."""
-    metadata: dict[str, str]
-    """Names and values that the writer gave."""
-    modified_us: int
-    """The time of the put, in microseconds since the Unix epoch."""
-    path: str
-    """The path."""
-    policy: NotRequired[str | None]
-    """The prefix of the policy that holds. Absent where no policy is set."""
-    result: NotRequired[QueryCapsuleStatV1OutputCapsuleResult | None]
-    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
-    revision: int
-    """Index of the entry that wrote the record."""
-    size: int
-    """Bytes of the original."""
-    transforms: list[str]
-    """Names of the transforms that a read runs."""
+    count_keys: NotRequired[bool]
+    """Whether to count the program's keys. The node reads all of them for it."""
+    program: str
+    """The program's id."""
 
 
-class QueryCapsuleStatV1Output(TypedDict):
-    """A capsule with all its paths."""
+class ProgramShown(TypedDict):
+    """A program, with the number of its keys."""
 
-    capsule: QueryCapsuleStatV1OutputCapsule
-    """The capsule at the path that was asked for."""
-    paths: list[str]
-    """The first 100 of its paths that the caller may read."""
+    active: NotRequired[Image | None]
+    """The image that calls run."""
+    disabled: NotRequired[Disabled | None]
+    """Present while the program is disabled: it refuses calls and queries."""
+    held_bytes: NotRequired[int]
+    """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
+    held_capsules: NotRequired[int]
+    """Number of the capsules that the program holds. Absent if there are none."""
+    keys: NotRequired[int | None]
+    """Number of the program's keys. Present if the input asked for it."""
+    keys_more: NotRequired[bool | None]
+    """
+    Whether the program has more keys. Counting ends at 100,000 keys, or at 64 MiB of keys and
+    values.
+    """
+    owner: str
+    """Public key of the program's owner, who may manage it."""
+    program: str
+    """The program's id."""
+    publishers: list[str]
+    """
+    Public keys of the program's publishers. One of them must have signed each new image. Empty:
+    images need no signature.
+    """
+    role: NotRequired[str | None]
+    """The role whose members may manage the program like its owner."""
+    staged: NotRequired[Image | None]
+    """The image that can be activated next."""
+    versions: list[Image]
+    """Earlier images, newest first. A rollback can activate them again."""
 
 
-class QueryCapsuleStatusV1Input(TypedDict):
+class ProgramSignatureInput(TypedDict):
+    """
+    A publisher's signature over the program's id, the image and the version, as `althing sign`
+    makes it.
+    """
+
+    publisher: str
+    """The publisher's public key, in hexadecimal."""
+    signature: str
+    """64 bytes, in hexadecimal."""
+
+
+class ProgramStageInput(TypedDict):
+    """An image, and the program that gets it."""
+
+    image: str
+    """BLAKE3 of the component, in hexadecimal. Upload the component first."""
+    manifest: NotRequired[ProgramManifestInput]
+    """Version, description and limits of the package."""
+    program: str
+    """The program's id."""
+    signature: NotRequired[ProgramSignatureInput | None]
+    """A publisher's signature. A program that has publishers requires it."""
+
+
+class Programs(TypedDict):
+    """The programs of the realm."""
+
+    programs: list[Program]
+    """One item for each program."""
+
+
+class Progress(TypedDict):
+    """How much of a blob the node has."""
+
+    complete: bool
+    """Whether the blob is whole, verified and on disk."""
+    received: int
+    """Bytes that the node has. The next chunk starts at this offset."""
+
+
+class PromptProvider(TypedDict):
+    """The place to which texts with prompts go."""
+
+    leaves: bool
+    """Whether the endpoint is on another machine than that member."""
+    member: int
+    """The member whose owner has set the endpoint."""
+    model: str
+    """The name of the language model."""
+    provider: str
+    """Scheme, host and port of the endpoint."""
+
+
+class Providers(TypedDict):
+    """The way of a text with a prompt."""
+
+    member: int
+    """The node that was asked."""
+    prompts: PromptProvider
+    """The endpoint that would get the text now."""
+
+
+class ProvidersInput(TypedDict):
     pass
 
 
-class QueryCapsuleStatusV1OutputMemberAnswer(TypedDict):
-    """The answer. Null if there is an error."""
+class PublishInput(TypedDict):
+    """An event."""
+
+    payload: NotRequired[Any]
+    """Any JSON of at most 64 KiB."""
+    topic: str
+    """The topic: words of `a-z 0-9 - _ .` with `/` between them."""
+
+
+class Published(TypedDict):
+    """An event that was published at a topic."""
+
+    index: int
+    """Index of the entry of the log. Several events may share an entry."""
+    payload: Any
+    """The publisher's JSON."""
+    publisher: str
+    """`node`, `extension:NAME` or `key:HEX`."""
+    time_us: int
+    """The time of that entry, in microseconds since the Unix epoch."""
+    topic: str
+    """The topic, like `orders/new`."""
+
+
+class Publisher(TypedDict):
+    """A trusted publisher."""
+
+    key: str
+    """The public key, in hexadecimal."""
+    name: str
+    """The name for people. It may be empty."""
+
+
+class PutOutput(TypedDict):
+    """The entries that created the key and last changed it, by index."""
+
+    create: int
+    """Index of the entry that created the key."""
+    modify: int
+    """Index of the entry that wrote this value."""
+
+
+class PutStepInput(TypedDict):
+    """The key to write, and its value."""
+
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+    value: NotRequired[str | None]
+    """The value, as text. Exactly one of value and value_base64."""
+    value_base64: NotRequired[str | None]
+    """The value, in base64."""
+
+
+QualityShown: TypeAlias = Literal['good', 'uncertain', 'bad']
+"""Whether a value can be trusted."""
+
+
+class QueryInput(TypedDict):
+    """A query."""
+
+    args: NotRequired[Any]
+    """The args, as any JSON. The program gets the JSON text."""
+    args_base64: NotRequired[str | None]
+    """The args, as bytes in base64."""
+    method: str
+    """The query's name."""
+    program: str
+    """The program's id."""
+
+
+class QueryVdfsCountUnreadV1Unread(TypedDict):
+    """A number of entries."""
+
+    count: int
+    """The unread entries that the caller may list."""
+
+
+class QueryVdfsSearchSimilarV1SearchInput(TypedDict):
+    """A search. Give one of `text`, `embedding` and `like`."""
+
+    embedding: NotRequired[list[float] | None]
+    """The numbers that `query:ai.generate_embedding.v1` gave."""
+    like: NotRequired[str | None]
+    """The UUID or the path of an indexed entry. That entry is not among the results."""
+    limit: NotRequired[int | None]
+    """Most entries to return, up to 100. Default: 10."""
+    path: NotRequired[str]
+    """The folder, with all folders in it. Default: `/`."""
+    text: NotRequired[str | None]
+    """Words that describe the wanted entries."""
+
+
+class QueryVdfsSearchV1SearchInput(TypedDict):
+    """A page of the entries that meet all conditions."""
+
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    entry_type: NotRequired[str | None]
+    """The type."""
+    limit: NotRequired[int | None]
+    """Most entries to return, up to 1,000. Default: 100."""
+    metadata: NotRequired[dict[str, dict[str, Any]]]
+    """Namespaces that the entry has, each with the fields that must be equal."""
+    path: NotRequired[str]
+    """The folder, with all folders in it. Default: `/`."""
+    text: NotRequired[str]
+    """Text in the name, in the path or in a text of the metadata, in any letter case."""
+
+
+class Reading(TypedDict):
+    """The newest reading of a series."""
+
+    interval_us: int
+    """Time between two measurements, in microseconds."""
+    name: str
+    """The name within the plugin."""
+    node: str
+    """The machine that measures."""
+    plugin: str
+    """Its plugin."""
+    quality: QualityShown
+    """Whether the value can be trusted."""
+    reason: NotRequired[str | None]
+    """Why the value cannot be trusted, or why there is none."""
+    series: str
+    """`NODE/PLUGIN/NAME`."""
+    simulated: bool
+    """Whether a simulated device gave the value."""
+    stale: bool
+    """Whether three measurements are missing since."""
+    time_us: int
+    """Time of the measurement, in microseconds since the Unix epoch."""
+    unit: str
+    """The unit."""
+    value: float | None
+    """The value. Null if the quality is `bad`."""
+
+
+class Readings(TypedDict):
+    """Readings at one time."""
+
+    now_us: int
+    """Time of the machine that answers, in microseconds since the Unix epoch."""
+    readings: list[Reading]
+    """The readings, by series."""
+
+
+class ReadingsHistoryInput(TypedDict):
+    """Which part of which series."""
+
+    from_us: NotRequired[int | None]
+    """The beginning, in microseconds since the Unix epoch. Default: a day before the end."""
+    points: NotRequired[int | None]
+    """Values at most, up to 5,000, without those that mark a gap. Default: 600."""
+    series: str
+    """`NODE/PLUGIN/NAME`."""
+    to_us: NotRequired[int | None]
+    """The end. Default: now."""
+
+
+class ReadingsImportInput(TypedDict):
+    """Values of one series. The lists have one length."""
+
+    interval_us: int
+    """The usual time between two values, in microseconds. A chart shows a gap after three of them."""
+    ranges: NotRequired[list[list[float]] | None]
+    """
+    The least and the greatest value at each time, if the values are means. Each time is a whole minute
+    then, and a request has all values of its hours.
+    """
+    series: str
+    """`NODE/PLUGIN/NAME`."""
+    times_us: list[int]
+    """Rising times, in microseconds since the Unix epoch: at most 36,000, in at most 200 different hours."""
+    unit: NotRequired[str]
+    """The unit of all values."""
+    values: list[float]
+    """The value at each time."""
+
+
+class ReadingsListInput(TypedDict):
+    """Which readings."""
+
+    prefix: NotRequired[str | None]
+    """Only those of this node, of this plugin (`NODE/PLUGIN`), or of this series. Default: all."""
+
+
+Reads = TypedDict(
+    'Reads',
+    {
+        'from': str | None,
+        'read_to': int,
+        'vouched_to': int,
+    },
+)
+
+
+class Refusal(TypedDict):
+    """The answer to a request that failed."""
+
+    error: Error
+
+
+class Refused(TypedDict):
+    """A machine that wants to be a spoke. Any machine on the network can put itself on this list."""
+
+    command: str | None
+    """If only a grant is missing, the command that gives it."""
+    key: str
+    """The public key that it has proved, in hexadecimal."""
+    name: str
+    """The name that it asks for."""
+    reason: str
+    """The hub's answer."""
+    since_us: int
+    """Time of the first refusal, in microseconds since the Unix epoch."""
+
+
+class ReloadInput(TypedDict):
+    """An extension, and changes of its settings."""
+
+    name: str
+    """The name of the extension."""
+    settings: NotRequired[dict[str, str | None]]
+    """The settings to change. `null` brings a default back."""
+
+
+class RemoveModelInput(TypedDict):
+    """A model of the realm."""
+
+    name: str
+    """The name of the model: `ocr` or `embeddings`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+ReplayInput = TypedDict(
+    'ReplayInput',
+    {
+        'actor': str,
+        'from': NotRequired[int | None],
+        'state': NotRequired[Any],
+        'to': NotRequired[int | None],
+    },
+)
+
+
+class Replayed(TypedDict):
+    """The result of running an actor's steps again."""
+
+    chain: NotRequired[str | None]
+    """Hash chain over the history. Present if the replay agreed up to the newest step."""
+    first_difference: NotRequired[Difference | None]
+    """The first difference from the history."""
+    index: int
+    """Index of the last entry that this read saw."""
+    last: int
+    """The last step that ran and agreed."""
+    next: NotRequired[int | None]
+    """
+    The next page starts with this step: give it as `from`, together with `state`. Absent on the last
+    page.
+    """
+    state: Any
+    """The state after the last step."""
+    steps: int
+    """Number of steps that ran and agreed with the history."""
+    to: int
+    """The last step of the whole replay."""
+
+
+class Report(TypedDict):
+    """The state of the capsules on one node."""
 
     bytes: int
     """The sum of their sizes, before compression and dedupe."""
@@ -9207,10 +3613,10 @@ class QueryCapsuleStatusV1OutputMemberAnswer(TypedDict):
     """Uploads that run, or wait to be resumed."""
 
 
-class QueryCapsuleStatusV1OutputMember(TypedDict):
+class ReportAnswer(TypedDict):
     """The answer of one member, or its error."""
 
-    answer: QueryCapsuleStatusV1OutputMemberAnswer | None
+    answer: Report | None
     """The answer. Null if there is an error."""
     error: str | None
     """The reason why there is no answer."""
@@ -9218,1129 +3624,360 @@ class QueryCapsuleStatusV1OutputMember(TypedDict):
     """The number of the member."""
 
 
-class QueryCapsuleStatusV1Output(TypedDict):
+class ReportAnswers(TypedDict):
     """The answers of all members that know capsules."""
 
-    members: list[QueryCapsuleStatusV1OutputMember]
+    members: list[ReportAnswer]
     """The answers, in the order of the members' numbers."""
 
 
-class QueryCapsuleUploadV1Input(TypedDict):
-    """An upload of the caller at this node."""
-
-    path: str
-    """The path of the capsule to be."""
-    sign: NotRequired[bool]
-    """Whether the client will sign the put with its own key."""
-    upload: str
-    """The name that the caller gave the upload."""
-
-
-class QueryCapsuleUploadV1Output(TypedDict):
-    """The progress of an upload."""
-
-    offset: int
-    """The number of bytes that the node has. 0 for an upload that the node does not know."""
-
-
-class QueryCommandListV1Input(TypedDict):
-    """Which commands."""
-
-    node: NotRequired[str | None]
-    """Only the commands for this machine. Default: all."""
-
-
-class QueryCommandListV1OutputCommand(TypedDict):
-    """A command, and how far it has come."""
-
-    device: str
-    """`buzzer`, `fan` or `led/INDEX`."""
-    id: int
-    """The index of its entry."""
-    node: str
-    """The machine."""
-    reason: str | None
-    """Why it is not done."""
-    says: str
-    """The command in words. Empty if it is replaced."""
-    sent_us: int | None
-    """When it was sent, by the log's clock, in microseconds since the Unix epoch."""
-    state: Literal['waiting', 'taken', 'done', 'failed', 'late', 'replaced', 'unknown']
-    """`waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results."""
-
-
-class QueryCommandListV1OutputMachine(TypedDict):
-    """A machine that takes commands."""
-
-    is_spoke: bool
-    """Whether it is a spoke, and no member."""
-    name: str
-    """The name with which its series begin."""
-
-
-class QueryCommandListV1Output(TypedDict):
-    """Machines and their last commands."""
-
-    commands: list[QueryCommandListV1OutputCommand]
-    """The last commands, the newest first."""
-    machines: list[QueryCommandListV1OutputMachine]
-    """The members that have or had a board, and the spokes, by name."""
-
-
-class QueryCommandShowV1Input(TypedDict):
-    """One command."""
-
-    device: str
-    """`buzzer`, `fan` or `led/INDEX`."""
-    id: int
-    """The id that the sender got."""
-    node: str
-    """The machine."""
-
-
-class QueryCommandShowV1Output(TypedDict):
-    """A command, and how far it has come."""
-
-    device: str
-    """`buzzer`, `fan` or `led/INDEX`."""
-    id: int
-    """The index of its entry."""
-    node: str
-    """The machine."""
-    reason: str | None
-    """Why it is not done."""
-    says: str
-    """The command in words. Empty if it is replaced."""
-    sent_us: int | None
-    """When it was sent, by the log's clock, in microseconds since the Unix epoch."""
-    state: Literal['waiting', 'taken', 'done', 'failed', 'late', 'replaced', 'unknown']
-    """`waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results."""
-
-
-class QueryCredentialsGetV1Input(TypedDict):
-    """A password, an API key or an account with OAuth."""
-
-    name: str
-    """The name of the credential."""
-
-
-class QueryCredentialsGetV1Output(TypedDict):
-    """The secret of a credential. It has no `Debug`, so no log can show it."""
-
-    expires_us: NotRequired[int | None]
-    """The end of the access token, in microseconds since the Unix epoch."""
-    header: NotRequired[str | None]
-    """The header that takes the API key, unless the key is a bearer token."""
-    kind: Literal['webhook', 'password', 'api-key', 'oauth', 'unreadable']
-    """`password`, `api-key` or `oauth`."""
-    name: str
-    """The name of the credential."""
-    secret: str
-    """The password, the key or the access token. No operation gives a refresh token."""
-    user: NotRequired[str | None]
-    """The user that goes with the password or the token."""
-
-
-class QueryCredentialsListV1Input(TypedDict):
-    extension: NotRequired[str | None]
-    """List only the credentials that this extension has stored."""
-
-
-class QueryCredentialsListV1OutputCredentialClient(TypedDict):
-    """For `oauth`: the settings with which the account was connected."""
-
-    auth_url: str
-    """The provider's authorization endpoint, which the browser opens."""
-    client_id: str
-    """The id that the provider gave."""
-    port: NotRequired[int | None]
-    """The port on loopback, if the provider takes the browser back only to a registered port."""
-    scopes: list[str]
-    """The permissions to ask for."""
-    token_url: str
-    """The provider's token endpoint, which the nodes ask."""
-
-
-class QueryCredentialsListV1OutputCredential(TypedDict):
-    """A credential without its secret."""
-
-    client: NotRequired[QueryCredentialsListV1OutputCredentialClient | None]
-    """For `oauth`: the settings with which the account was connected."""
-    command: NotRequired[str | None]
-    """In the state `reconnect`: the command that connects the account again."""
-    expires_us: NotRequired[int | None]
-    """The end of the access token, in microseconds since the Unix epoch."""
-    kind: Literal['webhook', 'password', 'api-key', 'oauth', 'unreadable']
-    """`webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid."""
-    name: str
-    """Its name, which is its handle too. An extension has stored a credential named `EXTENSION/NAME`."""
-    reason: NotRequired[str | None]
-    """Why the last refresh failed."""
-    receiver: NotRequired[str | None]
-    """The first of the `receivers`."""
-    receivers: NotRequired[list[str]]
-    """The only addresses that may receive the secret."""
-    since_us: NotRequired[int | None]
-    """The last refresh if `connected`, else the beginning of the state. In microseconds since the Unix epoch."""
-    state: NotRequired[Literal['connected', 'failing', 'reconnect'] | None]
-    """For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again."""
-    user: NotRequired[str | None]
-    """The user that goes with the password or the token."""
-
-
-class QueryCredentialsListV1Output(TypedDict):
-    """The credentials of the realm."""
-
-    credentials: list[QueryCredentialsListV1OutputCredential]
-    """In the order of their names."""
-
-
-class QueryDeviceListV1Input(TypedDict):
-    pass
-
-
-class QueryDeviceListV1OutputDevice(TypedDict):
-    """A device of a simulated board."""
-
-    bus: str
-    """The bus and the address."""
-    fault: str | None
-    """The fault that it shows on command."""
-    name: str
-    """Its name."""
-
-
-class QueryDeviceListV1OutputPluginDenial(TypedDict):
-    """A permission that a plugin lacks."""
-
-    line: str
-    """The line that grants it. It replaces a line with the same key."""
-    section: str
-    """The head of the plugin's section in permission.toml."""
-    what: str
-    """What the plugin asked for, such as `the I²C address 0x48`."""
-
-
-class QueryDeviceListV1OutputPluginLogItem(TypedDict):
-    """A line of a plugin's log."""
-
-    level: str
-    """`debug`, `info`, `warn` or `error`."""
-    message: str
-    """The text."""
-    time_us: int
-    """In microseconds since the Unix epoch."""
-
-
-class QueryDeviceListV1OutputPlugin(TypedDict):
-    """A plugin."""
-
-    denials: list[QueryDeviceListV1OutputPluginDenial]
-    """The permissions that it asked for and lacks."""
-    error: str | None
-    """Why it failed."""
-    file: str | None
-    """Its file in the folder of plugins."""
-    interval_us: int
-    """Time from one of its polls to the next, in microseconds."""
-    kinds: list[str]
-    """What it does: driver, display, page."""
-    late: int
-    """Calls that it did not answer in time."""
-    log: list[QueryDeviceListV1OutputPluginLogItem]
-    """The last lines of its log."""
-    memory_bytes: int
-    """Its memory."""
-    name: str
-    """Its name."""
-    poll_us: int
-    """Duration of the last call, in microseconds."""
-    polls: int
-    """Calls that it answered."""
-    reload_error: str | None
-    """Why its changed file or settings are not in force. The old version goes on."""
-    reloads: int
-    """How often a new version has taken over since the node started."""
-    since_us: int
-    """Since when it is in this state, in microseconds since the Unix epoch."""
-    start_us: int
-    """Duration of its last start, in microseconds. The first start on a machine compiles the plugin."""
-    state: str
-    """`starting`, `running`, `failed` or `off`."""
-    world: str | None
-    """The world that it is in. A component imports what it needs, and names none."""
-
-
-class QueryDeviceListV1Output(TypedDict):
-    """The board of a machine, and its plugins."""
-
-    board: str | None
-    """`simulated`, `linux`, or `machine` for the computer alone. Null if no plugin can run here."""
-    devices: list[QueryDeviceListV1OutputDevice]
-    """Devices of a simulated board."""
-    interval_us: int
-    """Time from one poll to the next, in microseconds."""
-    leds: list[str]
-    """Colours of the row of LEDs, as #rrggbb."""
-    node: str
-    """The machine's name, with which its series begin."""
-    notices: list[str]
-    """What the owner should look at, such as a file that is passed over, or two plugins for one LED."""
-    permission_error: str | None
-    """The mistake for which that file is not in force."""
-    permission_file: str | None
-    """The path of permission.toml on the machine."""
-    plugins: list[QueryDeviceListV1OutputPlugin]
-    """All plugins, in their order. Of two plugins that set one LED, the later one wins."""
-    screen: bool
-    """Whether the board has a picture to show: GET /v1/board/screen.png."""
-
-
-class QueryDoctorCheckV1Input(TypedDict):
-    pass
-
-
-class QueryDoctorCheckV1OutputCheck(TypedDict):
-    """One check."""
-
-    check: str
-    """
-    `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
-    `backup` or `house`.
-    """
-    seen: str
-    """The facts that the check has seen, in a few sentences."""
-
-
-class QueryDoctorCheckV1OutputFinding(TypedDict):
-    """A problem and its remedy."""
-
-    check: str
-    """The check that found the problem."""
-    command: NotRequired[str | None]
-    """A command that applies the remedy or shows more."""
-    finding: str
-    """The problem and its consequence, in whole sentences."""
-    id: str
-    """Stays the same for as long as the problem lasts. A need of the house keeps its id."""
-    remedy: str
-    """The remedy, in whole sentences."""
-
-
-class QueryDoctorCheckV1Output(TypedDict):
-    """The result of all checks of one node."""
-
-    checks: list[QueryDoctorCheckV1OutputCheck]
-    """Each check, with or without findings."""
-    findings: list[QueryDoctorCheckV1OutputFinding]
-    """The problems, in the order of the checks. Empty for a healthy node."""
-    is_running: bool
-    """Whether the node answered. If not, the command has read the node's data directory."""
-
-
-class QueryEventsSubscribeV1Input(TypedDict):
-    """A topic, and a place in the log."""
-
-    after: NotRequired[int | None]
-    """Only events after this entry of the log: the `next` of the last answer. Default: events from now on."""
-    limit: NotRequired[int | None]
-    """The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000."""
-    topic: NotRequired[str | None]
-    """The topic. Default: all topics."""
-    wait_ms: NotRequired[int]
-    """If there is no event, the call waits this long for one: 0 to 30,000. Default: 0."""
-
-
-class QueryEventsSubscribeV1OutputEvent(TypedDict):
-    """An event that was published at a topic."""
-
-    index: int
-    """Index of the entry of the log. Several events may share an entry."""
-    payload: Any
-    """The publisher's JSON."""
-    publisher: str
-    """`node`, `extension:NAME` or `key:HEX`."""
-    time_us: int
-    """The time of that entry, in microseconds since the Unix epoch."""
-    topic: str
-    """The topic, like `orders/new`."""
-
-
-class QueryEventsSubscribeV1Output(TypedDict):
-    """The next events of a subscriber."""
-
-    events: list[QueryEventsSubscribeV1OutputEvent]
-    """The events, in the order of the log."""
-    gap: bool
-    """
-    Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
-    caller's grant.
-    """
-    next: int
-    """The `after` of the next call, at any member."""
-
-
-class QueryExtensionAuditV1Input(TypedDict):
-    """An instance of an extension."""
-
-    member: NotRequired[int | None]
-    """The id of the member to ask. Default: a member that runs the extension, this node first."""
-    name: str
-    """The name of the extension."""
-
-
-class QueryExtensionAuditV1OutputCall(TypedDict):
-    """A call of an operation. The journal keeps no payload."""
-
-    count: int
-    """The number of such calls in a row."""
-    error: str | None
-    """If the call failed, the kind and the message, like `denied: ...`."""
-    index: int | None
-    """If the call wrote an entry of the log, its index."""
-    operation: str
-    """The operation, as the guest named it."""
-    target: str | None
-    """The path, entry, actor or program that the input named."""
-    time_us: int
-    """The end of the call, in microseconds since the Unix epoch."""
-
-
-class QueryExtensionAuditV1Output(TypedDict):
-    """The last calls of an extension on one node, since that node started."""
-
-    calls: list[QueryExtensionAuditV1OutputCall]
-    """The calls, the oldest first."""
-
-
-class QueryExtensionListV1Input(TypedDict):
-    """All extensions, or one."""
-
-    name: NotRequired[str | None]
-    """Only this extension. If the realm does not have it, the answer is `not-found`."""
-
-
-class QueryExtensionListV1OutputExtensionActiveLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class QueryExtensionListV1OutputExtensionActivePlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class QueryExtensionListV1OutputExtensionActiveRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class QueryExtensionListV1OutputExtensionActiveRequest(TypedDict):
+class RequestInput(TypedDict):
     """One question to the owner."""
 
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[QueryExtensionListV1OutputExtensionActiveRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class QueryExtensionListV1OutputExtensionActive(TypedDict):
-    """The version that runs."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: QueryExtensionListV1OutputExtensionActiveLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | QueryExtensionListV1OutputExtensionActivePlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[QueryExtensionListV1OutputExtensionActiveRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class QueryExtensionListV1OutputExtensionEarlierItemLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class QueryExtensionListV1OutputExtensionEarlierItemPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class QueryExtensionListV1OutputExtensionEarlierItemRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class QueryExtensionListV1OutputExtensionEarlierItemRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[QueryExtensionListV1OutputExtensionEarlierItemRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class QueryExtensionListV1OutputExtensionEarlierItem(TypedDict):
-    """A package that the realm keeps."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: QueryExtensionListV1OutputExtensionEarlierItemLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | QueryExtensionListV1OutputExtensionEarlierItemPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[QueryExtensionListV1OutputExtensionEarlierItemRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class QueryExtensionListV1OutputExtensionGrantGrant(TypedDict):
-    """The grant."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class QueryExtensionListV1OutputExtensionGrant(TypedDict):
-    """A grant that an extension has."""
-
-    grant: QueryExtensionListV1OutputExtensionGrantGrant
-    """The grant."""
-    words: str
-    """The grant in words."""
-
-
-class QueryExtensionListV1OutputExtensionInstanceLag(TypedDict):
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-
-    entries: int
-    """The entries of the log that the node has not yet searched for its events."""
-    events: int
-    """The events in its queue, with the event under way."""
-    oldest_us: int | None
-    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
-
-
-class QueryExtensionListV1OutputExtensionInstance(TypedDict):
-    """An extension on one member."""
-
-    lag: QueryExtensionListV1OutputExtensionInstanceLag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
-    member: int
-    """The id of the member."""
-    skipped: int
-    """Events that it has skipped since the last reload."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The member's last word about it."""
-    trouble: str | None
-    """If it is failing, the reason."""
-
-
-class QueryExtensionListV1OutputExtensionStagedLimits(TypedDict):
-    """Its limits."""
-
-    calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
-    cpu_ms_max: int
-    """Time on the processor for one call of an export."""
-    jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
-    memory_bytes_max: int
-    """Linear memory."""
-    payload_bytes_max: int
-    """The input of an operation."""
-    reply_bytes_max: int
-    """The output of an operation."""
-    wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
-
-
-class QueryExtensionListV1OutputExtensionStagedPlacement(TypedDict):
-    """Each member that has all these labels."""
-
-    labels: dict[str, str]
-
-
-class QueryExtensionListV1OutputExtensionStagedRequestGrant(TypedDict):
-    """A grant without its subject."""
-
-    method: str
-    """The method, like `put`. Several have `|` between them."""
-    prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
-    program: str
-    """The program, like `sys`."""
-
-
-class QueryExtensionListV1OutputExtensionStagedRequest(TypedDict):
-    """One question to the owner."""
-
-    granted: bool
-    """Whether the extension has them all."""
-    grants: list[QueryExtensionListV1OutputExtensionStagedRequestGrant]
-    """The grants."""
-    reason: str
-    """The purpose, in the author's words."""
-    words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
-
-
-class QueryExtensionListV1OutputExtensionStaged(TypedDict):
-    """The version that waits to be activated."""
-
-    description: str
-    """The description in the manifest."""
-    events: list[str]
-    """The paths of which it hears."""
-    id: str
-    """Names component, manifest and publisher together."""
-    image: str
-    """BLAKE3 of the component."""
-    limits: QueryExtensionListV1OutputExtensionStagedLimits
-    """Its limits."""
-    placement: (
-        Literal['leader']
-        | Literal['every-node']
-        | QueryExtensionListV1OutputExtensionStagedPlacement
-    )
-    """The nodes on which it may run."""
-    publisher: str | None
-    """The public key that signed the component."""
-    requests: list[QueryExtensionListV1OutputExtensionStagedRequest]
-    """The grants that it asks for."""
-    single: bool
-    """Whether a lease keeps it to one instance."""
-    topics: list[str]
-    """The topics to which it subscribes."""
-    version: str
-    """The version in the manifest."""
-
-
-class QueryExtensionListV1OutputExtension(TypedDict):
-    """An extension of the realm."""
-
-    active: QueryExtensionListV1OutputExtensionActive | None
-    """The version that runs."""
-    cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
-    earlier: list[QueryExtensionListV1OutputExtensionEarlierItem]
-    """The versions for a rollback. The version that was active last comes first."""
-    grants: list[QueryExtensionListV1OutputExtensionGrant]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
-    instances: list[QueryExtensionListV1OutputExtensionInstance]
-    """The members that run it, or are to run it."""
-    key: str
-    """The public key with which it signs."""
-    name: str
-    """The name."""
-    needs_rekey: bool
-    """Whether a key from before the last rotation still has its grants."""
-    settings: dict[str, str]
-    """The settings of the active version."""
-    skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
-    staged: QueryExtensionListV1OutputExtensionStaged | None
-    """The version that waits to be activated."""
-    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The last word of its nodes. If one instance is failing, the extension is."""
-    trouble: str | None
-    """If it is failing, the reason."""
-    waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
-
-
-class QueryExtensionListV1Output(TypedDict):
-    """Extensions of the realm."""
-
-    extensions: list[QueryExtensionListV1OutputExtension]
-    """The extensions, by name."""
-
-
-class QueryExtensionLogsV1Input(TypedDict):
-    """An instance of an extension."""
-
-    member: NotRequired[int | None]
-    """The id of the member to ask. Default: a member that runs the extension, this node first."""
-    name: str
-    """The name of the extension."""
-
-
-class QueryExtensionLogsV1OutputLine(TypedDict):
-    """A line that the extension logged, or that the host logged about it."""
-
-    level: str
-    """`debug`, `info`, `warn` or `error`."""
-    text: str
-    """The text."""
-    time_us: int
-    """The time, in microseconds since the Unix epoch."""
-
-
-class QueryExtensionLogsV1Output(TypedDict):
-    """The last lines of an extension on one node, since that node started."""
-
-    lines: list[QueryExtensionLogsV1OutputLine]
-    """The lines, the oldest first."""
-
-
-class QueryFolderSnapshotsV1Input(TypedDict):
-    """A place in the tree."""
-
-    path: NotRequired[str]
-    """A file or a folder. Default: `/`."""
-
-
-class QueryFolderSnapshotsV1OutputSchedule(TypedDict):
-    """Takes snapshots of a folder."""
-
-    every_seconds: int
-    """The time between two snapshots."""
-    folder: str
-    """The folder."""
-    keep: int
-    """The number of its own snapshots that the schedule keeps."""
-
-
-class QueryFolderSnapshotsV1OutputSnapshot(TypedDict):
-    """The files that a folder had at one moment."""
-
-    folder: str
-    """The folder."""
-    index: int
-    """The moment, as an entry of the log."""
-    name: str
-    """The name."""
-    scheduled: bool
-    """Whether a schedule took the snapshot, and will remove it."""
-    time_us: int
-    """The moment, in microseconds since the Unix epoch."""
-
-
-class QueryFolderSnapshotsV1Output(TypedDict):
-    """Snapshots and schedules, in the order of their folders."""
-
-    schedules: list[QueryFolderSnapshotsV1OutputSchedule]
-    """The schedules."""
-    snapshots: list[QueryFolderSnapshotsV1OutputSnapshot]
-    """The snapshots, the oldest of a folder first."""
-
-
-class QueryGenesisShowV1Input(TypedDict):
-    """No input."""
-
-
-class QueryGenesisShowV1Output(TypedDict):
-    """The document that founded the realm."""
-
-    genesis_base64: str
-    """The genesis, a message in base64."""
-    realm: str
-    """The realm's id: the hash of the genesis."""
-
-
-class QueryGrantListV1Input(TypedDict):
-    """No input."""
-
-
-class QueryGrantListV1OutputGrant(TypedDict):
-    """A permission to use a method."""
-
-    exclusive: bool
-    """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
-    expires_us: NotRequired[int | None]
-    """When the grant ends, in microseconds since the Unix epoch."""
-    id: int
-    """The grant's number. `action:grant.revoke.v1` needs it."""
-    method: str
-    """A method, several with `|` between, or `*`."""
-    prefix: NotRequired[str | None]
-    """Path prefix. Present if it is text. Without any prefix the grant holds everywhere."""
-    prefix_base64: NotRequired[str | None]
-    """Path prefix in base64. Present if it is not text."""
-    program: str
-    """A program, or `*`."""
-    subject: str
-    """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
-
-
-class QueryGrantListV1Output(TypedDict):
-    """The grants of the realm."""
-
-    grants: list[QueryGrantListV1OutputGrant]
-    """One item for each grant."""
-
-
-class QueryHouseShowV1Input(TypedDict):
-    pass
-
-
-class QueryHouseShowV1OutputLastBackup(TypedDict):
-    """The last good backup, if the realm has had one."""
-
-    bytes: int
-    """The size of its contents."""
-    capsules: bool
-    """Whether it holds the bytes of capsules."""
-    id: str
-    """Its id at its place."""
-    index: int
-    """The last entry in its state."""
-    is_encrypted: bool
-    """Whether only the recovery key opens it."""
-    is_scheduled: bool
-    """Whether the schedule took it."""
-    member: int
-    """The number of the member that took it."""
-    recipient: NotRequired[str | None]
-    """The public half of the recovery key that opens it. An older node leaves this out."""
-    time_us: int
-    """Its start, in microseconds since the Unix epoch."""
-    to: str
-    """Its file, folder or bucket."""
-
-
-class QueryHouseShowV1OutputMachine(TypedDict):
-    """A machine of the realm."""
-
-    address: NotRequired[str | None]
-    """Where other members reach it."""
-    behind: NotRequired[int | None]
-    """Entries that the leader has and it has not."""
-    heard_us: NotRequired[int | None]
-    """
-    When it was heard last, in microseconds since the Unix epoch. If the leader has not heard it since
-    it began to lead, that time.
-    """
-    here: bool
-    """Whether it is the one that says all this."""
-    id: int
-    """Its number among the members."""
-    key: str
-    """Its public key, in hexadecimal."""
-    leads: bool
-    """Whether it leads."""
-    name: str
-    """Its name for people."""
-    role: str
-    """`voter` or `learner`."""
-    says: str
-    """Its present part in the realm, in a few words."""
-    state: Literal['well', 'catching-up', 'away', 'unfit']
-    """`well`, `catching-up`, `away` or `unfit`."""
-    version: NotRequired[str | None]
-    """Version of its binary."""
-
-
-class QueryHouseShowV1OutputNeed(TypedDict):
-    """Something that a person has to do."""
-
-    command: NotRequired[str | None]
-    """The command that does it or shows more, where there is one."""
-    id: str
-    """Stays the same for as long as the same thing is needed."""
-    reason: str
-    """The beginning of the fault, and its consequence."""
-    remedy: str
-    """The remedy."""
-    since_us: NotRequired[int | None]
-    """Since when, in microseconds since the Unix epoch, where that is known."""
-    title: str
-    """The fault, in a few words."""
-
-
-QueryHouseShowV1OutputReads = TypedDict(
-    'QueryHouseShowV1OutputReads',
-    {
-        'from': str | None,
-        'read_to': int,
-        'vouched_to': int,
-    },
-)
-
-
-class QueryHouseShowV1Output(TypedDict):
-    """The house at one moment. Times are absolute: a house in which nothing happens stays the same."""
-
-    answering: int
-    """Those of them that answer."""
-    index: int
-    """Index of the last entry applied here."""
-    last_backup: NotRequired[QueryHouseShowV1OutputLastBackup | None]
-    """The last good backup, if the realm has had one."""
-    machines: list[QueryHouseShowV1OutputMachine]
-    """All members, by number."""
-    member: int
-    """This node's number among the members."""
-    name: str
-    """Name of the realm."""
-    needs: list[QueryHouseShowV1OutputNeed]
-    """Things that need a person, the most urgent first."""
-    reads: NotRequired[QueryHouseShowV1OutputReads | None]
-    """If this node is no member and only reads along: how far it is."""
-    realm: str
-    """The realm's id."""
-    rest: str
-    """How it is apart from that."""
-    sentence: str
-    """Whether anything needs a person, in one sentence."""
-    spare: int
-    """Voters that may still fail before nothing can be written."""
-    voters: int
-    """Machines that vote."""
-
-
-class QueryHttpRequestV1Input(TypedDict):
-    """A request to a web server."""
-
-    body: NotRequired[str | None]
-    """The body, as text."""
-    body_base64: NotRequired[str | None]
-    """The body, in base64."""
-    capsule: NotRequired[str | None]
-    """Only for the action: if the status is 2xx, the body becomes the capsule at this path."""
-    credential: NotRequired[str | None]
-    """The name of a credential. The node adds its header, and the caller never sees the secret."""
-    follow_redirects: NotRequired[bool | None]
-    """With `false`, a redirect is the answer. Default: `true`."""
-    headers: NotRequired[dict[str, str]]
-    """Names and values of headers."""
+    accounts: NotRequired[list[str]]
+    """The names of the mail accounts, for operations that fetch mail."""
+    allowed_domains: NotRequired[list[str]]
+    """The places that HTTP requests may reach, like `api.example.com` or `GET https://*.example.com:8443/v1`."""
+    credentials: NotRequired[list[str]]
+    """The names of the credentials that the operations may use."""
+    job_types: NotRequired[list[str]]
+    """The job types, for operations that dispatch jobs. `path` is then the place for their results."""
     method: NotRequired[str | None]
-    """Default: `GET`. The query takes only `GET` and `HEAD`."""
-    timeout_ms: NotRequired[int | None]
-    """The time for all hops and the whole body. Default: 30,000. At most 300,000."""
-    url: str
-    """The address, like `https://api.example.com/v1/rates?of=EUR`."""
+    """The method of that program. Default: all."""
+    operations: list[str]
+    """Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`."""
+    path: NotRequired[str | None]
+    """The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched mails go there."""
+    private_addresses: NotRequired[bool]
+    """These places may have loopback, private or link-local addresses."""
+    program: NotRequired[str | None]
+    """The program, for operations that call one."""
+    prompts: NotRequired[bool]
+    """Prompts may go to a language model, which may run on another machine."""
+    reason: str
+    """The purpose, in the author's words."""
+    topics: NotRequired[list[str]]
+    """The topics, for operations that publish events or subscribe to them."""
 
 
-class QueryHttpRequestV1Output(TypedDict):
-    """The answer of a web server, whatever its status."""
+class RequestShown(TypedDict):
+    """One question to the owner."""
 
-    body: NotRequired[str | None]
-    """The body, if it is UTF-8."""
-    body_base64: NotRequired[str | None]
-    """Any other body, in base64."""
-    capsule: NotRequired[str | None]
-    """The path of the capsule, if the body is there."""
-    headers: dict[str, str]
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[Permit]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class Resources(TypedDict):
+    """Limits of a transform."""
+
+    fuel_limit: NotRequired[int | None]
+    """Fuel for each call; none is as much as a call can use in its time."""
+    max_memory_pages: int
+    """Memory, in pages of 64 KiB."""
+
+
+class ResourcesInput(TypedDict):
+    """Limits of a transform."""
+
+    fuel_limit: NotRequired[int | None]
+    """Fuel for each call; none is as much as a call can use in its time."""
+    max_memory_pages: NotRequired[int]
+    """Memory, in pages of 64 KiB."""
+
+
+class RetryInput(TypedDict):
+    """A dead letter."""
+
+    actor: str
+    """The id of the actor that should have got it."""
+    letter: int
+    """The dead letter's number, as query:actor.letters.v1 shows it."""
+
+
+class RevokeInput(TypedDict):
+    """Names a grant."""
+
+    id: int
+    """The grant's number, as query:grant.list.v1 shows it."""
+
+
+class Revoked(TypedDict):
+    """A token that was revoked."""
+
+    name: str
+    """The caller's name."""
+
+
+class RoleInput(TypedDict):
+    """A key, and a role that it has."""
+
+    key: str
+    """The public key, in hexadecimal."""
+    role: str
+    """The role's name."""
+
+
+class Roles(TypedDict):
+    """The roles of all keys."""
+
+    members: list[Member]
+    """One item for each key in each role."""
+
+
+class RotateInput(TypedDict):
+    """The signer of the rotation."""
+
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class RulesInput(TypedDict):
+    """The owner, role and publishers of a program."""
+
+    owner: NotRequired[str | None]
+    """Public key of the new owner, in hexadecimal."""
+    program: str
+    """The program's id."""
+    publishers: NotRequired[list[str] | None]
     """
-    The headers, with names in small letters. The values of one name have `, ` between them; those of
-    `set-cookie` have a line end.
+    Public keys of at most 16 publishers, in hexadecimal. One of them must have signed each new
+    image. Empty: images need no signature.
     """
-    status: int
-    """The status, like 200."""
-    url: str
-    """The address that answered, after all redirects."""
+    role: NotRequired[str | None]
+    """The role whose members may manage the program like its owner. Empty: no role."""
 
 
-class QueryImageStatusV1Input(TypedDict):
-    """An image."""
+class RunningJob(TypedDict):
+    """A job that a worker holds."""
 
-    image: str
-    """BLAKE3 of the component."""
-
-
-class QueryImageStatusV1Output(TypedDict):
-    """The state of an image on this node."""
-
-    functions_done: int
-    """Number of functions that are compiled."""
-    functions_total: int
-    """Number of functions in the image. 0 until the node begins to compile."""
-    reason: NotRequired[str | None]
-    """Why the image was refused, or why this node could not compile it."""
-    state: Literal['absent', 'present', 'compiling', 'ready', 'refused']
-    """How far this node is with the image."""
-
-
-class QueryJobsCheckpointV1Input(TypedDict):
-    """Names a job."""
-
+    claimed_us: int
+    """Time of the claim."""
     id: int
     """The number of the job."""
-
-
-class QueryJobsCheckpointV1Output(TypedDict):
-    """The bytes that the next attempt of a job begins with."""
-
-    checkpoint_base64: str | None
-    """The bytes, if an attempt has saved any."""
-
-
-class QueryJobsGroupV1Input(TypedDict):
-    """Names a group or a schedule."""
-
-    name: str
-    """The name."""
-
-
-class QueryJobsGroupV1OutputCounts(TypedDict):
-    """Jobs that the realm no longer keeps still count."""
-
-    blocked: int
-    """Jobs that wait for other jobs."""
-    cancelled: int
-    """Cancelled jobs."""
-    dead: int
-    """Dead letters."""
-    delayed: int
-    """Jobs that wait for a time."""
-    done: int
-    """Jobs with a result."""
-    queued: int
-    """Jobs that a worker may claim."""
-    running: int
-    """Jobs that a worker holds."""
-
-
-class QueryJobsGroupV1Output(TypedDict):
-    """Jobs that the realm counts together."""
-
-    begun_us: int
-    """Time of the first request."""
-    changed_us: int
-    """Time of the last change."""
-    counts: QueryJobsGroupV1OutputCounts
-    """Jobs that the realm no longer keeps still count."""
-    name: str
-    """The name of the group."""
-
-
-class QueryJobsListV1Input(TypedDict):
-    """A page of jobs. A job must match all given fields."""
-
-    group: NotRequired[str | None]
-    """Only jobs of this group."""
-    limit: NotRequired[int | None]
-    """Most jobs to return, up to 1,000. Default: 100."""
-    next: NotRequired[str | None]
-    """The field `next` of the previous page."""
-    state: NotRequired[
-        Literal['queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled']
-        | None
-    ]
-    """Only jobs in this state."""
-    type: NotRequired[str | None]
-    """Only jobs of this type."""
-
-
-class QueryJobsListV1OutputJobProgress(TypedDict):
+    input: str | None
+    """The first input of the job."""
+    progress: JobProgress | None
     """The last report of the worker."""
-
-    done: int
-    """Finished steps."""
-    note: str
-    """The worker's words for the current step."""
-    total: int
-    """All steps; 0 if unknown."""
+    type: str
+    """The type of the job."""
 
 
-class QueryJobsListV1OutputJobWaits(TypedDict):
-    """If the job is queued, delayed or blocked, the reason."""
+class S3Input(TypedDict):
+    """How to reach the buckets of one server."""
 
-    is_stuck: bool
-    """Whether the job waits until a person acts."""
-    reason: str
+    access_key: NotRequired[str]
+    """The public half of the credentials."""
+    endpoint: NotRequired[str]
+    """The server, like `https://s3.example.org`."""
+    region: NotRequired[str]
+    """The region of the bucket; empty for `us-east-1`."""
+    secret_key: NotRequired[str]
+    """The secret half."""
+
+
+class Sample(TypedDict):
+    """A read of one capsule, now and under the new policy."""
+
+    after_bytes: int | None
+    """Bytes that a read would give. Null if the read would fail."""
+    before_bytes: int | None
+    """Bytes that a read gives now. Null if the read fails."""
+    failure: str | None
+    """The reason why the read would fail."""
+    path: str
+    """The path."""
+
+
+class SaveInput(TypedDict):
+    """A snapshot's name."""
+
+    name: NotRequired[str | None]
     """
-    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
-    `next`, `silent`, `start`, `backoff` or `after`.
+    Name of the file in the realm's `snapshots` directory, without its ending. Default:
+    `at-INDEX`, with the index of the state.
     """
-    remedy: str | None
-    """A shell command that helps."""
-    text: str
-    """The reason in words, like `no worker has the label gpu=yes`."""
 
 
-class QueryJobsListV1OutputJob(TypedDict):
+class Saved(TypedDict):
+    """A snapshot that the node wrote."""
+
+    index: int
+    """Index of the last entry that the snapshot includes."""
+    pairs: int
+    """Number of pairs of keys and values."""
+    path: str
+    """Path of the file on this node."""
+    realm: str
+    """The realm's id."""
+    state_hash: str
+    """Hash of the state. A restore recomputes it."""
+
+
+Schema: TypeAlias = dict[str, Any] | bool
+
+
+class SealInput(TypedDict):
+    """A token that is to work over S3 too."""
+
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    token: str
+    """A token that every node takes."""
+
+
+class SemanticsShown(TypedDict):
+    """The semantics of a realm and of its members."""
+
+    leader: NotRequired[int | None]
+    """The member that leads."""
+    members: list[MemberSemantics]
+    """The members, by id. An observer lists none."""
+    newest: int
+    """The highest number that the binary of this node runs."""
+    semantics: int
+    """The number in force."""
+    unsettled: NotRequired[str | None]
+    """Why the number in force may be out of date on this node."""
+
+
+class SendAtInput(TypedDict):
+    """A message, and when to send it."""
+
+    actor: str
+    """The actor's id."""
+    at_us: int
+    """
+    When to send the message, in microseconds since the Unix epoch. If that time has passed, the
+    message is sent at once.
+    """
+    message: Any
+    """Any JSON; 64 KiB at most."""
+    timer: str
+    """The timer's name. The timer replaces the actor's timer of the same name."""
+
+
+class SendEveryInput(TypedDict):
+    """A message, and how often to send it."""
+
+    actor: str
+    """The actor's id."""
+    first_us: NotRequired[int | None]
+    """
+    When to send the first message, in microseconds since the Unix epoch. Default: one period
+    from now.
+    """
+    message: Any
+    """Any JSON; 64 KiB at most."""
+    period_us: int
+    """Microseconds between two messages, at least 100,000."""
+    timer: str
+    """The timer's name. The timer replaces the actor's timer of the same name."""
+
+
+class Sent(TypedDict):
+    """A command that waits for its machine."""
+
+    id: int
+    """The index of its entry. `query:command.show.v1` tells the result."""
+
+
+class Session(TypedDict):
+    """An open session."""
+
+    floor: int
+    """All sequence numbers below this one are decided."""
+    label: str
+    """The session's purpose, for people."""
+    next: int
+    """One above the highest sequence number that was used."""
+    session: int
+    """The session's number."""
+    used: int
+    """Index of the last entry that used the session."""
+
+
+class SessionListInput(TypedDict):
+    """The author whose sessions to list."""
+
+    author: NotRequired[str | None]
+    """Public key of the author, in hexadecimal. Default: the caller's key."""
+
+
+class ShownActor(TypedDict):
+    """An actor."""
+
+    actor: str
+    """The actor's id."""
+    author: str
+    """Public key that signed that entry."""
+    chain: str
+    """Hash chain over all steps."""
+    generation: int
+    """Number of the program's upgrade that the actor is at. 0: before any upgrade."""
+    history_bytes: int
+    """Length of the history, in bytes."""
+    program: str
+    """The program that handles the actor's messages."""
+    spawned: int
+    """Index of the entry that made the actor."""
+    state_bytes: int
+    """Length of the state, in bytes."""
+    state_hash: str
+    """BLAKE3 of the state as canonical JSON."""
+    state_step: int
+    """The step that made the current state."""
+    status: str
+    """`running`, `stopped`, or `removing` if some of its keys are already deleted."""
+    step: int
+    """Number of the actor's newest step. Step 1 made the actor."""
+    waiting: int
+    """Number of messages that wait for the actor."""
+
+
+class ShownCheckpoint(TypedDict):
+    """The values of a checkpoint."""
+
+    entry_chain: str
+    """Chain over entries."""
+    index: int
+    """The entry they hold after."""
+    result_chain: str
+    """Chain over results."""
+    state_hash: str
+    """Hash of the state."""
+
+
+class ShownEvent(TypedDict):
+    """An event."""
+
+    data: NotRequired[Any]
+    """The data, if it is JSON."""
+    data_base64: NotRequired[str | None]
+    """The data in base64, if it is neither."""
+    data_text: NotRequired[str | None]
+    """The data, if it is text and not JSON."""
+    program: str
+    """Who emitted it."""
+    topic: str
+    """What it is about."""
+
+
+class ShownFailure(TypedDict):
+    """Why a message, a step or an upgrade failed."""
+
+    kind: str
+    """Kind of error."""
+    message: str
+    """The error's text."""
+
+
+class ShownJob(TypedDict):
     """A job. Times are microseconds since the Unix epoch, by the log's clock."""
 
     after: list[int]
@@ -10388,7 +4025,7 @@ class QueryJobsListV1OutputJob(TypedDict):
     """The result may write at and below these paths only. Files go to the first place."""
     priority: int | None
     """Higher numbers run first. Default: 0."""
-    progress: QueryJobsListV1OutputJobProgress | None
+    progress: JobProgress | None
     """The last report of the worker."""
     requested: int
     """Index of the entry that made the job."""
@@ -10400,15 +4037,13 @@ class QueryJobsListV1OutputJob(TypedDict):
     """The schedule that made the job."""
     start_us: int | None
     """If the job is delayed, the end of the delay."""
-    state: Literal[
-        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
-    ]
+    state: JobState
     """The state of the job."""
     type: str
     """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
     value: str | None
     """The answer of a job that is done."""
-    waits: QueryJobsListV1OutputJobWaits | None
+    waits: JobWait | None
     """If the job is queued, delayed or blocked, the reason."""
     worker: str | None
     """The worker of the last claim."""
@@ -10418,295 +4053,61 @@ class QueryJobsListV1OutputJob(TypedDict):
     """The number of all keys that the result put."""
 
 
-class QueryJobsListV1Output(TypedDict):
-    """A page of jobs."""
+class ShownLease(TypedDict):
+    """One key's hold on a name."""
 
-    index: int
-    """Index of the last entry that this read saw."""
-    jobs: list[QueryJobsListV1OutputJob]
-    """The jobs, newest first."""
-    next: str | None
-    """For the next page, give this text as `next`. A page can be empty without being the last page."""
-    now_us: int
-    """The log's clock."""
-
-
-QueryJobsLogsV1Input = TypedDict(
-    'QueryJobsLogsV1Input',
-    {
-        'from': NotRequired[int],
-        'id': int,
-    },
-)
-
-
-class QueryJobsLogsV1Output(TypedDict):
-    """The end of the text that the attempts of a job printed."""
-
-    dropped: int
-    """Bytes between `from` and `text` that the realm no longer keeps."""
-    next: int
-    """To get only later text, give this number as `from`."""
-    state: Literal[
-        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
-    ]
-    """The state of the job."""
-    text: str
-    """The text."""
-
-
-class QueryJobsOverviewV1Input(TypedDict):
-    """No input."""
-
-
-class QueryJobsOverviewV1OutputCounts(TypedDict):
-    """The jobs that the realm keeps."""
-
-    blocked: int
-    """Jobs that wait for other jobs."""
-    cancelled: int
-    """Cancelled jobs."""
-    dead: int
-    """Dead letters."""
-    delayed: int
-    """Jobs that wait for a time."""
-    done: int
-    """Jobs with a result."""
-    queued: int
-    """Jobs that a worker may claim."""
-    running: int
-    """Jobs that a worker holds."""
-
-
-class QueryJobsOverviewV1OutputEntered(TypedDict):
-    """How often a job has entered each state."""
-
-    blocked: int
-    """Jobs that wait for other jobs."""
-    cancelled: int
-    """Cancelled jobs."""
-    dead: int
-    """Dead letters."""
-    delayed: int
-    """Jobs that wait for a time."""
-    done: int
-    """Jobs with a result."""
-    queued: int
-    """Jobs that a worker may claim."""
-    running: int
-    """Jobs that a worker holds."""
-
-
-class QueryJobsOverviewV1OutputGroupCounts(TypedDict):
-    """Jobs that the realm no longer keeps still count."""
-
-    blocked: int
-    """Jobs that wait for other jobs."""
-    cancelled: int
-    """Cancelled jobs."""
-    dead: int
-    """Dead letters."""
-    delayed: int
-    """Jobs that wait for a time."""
-    done: int
-    """Jobs with a result."""
-    queued: int
-    """Jobs that a worker may claim."""
-    running: int
-    """Jobs that a worker holds."""
-
-
-class QueryJobsOverviewV1OutputGroup(TypedDict):
-    """Jobs that the realm counts together."""
-
-    begun_us: int
-    """Time of the first request."""
-    changed_us: int
-    """Time of the last change."""
-    counts: QueryJobsOverviewV1OutputGroupCounts
-    """Jobs that the realm no longer keeps still count."""
-    name: str
-    """The name of the group."""
-
-
-class QueryJobsOverviewV1OutputRules(TypedDict):
-    """The rules of the queue."""
-
-    keep_jobs: int
-    """This number of jobs stays in each of the states done, dead and cancelled."""
-    keep_us: int
-    """A job that has ended stays for this time, in microseconds."""
-    limits: dict[str, int]
-    """The most jobs that run at once, by selector."""
-    paused: list[str]
-    """Selectors whose jobs no worker may claim."""
-    queue_jobs: int
-    """The most open jobs of one author."""
-
-
-class QueryJobsOverviewV1OutputWaitingItemWaits(TypedDict):
-    """Why the first of these jobs waits."""
-
-    is_stuck: bool
-    """Whether the job waits until a person acts."""
-    reason: str
-    """
-    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
-    `next`, `silent`, `start`, `backoff` or `after`.
-    """
-    remedy: str | None
-    """A shell command that helps."""
-    text: str
-    """The reason in words, like `no worker has the label gpu=yes`."""
-
-
-class QueryJobsOverviewV1OutputWaitingItem(TypedDict):
-    """Queued jobs of one type that wait for the same reason."""
-
-    jobs: int
-    """The number of the jobs."""
-    type: str
-    """The type of the jobs."""
-    waits: QueryJobsOverviewV1OutputWaitingItemWaits
-    """Why the first of these jobs waits."""
-
-
-class QueryJobsOverviewV1OutputWorkerRunningItemProgress(TypedDict):
-    """The last report of the worker."""
-
-    done: int
-    """Finished steps."""
-    note: str
-    """The worker's words for the current step."""
-    total: int
-    """All steps; 0 if unknown."""
-
-
-class QueryJobsOverviewV1OutputWorkerRunningItem(TypedDict):
-    """A job that a worker holds."""
-
-    claimed_us: int
-    """Time of the claim."""
-    id: int
-    """The number of the job."""
-    input: str | None
-    """The first input of the job."""
-    progress: QueryJobsOverviewV1OutputWorkerRunningItemProgress | None
-    """The last report of the worker."""
-    type: str
-    """The type of the job."""
-
-
-class QueryJobsOverviewV1OutputWorker(TypedDict):
-    """A worker, as its last offer describes it."""
-
-    is_away: bool
-    """Whether the worker has stopped, or has missed two offers."""
-    key: str
-    """The key that signs the worker's results."""
-    labels: dict[str, str]
-    """The labels that the worker claims to have."""
-    name: str
-    """The name of the worker."""
-    offered_us: int
-    """Time of the last offer."""
-    running: list[QueryJobsOverviewV1OutputWorkerRunningItem]
-    """The jobs that the worker holds."""
-    runs_tasks: bool
-    """Whether the worker runs tasks."""
-    slots: int
-    """Jobs at once. 0 if the worker has stopped."""
-    types: list[str]
-    """The host commands of the worker."""
-
-
-class QueryJobsOverviewV1Output(TypedDict):
-    """The queue at a glance."""
-
-    counts: QueryJobsOverviewV1OutputCounts
-    """The jobs that the realm keeps."""
-    entered: QueryJobsOverviewV1OutputEntered
-    """How often a job has entered each state."""
-    groups: list[QueryJobsOverviewV1OutputGroup]
-    """Up to 50 groups: groups with open jobs first, then the newest."""
-    index: int
-    """Index of the last entry that this read saw."""
-    lost: int
-    """Attempts whose lease ran out."""
-    now_us: int
-    """The log's clock, in microseconds since the Unix epoch."""
-    rules: QueryJobsOverviewV1OutputRules
-    """The rules of the queue."""
-    waiting: list[QueryJobsOverviewV1OutputWaitingItem]
-    """The queued jobs, by type and by the reason why they wait. Stuck jobs come first."""
-    workers: list[QueryJobsOverviewV1OutputWorker]
-    """The workers, by name."""
-
-
-class QueryJobsPollV1InputHeldItem(TypedDict):
-    """One attempt of a job."""
-
+    ends_us: int
+    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
     fence: int
-    """The fence of the attempt's lease."""
-    id: int
-    """The number of the job."""
+    """Index of the entry that gave the lease."""
+    holder: str
+    """The key that holds the name, in hexadecimal."""
+    name: str
+    """The name."""
+    note: str
+    """The holder's own words about itself."""
+    ttl_us: int
+    """The time that the lease lasts without a renewal, in microseconds."""
 
 
-class QueryJobsPollV1Input(TypedDict):
-    """A worker waits for work."""
+class ShownOut(TypedDict):
+    """A message that an actor sent."""
 
-    has_suspect: NotRequired[bool]
-    """Whether the worker runs a job that may have killed workers."""
-    held: NotRequired[list[QueryJobsPollV1InputHeldItem]]
-    """The attempts that the worker runs, up to 4,096."""
-    jobs_max: int
-    """The free slots of the worker. With 0, the poll only watches `held`."""
-    key: NotRequired[str | None]
-    """The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`."""
-    room: NotRequired[dict[str, int]]
-    """The worker's own limits less the jobs that it runs, by selector."""
-    seen: NotRequired[int]
-    """Index of the worker's last entry. The node answers from no older state."""
-    wait_ms: NotRequired[int]
-    """The longest wait in milliseconds, up to 20,000. Default: no wait."""
-    worker: str
-    """The name in the worker's offer."""
+    hash: str
+    """BLAKE3 of the message as canonical JSON."""
+    message: NotRequired[Any]
+    """
+    The message. Absent in the history, and in an outcome if the message is too long: there is
+    only its hash.
+    """
+    to: str
+    """The receiver's id."""
 
 
-class QueryJobsPollV1Output(TypedDict):
-    """The news for a worker."""
+class ShownOutcome(TypedDict):
+    """What an instruction gave."""
 
-    has_work: bool
-    """Whether a claim would get a job."""
+    events: NotRequired[list[ShownEvent]]
+    """What it emitted."""
+    fuel: int
+    """Fuel used."""
     index: int
-    """Index of the last entry that this read saw."""
-    needs_offer: bool
-    """Whether the realm has no offer of the worker."""
-    over: list[int]
-    """The jobs in `held` whose attempt is over. The worker should stop these jobs."""
+    """Index of the entry in which it ran: for a retry, the first one."""
+    kind: NotRequired[str | None]
+    """Kind of error."""
+    message: NotRequired[str | None]
+    """The error's text."""
+    ok: bool
+    """Whether it succeeded."""
+    output: NotRequired[Any]
+    """The output, if it is JSON; that of native programs is shown as JSON."""
+    output_base64: NotRequired[str | None]
+    """The output in base64, if it is not."""
+    retry_after_ms: NotRequired[int | None]
+    """When to try again, in milliseconds."""
 
 
-class QueryJobsSchedulesV1Input(TypedDict):
-    """No input."""
-
-
-class QueryJobsSchedulesV1OutputScheduleObstacle(TypedDict):
-    """Why no worker could take a job of the schedule now. Only the query has it."""
-
-    is_stuck: bool
-    """Whether the job waits until a person acts."""
-    reason: str
-    """
-    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
-    `next`, `silent`, `start`, `backoff` or `after`.
-    """
-    remedy: str | None
-    """A shell command that helps."""
-    text: str
-    """The reason in words, like `no worker has the label gpu=yes`."""
-
-
-class QueryJobsSchedulesV1OutputSchedule(TypedDict):
+class ShownSchedule(TypedDict):
     """A schedule."""
 
     arguments: dict[str, Any]
@@ -10734,22 +4135,19 @@ class QueryJobsSchedulesV1OutputSchedule(TypedDict):
     """Whether a person must mend the cause in `skipped`."""
     last_job: int | None
     """The newest job of the schedule."""
-    last_state: (
-        Literal['queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled']
-        | None
-    )
+    last_state: JobState | None
     """The state of that job, while the realm keeps the job. Only the query has it."""
     later_us: list[int]
     """Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them."""
-    missed: Literal['one', 'all', 'none']
+    missed: Missed
     """The jobs for firings that passed while the realm was off."""
     name: str
     """The name of the schedule."""
     next_us: int | None
     """The next firing, if there is one, in microseconds since the Unix epoch."""
-    obstacle: QueryJobsSchedulesV1OutputScheduleObstacle | None
+    obstacle: JobWait | None
     """Why no worker could take a job of the schedule now. Only the query has it."""
-    overlap: Literal['skip', 'queue', 'allow']
+    overlap: Overlap
     """The fate of a firing while the previous job is open."""
     places: list[str]
     """The result may write at and below these paths only. Files go to the first place."""
@@ -10767,2254 +4165,178 @@ class QueryJobsSchedulesV1OutputSchedule(TypedDict):
     """The name of the time zone."""
 
 
-class QueryJobsSchedulesV1Output(TypedDict):
-    """All schedules."""
-
-    schedules: list[QueryJobsSchedulesV1OutputSchedule]
-    """The schedules, by name."""
-
-
-class QueryJobsShowV1Input(TypedDict):
-    """Names a job."""
-
-    id: int
-    """The number of the job."""
-
-
-class QueryJobsShowV1OutputProgress(TypedDict):
-    """The last report of the worker."""
-
-    done: int
-    """Finished steps."""
-    note: str
-    """The worker's words for the current step."""
-    total: int
-    """All steps; 0 if unknown."""
-
-
-class QueryJobsShowV1OutputWaits(TypedDict):
-    """If the job is queued, delayed or blocked, the reason."""
-
-    is_stuck: bool
-    """Whether the job waits until a person acts."""
-    reason: str
-    """
-    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
-    `next`, `silent`, `start`, `backoff` or `after`.
-    """
-    remedy: str | None
-    """A shell command that helps."""
-    text: str
-    """The reason in words, like `no worker has the label gpu=yes`."""
-
-
-class QueryJobsShowV1Output(TypedDict):
-    """A job. Times are microseconds since the Unix epoch, by the log's clock."""
-
-    after: list[int]
-    """The jobs that this job still waits for."""
-    arguments: dict[str, Any]
-    """The arguments, as the schema of the type describes them."""
-    attempt: int
-    """Claims so far."""
-    attempts: int | None
-    """After this number of failed attempts, the job is a dead letter. Default: 3."""
-    author: str
-    """The key that asked for the job."""
-    backoff_us: int | None
-    """
-    The longest wait after the first failed attempt, in microseconds. Each further attempt
-    doubles the wait. Default: 10 seconds.
-    """
-    changed: int
-    """Index of the entry that gave the job its state."""
-    changed_us: int
-    """Time of that entry."""
-    claimed_us: int | None
-    """Time of the last claim."""
-    deadline_at_us: int | None
-    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
-    deadline_in_us: int | None
-    """The same, in microseconds from the time at which the job may start."""
-    error: str | None
-    """Why the last attempt failed, or why the job is dead."""
-    folder: str | None
-    """Files go into this folder of the first place, like `2026/june`."""
-    group: str | None
-    """The group of the job."""
-    has_checkpoint: bool
-    """Whether the next attempt begins at a checkpoint."""
-    id: int
-    """The number of the job."""
-    idempotency_key: str | None
-    """The idempotency key of the request."""
-    inputs: list[str]
-    """Paths of the capsules that the job reads."""
-    lost: int
-    """Attempts whose lease ran out."""
-    places: list[str]
-    """The result may write at and below these paths only. Files go to the first place."""
-    priority: int | None
-    """Higher numbers run first. Default: 0."""
-    progress: QueryJobsShowV1OutputProgress | None
-    """The last report of the worker."""
-    requested: int
-    """Index of the entry that made the job."""
-    requested_us: int
-    """Time of that entry."""
-    requires: list[str]
-    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
-    schedule: str | None
-    """The schedule that made the job."""
-    start_us: int | None
-    """If the job is delayed, the end of the delay."""
-    state: Literal[
-        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
-    ]
-    """The state of the job."""
-    type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
-    value: str | None
-    """The answer of a job that is done."""
-    waits: QueryJobsShowV1OutputWaits | None
-    """If the job is queued, delayed or blocked, the reason."""
-    worker: str | None
-    """The worker of the last claim."""
-    written: list[str]
-    """The first keys that the result put. Keys that are no text are only counted."""
-    written_count: int
-    """The number of all keys that the result put."""
-
-
-class QueryJobsTypesV1Input(TypedDict):
-    pass
-
-
-class QueryJobsTypesV1OutputType(TypedDict):
-    """A type of job."""
-
-    description: str
-    """The purpose of the type."""
-    kind: str
-    """`command` or `task`."""
-    labels: list[str]
-    """The labels of these workers, like `gpu=yes`."""
-    name: str
-    """The name that a request gives as `type`."""
-    place: str | None
-    """The place that the package of a task suggests for results."""
-    schema: Any
-    """JSON Schema of the arguments."""
-    workers: list[str]
-    """The workers that run the type and are not away."""
-
-
-class QueryJobsTypesV1Output(TypedDict):
-    """The catalogue of job types."""
-
-    types: list[QueryJobsTypesV1OutputType]
-    """The types, by name. If workers describe a command differently, each description is listed."""
-
-
-class QueryKvGetV1Input(TypedDict):
-    """A key."""
-
-    key: NotRequired[str | None]
-    """The key, as text. Exactly one of key and key_base64."""
-    key_base64: NotRequired[str | None]
-    """The key, in base64."""
-
-
-class QueryKvGetV1Output(TypedDict):
-    """A key with its value."""
-
-    capsule_bytes: NotRequired[int | None]
-    """Present if the value is the record of a capsule: the size of the capsule, in bytes."""
-    create: int
-    """Index of the entry that created the key."""
-    key: NotRequired[str | None]
-    """The key. Present if the key is text."""
-    key_base64: NotRequired[str | None]
-    """The key in base64. Present if the key is not text."""
-    modify: int
-    """Index of the entry that last changed the key."""
-    value: NotRequired[str | None]
-    """The value. Present if the value is text."""
-    value_base64: NotRequired[str | None]
-    """The value in base64. Present if the value is not text."""
-
-
-class QueryKvListV1Input(TypedDict):
-    """A page of keys."""
-
-    after: NotRequired[str | None]
-    """Only keys after this one, as text. For the next page, give the last key of this page."""
-    after_base64: NotRequired[str | None]
-    """The key of `after`, in base64."""
-    keys_only: NotRequired[bool]
-    """Return the keys without their values."""
-    limit: NotRequired[int | None]
-    """Most keys to return, up to 1,000. Default: 100."""
-    prefix: NotRequired[str | None]
-    """Only keys that start with this prefix, as text. Default: all keys."""
-    prefix_base64: NotRequired[str | None]
-    """The prefix, in base64."""
-
-
-class QueryKvListV1OutputItem(TypedDict):
-    """A key with its value."""
-
-    capsule_bytes: NotRequired[int | None]
-    """Present if the value is the record of a capsule: the size of the capsule, in bytes."""
-    create: int
-    """Index of the entry that created the key."""
-    key: NotRequired[str | None]
-    """The key. Present if the key is text."""
-    key_base64: NotRequired[str | None]
-    """The key in base64. Present if the key is not text."""
-    modify: int
-    """Index of the entry that last changed the key."""
-    value: NotRequired[str | None]
-    """The value. Present if the value is text."""
-    value_base64: NotRequired[str | None]
-    """The value in base64. Present if the value is not text."""
-
-
-class QueryKvListV1Output(TypedDict):
-    """A page of keys."""
-
-    index: int
-    """Index of the state that was read."""
-    items: list[QueryKvListV1OutputItem]
-    """The keys, in order."""
-    more: bool
-    """Whether there are more keys after this page."""
-
-
-class QueryLeasesGetV1Input(TypedDict):
-    """A name."""
-
-    name: str
-    """The name."""
-
-
-class QueryLeasesGetV1OutputLease(TypedDict):
-    """Null if the name is free."""
-
-    ends_us: int
-    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
-    fence: int
-    """Index of the entry that gave the lease."""
-    holder: str
-    """The key that holds the name, in hexadecimal."""
-    name: str
-    """The name."""
-    note: str
-    """The holder's own words about itself."""
-    ttl_us: int
-    """The time that the lease lasts without a renewal, in microseconds."""
-
-
-class QueryLeasesGetV1Output(TypedDict):
-    """The lease on one name."""
-
-    lease: QueryLeasesGetV1OutputLease | None
-    """Null if the name is free."""
-
-
-class QueryLeasesListV1Input(TypedDict):
-    """A page of leases."""
-
-    after: NotRequired[str | None]
-    """Only names after this one. For the next page, give the last name of this page."""
-    limit: NotRequired[int | None]
-    """Most leases to return, up to 500. Default: 100."""
-    prefix: NotRequired[str]
-    """Only names that start with this."""
-
-
-class QueryLeasesListV1OutputLease(TypedDict):
-    """One key's hold on a name."""
-
-    ends_us: int
-    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
-    fence: int
-    """Index of the entry that gave the lease."""
-    holder: str
-    """The key that holds the name, in hexadecimal."""
-    name: str
-    """The name."""
-    note: str
-    """The holder's own words about itself."""
-    ttl_us: int
-    """The time that the lease lasts without a renewal, in microseconds."""
-
-
-class QueryLeasesListV1Output(TypedDict):
-    """A page of leases."""
-
-    leases: list[QueryLeasesListV1OutputLease]
-    """The leases, in the order of their names."""
-    more: bool
-    """Whether there are more leases after this page."""
-    now_us: int
-    """The log's clock, in microseconds since the Unix epoch."""
-
-
-class QueryLogExplainV1Input(TypedDict):
-    """An entry to look into."""
-
-    index: int
-    """Index of the entry."""
-    snapshot: NotRequired[str | None]
-    """
-    The snapshot in the realm's `snapshots` directory to start from, without its ending; the
-    nearest one before the entry if absent, or genesis.
-    """
-
-
-class QueryLogExplainV1OutputDeliveryFailure(TypedDict):
-    """Why it is a dead letter, if it is."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryLogExplainV1OutputDeliveryStepFailure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryLogExplainV1OutputDeliveryStepSend(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryLogExplainV1OutputDeliveryStep(TypedDict):
-    """The actor was made."""
-
-    after: str
-    """BLAKE3 of the state after the step. A refused message does not change the state."""
-    before: NotRequired[str | None]
-    """BLAKE3 of the state before the step. Absent in the first step."""
-    failure: NotRequired[QueryLogExplainV1OutputDeliveryStepFailure | None]
-    """Why the message was refused."""
-    fuel: int
-    """Fuel used."""
-    image: str
-    """BLAKE3 of the component that ran."""
-    index: int
-    """Index of the log entry."""
-    previous: str
-    """Hash chain over the steps before this one."""
-    sends: NotRequired[list[QueryLogExplainV1OutputDeliveryStepSend]]
-    """Messages that the actor sent, in order."""
-    step: int
-    """The step's number. The first step is 1."""
-    timestamp_us: int
-    """Time of the entry, in microseconds since the Unix epoch."""
-    kind: Literal['begun']
-
-
-class QueryLogExplainV1OutputDeliveryStep1Failure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryLogExplainV1OutputDeliveryStep1Send(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryLogExplainV1OutputDeliveryStep1From(TypedDict):
-    """A signed instruction."""
-
-    key: str
-    """The public key that signed it."""
-    kind: Literal['key']
-
-
-class QueryLogExplainV1OutputDeliveryStep1From1(TypedDict):
-    """Another actor."""
+class ShownSubscription(TypedDict):
+    """A subscription of an actor: events that it gets as messages."""
 
     actor: str
     """The actor's id."""
-    kind: Literal['actor']
+    author: str
+    """Public key that signed the subscription."""
+    index: int
+    """Index of the entry that made the subscription."""
+    prefix: NotRequired[str | None]
+    """Only keys under this prefix count. Present if the prefix is text."""
+    prefix_base64: NotRequired[str | None]
+    """The prefix in base64. Present if the prefix is not text."""
     program: str
-    """The actor's program at that time."""
+    """The program that emits the events. Program sys with topic kv stands for keys that change."""
+    topic: str
+    """The events' topic."""
 
 
-class QueryLogExplainV1OutputDeliveryStep1From2(TypedDict):
-    """A timer."""
+class ShownTimer(TypedDict):
+    """A timer of an actor."""
 
+    actor: str
+    """The actor's id."""
     author: str
     """Public key that signed the timer."""
-    kind: Literal['timer']
+    due_us: int
+    """When the timer sends next, in microseconds since the Unix epoch."""
+    index: int
+    """Index of the entry that set the timer."""
+    message: Any
+    """The message that the timer sends."""
+    period_us: NotRequired[int | None]
+    """Microseconds between two messages. Absent if the timer sends only one."""
     timer: str
     """The timer's name."""
 
 
-class QueryLogExplainV1OutputDeliveryStep1From3(TypedDict):
-    """An event."""
-
-    author: str
-    """Public key that signed the subscription."""
-    kind: Literal['topic']
-    program: str
-    """The program that emitted the event."""
-    topic: str
-    """The event's topic."""
-
-
-class QueryLogExplainV1OutputDeliveryStep1From4(TypedDict):
-    """A kind of sender that this version of althing does not know."""
-
-    kind: Literal['unknown']
-
-
-QueryLogExplainV1OutputDeliveryStep1 = TypedDict(
-    'QueryLogExplainV1OutputDeliveryStep1',
-    {
-        'after': str,
-        'before': NotRequired[str | None],
-        'failure': NotRequired[QueryLogExplainV1OutputDeliveryStep1Failure | None],
-        'fuel': int,
-        'image': str,
-        'index': int,
-        'previous': str,
-        'sends': NotRequired[list[QueryLogExplainV1OutputDeliveryStep1Send]],
-        'step': int,
-        'timestamp_us': int,
-        'from': QueryLogExplainV1OutputDeliveryStep1From
-        | QueryLogExplainV1OutputDeliveryStep1From1
-        | QueryLogExplainV1OutputDeliveryStep1From2
-        | QueryLogExplainV1OutputDeliveryStep1From3
-        | QueryLogExplainV1OutputDeliveryStep1From4,
-        'hops': int,
-        'kind': Literal['message'],
-        'message': Any,
-        'sent': int,
-    },
-)
-
-
-class QueryLogExplainV1OutputDeliveryStep2Failure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryLogExplainV1OutputDeliveryStep2Send(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryLogExplainV1OutputDeliveryStep2(TypedDict):
-    """A rollback restored an earlier state."""
-
-    after: str
-    """BLAKE3 of the state after the step. A refused message does not change the state."""
-    before: NotRequired[str | None]
-    """BLAKE3 of the state before the step. Absent in the first step."""
-    failure: NotRequired[QueryLogExplainV1OutputDeliveryStep2Failure | None]
-    """Why the message was refused."""
-    fuel: int
-    """Fuel used."""
-    image: str
-    """BLAKE3 of the component that ran."""
-    index: int
-    """Index of the log entry."""
-    previous: str
-    """Hash chain over the steps before this one."""
-    sends: NotRequired[list[QueryLogExplainV1OutputDeliveryStep2Send]]
-    """Messages that the actor sent, in order."""
-    step: int
-    """The step's number. The first step is 1."""
-    timestamp_us: int
-    """Time of the entry, in microseconds since the Unix epoch."""
-    author: str
-    """Public key that signed the rollback."""
-    kind: Literal['rollback']
-    to: int
-    """The step whose state was restored."""
-
-
-class QueryLogExplainV1OutputDeliveryStep3Failure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryLogExplainV1OutputDeliveryStep3Send(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryLogExplainV1OutputDeliveryStep3(TypedDict):
-    """An upgrade migrated the state to another version of the program."""
-
-    after: str
-    """BLAKE3 of the state after the step. A refused message does not change the state."""
-    before: NotRequired[str | None]
-    """BLAKE3 of the state before the step. Absent in the first step."""
-    failure: NotRequired[QueryLogExplainV1OutputDeliveryStep3Failure | None]
-    """Why the message was refused."""
-    fuel: int
-    """Fuel used."""
-    image: str
-    """BLAKE3 of the component that ran."""
-    index: int
-    """Index of the log entry."""
-    previous: str
-    """Hash chain over the steps before this one."""
-    sends: NotRequired[list[QueryLogExplainV1OutputDeliveryStep3Send]]
-    """Messages that the actor sent, in order."""
-    step: int
-    """The step's number. The first step is 1."""
-    timestamp_us: int
-    """Time of the entry, in microseconds since the Unix epoch."""
-    from_image: str
-    """BLAKE3 of the previous component."""
-    from_version: str
-    """The previous version, from its manifest."""
-    kind: Literal['migrated']
-
-
-class QueryLogExplainV1OutputDeliveryStep4Failure(TypedDict):
-    """Why the message was refused."""
-
-    kind: str
-    """Kind of error."""
-    message: str
-    """The error's text."""
-
-
-class QueryLogExplainV1OutputDeliveryStep4Send(TypedDict):
-    """A message that an actor sent."""
-
-    hash: str
-    """BLAKE3 of the message as canonical JSON."""
-    message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
-    to: str
-    """The receiver's id."""
-
-
-class QueryLogExplainV1OutputDeliveryStep4(TypedDict):
-    """A kind of step that this version of althing does not know."""
-
-    after: str
-    """BLAKE3 of the state after the step. A refused message does not change the state."""
-    before: NotRequired[str | None]
-    """BLAKE3 of the state before the step. Absent in the first step."""
-    failure: NotRequired[QueryLogExplainV1OutputDeliveryStep4Failure | None]
-    """Why the message was refused."""
-    fuel: int
-    """Fuel used."""
-    image: str
-    """BLAKE3 of the component that ran."""
-    index: int
-    """Index of the log entry."""
-    previous: str
-    """Hash chain over the steps before this one."""
-    sends: NotRequired[list[QueryLogExplainV1OutputDeliveryStep4Send]]
-    """Messages that the actor sent, in order."""
-    step: int
-    """The step's number. The first step is 1."""
-    timestamp_us: int
-    """Time of the entry, in microseconds since the Unix epoch."""
-    kind: Literal['unknown']
-
-
-class QueryLogExplainV1OutputDelivery(TypedDict):
-    """A message that was delivered to an actor, or could not be."""
-
-    actor: str
-    """The actor."""
-    failure: NotRequired[QueryLogExplainV1OutputDeliveryFailure | None]
-    """Why it is a dead letter, if it is."""
-    step: NotRequired[
-        QueryLogExplainV1OutputDeliveryStep
-        | QueryLogExplainV1OutputDeliveryStep1
-        | QueryLogExplainV1OutputDeliveryStep2
-        | QueryLogExplainV1OutputDeliveryStep3
-        | QueryLogExplainV1OutputDeliveryStep4
-        | None
-    ]
-    """The step that it became; absent when it did not even reach the actor."""
-
-
-class QueryLogExplainV1OutputEvent(TypedDict):
-    """An event."""
-
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
-    data_text: NotRequired[str | None]
-    """The data, if it is text and not JSON."""
-    program: str
-    """Who emitted it."""
-    topic: str
-    """What it is about."""
-
-
-class QueryLogExplainV1OutputInstructionGrant(TypedDict):
-    """A need and the grant that met it."""
-
-    method: str
-    """The method, or `*`."""
-    need: str
-    """What was to be done."""
-    prefix: NotRequired[str]
-    """Where it reaches; empty is everywhere."""
-    program: str
-    """The program it is for, or `*`."""
-    subject: str
-    """Whom the grant is given to."""
-
-
-class QueryLogExplainV1OutputInstructionOutcomeEvent(TypedDict):
-    """An event."""
-
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
-    data_text: NotRequired[str | None]
-    """The data, if it is text and not JSON."""
-    program: str
-    """Who emitted it."""
-    topic: str
-    """What it is about."""
-
-
-class QueryLogExplainV1OutputInstructionOutcome(TypedDict):
-    """What it gave."""
-
-    events: NotRequired[list[QueryLogExplainV1OutputInstructionOutcomeEvent]]
-    """What it emitted."""
-    fuel: int
-    """Fuel used."""
-    index: int
-    """Index of the entry in which it ran: for a retry, the first one."""
-    kind: NotRequired[str | None]
-    """Kind of error."""
-    message: NotRequired[str | None]
-    """The error's text."""
-    ok: bool
-    """Whether it succeeded."""
-    output: NotRequired[Any]
-    """The output, if it is JSON; that of native programs is shown as JSON."""
-    output_base64: NotRequired[str | None]
-    """The output in base64, if it is not."""
-    retry_after_ms: NotRequired[int | None]
-    """When to try again, in milliseconds."""
-
-
-class QueryLogExplainV1OutputInstructionWriteKey(TypedDict):
-    """The key."""
-
-    base64: NotRequired[str | None]
-    """In base64, if it is no text that people read."""
-    bytes: int
-    """How many there are in all."""
-    text: NotRequired[str | None]
-    """As text."""
-
-
-class QueryLogExplainV1OutputInstructionWriteNew(TypedDict):
-    """Its value after; absent when it is deleted."""
-
-    base64: NotRequired[str | None]
-    """In base64, if it is no text that people read."""
-    bytes: int
-    """How many there are in all."""
-    text: NotRequired[str | None]
-    """As text."""
-
-
-class QueryLogExplainV1OutputInstructionWriteOld(TypedDict):
-    """Its value before; absent when there was none."""
-
-    base64: NotRequired[str | None]
-    """In base64, if it is no text that people read."""
-    bytes: int
-    """How many there are in all."""
-    text: NotRequired[str | None]
-    """As text."""
-
-
-class QueryLogExplainV1OutputInstructionWrite(TypedDict):
-    """A key that was written."""
-
-    key: QueryLogExplainV1OutputInstructionWriteKey
-    """The key."""
-    keyspace: str
-    """Whose it is: a program, or one of the machine's own keyspaces."""
-    new: NotRequired[QueryLogExplainV1OutputInstructionWriteNew | None]
-    """Its value after; absent when it is deleted."""
-    old: NotRequired[QueryLogExplainV1OutputInstructionWriteOld | None]
-    """Its value before; absent when there was none."""
-
-
-class QueryLogExplainV1OutputLog(TypedDict):
-    """A line of a program's log."""
+class ShownUpgraded(TypedDict):
+    """How an upgrade ended."""
 
     actor: NotRequired[str | None]
-    """The actor that wrote it, when the program is one."""
-    level: str
-    """`debug`, `info`, `warn` or `error`."""
-    program: str
-    """The program."""
-    text: str
-    """The text."""
-
-
-class QueryLogExplainV1OutputRecordedItemEvent(TypedDict):
-    """An event."""
-
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
-    data_text: NotRequired[str | None]
-    """The data, if it is text and not JSON."""
-    program: str
-    """Who emitted it."""
-    topic: str
-    """What it is about."""
-
-
-class QueryLogExplainV1OutputRecordedItem(TypedDict):
-    """What an instruction gave."""
-
-    events: NotRequired[list[QueryLogExplainV1OutputRecordedItemEvent]]
-    """What it emitted."""
-    fuel: int
-    """Fuel used."""
+    """The actor at which the upgrade failed."""
+    failure: NotRequired[ShownFailure | None]
+    """Why the upgrade failed. The previous version keeps running."""
+    image: str
+    """BLAKE3 of the new component."""
     index: int
-    """Index of the entry in which it ran: for a retry, the first one."""
-    kind: NotRequired[str | None]
-    """Kind of error."""
-    message: NotRequired[str | None]
-    """The error's text."""
-    ok: bool
-    """Whether it succeeded."""
-    output: NotRequired[Any]
-    """The output, if it is JSON; that of native programs is shown as JSON."""
-    output_base64: NotRequired[str | None]
-    """The output in base64, if it is not."""
-    retry_after_ms: NotRequired[int | None]
-    """When to try again, in milliseconds."""
+    """Index of the entry that ended the upgrade."""
+    migrated: int
+    """Number of actors whose states were migrated."""
 
 
-class QueryLogExplainV1OutputCallShown(TypedDict):
-    """A call of a host function."""
+class ShownUpgrading(TypedDict):
+    """An upgrade in progress. The program's actors handle no messages until it ends."""
 
-    args: list[tuple[str, str]]
-    """Its arguments, long ones cut."""
-    calls: NotRequired[list[QueryLogExplainV1OutputCallShown]]
-    """What that program asked of the host, in order."""
-    fuel: int
-    """What it cost, and what the program cost that it called."""
-    function: str
-    """The function."""
-    granted_to: NotRequired[str | None]
-    """The grant that let it call another program."""
-    result: NotRequired[str]
-    """What it gave, if anything."""
-
-
-QueryLogListV1Input = TypedDict(
-    'QueryLogListV1Input',
-    {
-        'before': NotRequired[int | None],
-        'changes': NotRequired[bool | None],
-        'from': NotRequired[int | None],
-        'limit': NotRequired[int | None],
-    },
-)
-
-
-class QueryLogListV1OutputEntryCheckpoint(TypedDict):
-    """What a checkpoint says."""
-
-    entry_chain: str
-    """Chain over entries."""
+    image: str
+    """BLAKE3 of the new component."""
     index: int
-    """The entry they hold after."""
-    result_chain: str
-    """Chain over results."""
-    state_hash: str
-    """Hash of the state."""
+    """Index of the entry that began the upgrade."""
+    migrated: int
+    """Number of actors whose states are already migrated."""
+    version: str
+    """Version of the new component."""
 
 
-class QueryLogListV1OutputEntryInstructionOutcomeEvent(TypedDict):
-    """An event."""
+class ShownWorker(TypedDict):
+    """A worker, as its last offer describes it."""
 
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
-    data_text: NotRequired[str | None]
-    """The data, if it is text and not JSON."""
-    program: str
-    """Who emitted it."""
-    topic: str
-    """What it is about."""
-
-
-class QueryLogListV1OutputEntryInstructionOutcome(TypedDict):
-    """What it gave."""
-
-    events: NotRequired[list[QueryLogListV1OutputEntryInstructionOutcomeEvent]]
-    """What it emitted."""
-    fuel: int
-    """Fuel used."""
-    index: int
-    """Index of the entry in which it ran: for a retry, the first one."""
-    kind: NotRequired[str | None]
-    """Kind of error."""
-    message: NotRequired[str | None]
-    """The error's text."""
-    ok: bool
-    """Whether it succeeded."""
-    output: NotRequired[Any]
-    """The output, if it is JSON; that of native programs is shown as JSON."""
-    output_base64: NotRequired[str | None]
-    """The output in base64, if it is not."""
-    retry_after_ms: NotRequired[int | None]
-    """When to try again, in milliseconds."""
-
-
-class QueryLogListV1OutputEntryInstruction(TypedDict):
-    """An instruction and its outcome."""
-
-    args: NotRequired[Any]
-    """The args, if they are JSON; those of native programs are shown as JSON."""
-    args_base64: NotRequired[str | None]
-    """The args in base64, if they are not."""
-    method: str
-    """Its method."""
-    outcome: NotRequired[QueryLogListV1OutputEntryInstructionOutcome | None]
-    """What it gave."""
-    program: str
-    """The program."""
-
-
-class QueryLogListV1OutputEntryOutcomeEvent(TypedDict):
-    """An event."""
-
-    data: NotRequired[Any]
-    """The data, if it is JSON."""
-    data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
-    data_text: NotRequired[str | None]
-    """The data, if it is text and not JSON."""
-    program: str
-    """Who emitted it."""
-    topic: str
-    """What it is about."""
-
-
-class QueryLogListV1OutputEntryOutcome(TypedDict):
-    """What a tick gave, when it has something to tell."""
-
-    events: NotRequired[list[QueryLogListV1OutputEntryOutcomeEvent]]
-    """What it emitted."""
-    fuel: int
-    """Fuel used."""
-    index: int
-    """Index of the entry in which it ran: for a retry, the first one."""
-    kind: NotRequired[str | None]
-    """Kind of error."""
-    message: NotRequired[str | None]
-    """The error's text."""
-    ok: bool
-    """Whether it succeeded."""
-    output: NotRequired[Any]
-    """The output, if it is JSON; that of native programs is shown as JSON."""
-    output_base64: NotRequired[str | None]
-    """The output in base64, if it is not."""
-    retry_after_ms: NotRequired[int | None]
-    """When to try again, in milliseconds."""
-
-
-class QueryLogListV1OutputEntry(TypedDict):
-    """An entry, for people and programs that read JSON."""
-
-    author: NotRequired[str | None]
-    """Who signed it."""
-    checkpoint: NotRequired[QueryLogListV1OutputEntryCheckpoint | None]
-    """What a checkpoint says."""
-    index: int
-    """Its index."""
-    instructions: NotRequired[list[QueryLogListV1OutputEntryInstruction]]
-    """What was to be done, and what it gave."""
-    kind: str
-    """`signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own."""
-    outcome: NotRequired[QueryLogListV1OutputEntryOutcome | None]
-    """What a tick gave, when it has something to tell."""
-    sequence: NotRequired[int | None]
-    """Sequence number of the first instruction."""
-    session: NotRequired[int | None]
-    """The author's session."""
-    signature: NotRequired[str | None]
-    """The author's signature, in hexadecimal."""
-    summary: str
-    """What it did, in a few words that leave out who signed it: `put /notes/first`."""
-    term: int
-    """Term of the leader that proposed it."""
-    timestamp_us: NotRequired[int | None]
-    """When it was proposed, in microseconds since the Unix epoch."""
-
-
-QueryLogListV1Output = TypedDict(
-    'QueryLogListV1Output',
-    {
-        'entries': list[QueryLogListV1OutputEntry],
-        'first_kept': int,
-        'from': int,
-        'last': int,
-    },
-)
-
-
-class QueryLogVerifyV1Input(TypedDict):
-    """No input."""
-
-
-class QueryLogVerifyV1OutputFrom(TypedDict):
-    """From the oldest kept checkpoint on, at this index. Earlier entries are compacted away."""
-
-    checkpoint: int
-
-
-QueryLogVerifyV1Output = TypedDict(
-    'QueryLogVerifyV1Output',
-    {
-        'checkpoints': int,
-        'entries': int,
-        'entry_chain': str,
-        'from': Literal['genesis'] | QueryLogVerifyV1OutputFrom,
-        'result_chain': str,
-        'signatures': int,
-        'state_hash': str,
-        'state_index': int,
-        'to': int,
-    },
-)
-
-
-class QueryMailAccountsV1Input(TypedDict):
-    pass
-
-
-class QueryMailAccountsV1OutputAccount(TypedDict):
-    """A mailbox from which the realm gets mail."""
-
-    address: str
-    """The server."""
-    credential: str
-    """The name of the credential."""
-    folders: list[str]
-    """The folders on the server."""
-    is_followed: bool
-    """Whether a node follows the account. Otherwise, mail comes only by `action:mail.fetch.v1`."""
-    is_pushed: bool
-    """Whether the server announces new mail (IDLE). Otherwise, the node polls."""
-    last_mail_us: NotRequired[int | None]
-    """When a node last stored a new message, in microseconds since the Unix epoch."""
-    mails: int
-    """Messages that were stored."""
-    may_pass: bool
-    """Whether the fault may end without a person, as when the server restarts."""
-    member: NotRequired[int | None]
-    """The number of the member that made the last connection."""
+    is_away: bool
+    """Whether the worker has stopped, or has missed two offers."""
+    key: str
+    """The key that signs the worker's results."""
+    labels: dict[str, str]
+    """The labels that the worker claims to have."""
     name: str
-    """The name of the account."""
+    """The name of the worker."""
+    offered_us: int
+    """Time of the last offer."""
+    running: list[RunningJob]
+    """The jobs that the worker holds."""
+    runs_tasks: bool
+    """Whether the worker runs tasks."""
+    slots: int
+    """Jobs at once. 0 if the worker has stopped."""
+    types: list[str]
+    """The host commands of the worker."""
+
+
+class Sidecar(TypedDict):
+    """A capsule that belongs to an entry."""
+
+    modified_us: int
+    """The time of the write, in microseconds since the Unix epoch."""
+    name: str
+    """The name that its writer gave."""
     path: str
-    """The folder of the capsules."""
-    since_us: NotRequired[int | None]
-    """The beginning of this state, in microseconds since the Unix epoch."""
-    state: Literal['connecting', 'connected', 'failing', 'reconnect', 'fetched']
-    """`connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well)."""
-    too_large: int
-    """Messages that were passed over for their size."""
-    trouble: NotRequired[str | None]
-    """If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy."""
-
-
-class QueryMailAccountsV1Output(TypedDict):
-    """The mail accounts of the realm."""
-
-    accounts: list[QueryMailAccountsV1OutputAccount]
-    """By name."""
-
-
-class QueryMailParseV1InputPiece(TypedDict):
-    """Asks for bytes of one attachment. The answer then has only that attachment, and no text."""
-
-    length: NotRequired[int | None]
-    """Most bytes to return, up to 8 MiB, which is the default."""
-    number: int
-    """The number of the attachment."""
-    offset: NotRequired[int]
-    """The first byte. Default: 0."""
-
-
-class QueryMailParseV1InputUpload(TypedDict):
-    """Bytes that the caller has sent for the path `/.althing/scratch`."""
-
-    name: str
-    """The name that the caller gave the upload."""
-    size: int
-    """The number of bytes that were sent."""
-
-
-class QueryMailParseV1Input(TypedDict):
-    """A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`."""
-
-    attachments_to: NotRequired[str | None]
-    """
-    The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
-    The call replaces no capsule, so a repeated call changes nothing.
-    """
-    data_base64: NotRequired[str | None]
-    """The bytes, in base64."""
-    only: NotRequired[list[int] | None]
-    """Only the attachments with these numbers become capsules. Default: all."""
-    path: NotRequired[str | None]
-    """The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first."""
-    piece: NotRequired[QueryMailParseV1InputPiece | None]
-    """Asks for bytes of one attachment. The answer then has only that attachment, and no text."""
-    upload: NotRequired[QueryMailParseV1InputUpload | None]
-    """Bytes that the caller has sent for the path `/.althing/scratch`."""
-
-
-class QueryMailParseV1OutputAttachment(TypedDict):
-    """A file in a mail."""
-
-    content_id: NotRequired[str | None]
-    """The name by which HTML refers to the file, after `cid:`."""
-    content_type: str
-    """The media type. For PDF, JPEG, PNG and WebP, the bytes decide."""
-    data_base64: NotRequired[str | None]
-    """With `piece`: the bytes, in base64."""
-    inline: bool
-    """Whether the mail shows the file inside its text."""
-    name: str
-    """The file name, without folders."""
-    number: int
-    """The place among the attachments, from 1."""
-    path: NotRequired[str | None]
-    """With `attachments_to`: the path of the capsule."""
+    """Its key in the tree, for `althing kv del`."""
     size: int
     """The number of bytes."""
+    writer: str
+    """`extension:NAME` or `key:HEX`."""
 
 
-class QueryMailParseV1OutputCcItem(TypedDict):
-    """A sender or a receiver."""
+class Sidecars(TypedDict):
+    """The sidecars of an entry."""
 
-    address: str | None
-    """The address."""
-    name: str | None
-    """The name for people."""
+    sidecars: list[Sidecar]
+    """The sidecars, by writer and name."""
 
 
-class QueryMailParseV1OutputFromItem(TypedDict):
-    """A sender or a receiver."""
+class SnapshotSchedule(TypedDict):
+    """Takes snapshots of a folder."""
 
-    address: str | None
-    """The address."""
-    name: str | None
-    """The name for people."""
-
-
-class QueryMailParseV1OutputHeader(TypedDict):
-    """A header."""
-
-    name: str
-    """The name."""
-    value: str
-    """The value."""
+    every_seconds: int
+    """The time between two snapshots."""
+    folder: str
+    """The folder."""
+    keep: int
+    """The number of its own snapshots that the schedule keeps."""
 
 
-class QueryMailParseV1OutputToItem(TypedDict):
-    """A sender or a receiver."""
+class SpawnInput(TypedDict):
+    """A new actor."""
 
-    address: str | None
-    """The address."""
-    name: str | None
-    """The name for people."""
-
-
-QueryMailParseV1Output = TypedDict(
-    'QueryMailParseV1Output',
-    {
-        'attachments': list[QueryMailParseV1OutputAttachment],
-        'cc': list[QueryMailParseV1OutputCcItem],
-        'date': str | None,
-        'faults': list[str],
-        'from': list[QueryMailParseV1OutputFromItem],
-        'headers': list[QueryMailParseV1OutputHeader],
-        'message_id': str | None,
-        'subject': str | None,
-        'text': str,
-        'to': list[QueryMailParseV1OutputToItem],
-    },
-)
-
-
-class QueryMcpToolsV1Input(TypedDict):
-    """A choice among the tools."""
-
-    all: NotRequired[bool]
-    """Also list the tools that the owner has not picked."""
-    name: NotRequired[str | None]
-    """Only this tool, whatever the caller's grants are. If the tool is not picked, the answer is `not-found`."""
-
-
-class QueryMcpToolsV1OutputPicks(TypedDict):
-    """The picks in force."""
-
-    read_only: bool
-    """Of these tools, the realm offers only the reading ones."""
-    tools: list[str]
-    """Names of tools. A name that ends with `*` stands for all names that begin so."""
-
-
-class QueryMcpToolsV1OutputToolOperationGrant(TypedDict):
-    """The grant that the caller needs."""
-
-    method: str
-    """The method."""
-    path: NotRequired[str | None]
-    """The field of the input that holds the path."""
+    actor: str
+    """The actor's id: 1 to 128 characters of a-z A-Z 0-9 . - _, in segments separated by /."""
     program: str
-    """The program, as `sys` or `{program}`; empty when no grant is needed."""
+    """The program that handles the actor's messages."""
 
 
-class QueryMcpToolsV1OutputToolOperation(TypedDict):
-    """The operation that the tool calls."""
+class SpokeShown(TypedDict):
+    """A spoke, as its hub knows it."""
 
-    example: NotRequired[Any]
-    """An input that works."""
-    grant: QueryMcpToolsV1OutputToolOperationGrant
-    """The grant that the caller needs."""
-    input: dict[str, Any] | bool
-    """JSON schema of the input."""
-    kind: Literal['query', 'action']
-    """Whether it reads or changes."""
-    name: str
-    """`query:` or `action:`, a dotted name, a version."""
-    output: dict[str, Any] | bool
-    """JSON schema of the output."""
-    replicated: bool
-    """Whether it becomes instructions in the log."""
-    summary: str
-    """One sentence."""
-
-
-class QueryMcpToolsV1OutputTool(TypedDict):
-    """An operation as a tool."""
-
-    is_picked: bool
-    """Whether the realm offers the tool."""
-    name: str
-    """The name, like `kv_get`."""
-    only_reads: bool
-    """Whether the tool changes nothing."""
-    operation: QueryMcpToolsV1OutputToolOperation
-    """The operation that the tool calls."""
-
-
-class QueryMcpToolsV1Output(TypedDict):
-    """The tools of one caller."""
-
-    picks: QueryMcpToolsV1OutputPicks
-    """The picks in force."""
-    tools: list[QueryMcpToolsV1OutputTool]
-    """The tools, by name."""
-
-
-class QueryMemberListV1Input(TypedDict):
-    """Which members."""
-
-    removed: NotRequired[bool]
-    """Those as well whose membership has ended."""
-
-
-class QueryMemberListV1OutputInvite(TypedDict):
-    """An invitation that is open."""
-
-    author: str
-    """Public key of who made it."""
-    expires_us: int
-    """Not valid from this time on, in microseconds since the Unix epoch."""
-    index: int
-    """Index of the entry that made it."""
-    invite: str
-    """Its public key, in hexadecimal: what takes it back."""
-    role: str
-    """What the machine becomes: `voter` or `learner`."""
-
-
-QueryMemberListV1OutputMemberLive = TypedDict(
-    'QueryMemberListV1OutputMemberLive',
-    {
-        'behind': NotRequired[int | None],
-        'clock_us': NotRequired[int | None],
-        'heard_ms_ago': NotRequired[int | None],
-        'is': str,
-        'semantics': NotRequired[int | None],
-        'silent_ms': NotRequired[int | None],
-        'unfit': NotRequired[str | None],
-        'version': NotRequired[str | None],
-    },
-)
-
-
-class QueryMemberListV1OutputMember(TypedDict):
-    """A member, as it is to be, and as it is."""
-
-    address: NotRequired[str | None]
-    """`HOST:PORT` at which other members reach it."""
-    id: int
-    """Its number, which no other member ever has."""
-    joined: int
-    """Index of the entry that made it a member; 0 for the first one."""
+    heard_us: int
+    """Time of its last push, in microseconds since the Unix epoch."""
     key: str
-    """The node's public key, in hexadecimal."""
-    labels: dict[str, str]
-    """What it says of itself, and what others say of it, which counts more."""
-    live: NotRequired[QueryMemberListV1OutputMemberLive | None]
-    """How it is."""
-    priority: int
-    """The voter with the highest number leads, where it can."""
-    removed: NotRequired[int | None]
-    """Index of the entry that ended its membership."""
-    role: str
-    """`voter` or `learner`."""
-
-
-class QueryMemberListV1Output(TypedDict):
-    """The members of a realm, as one of them knows them."""
-
-    invites: list[QueryMemberListV1OutputInvite]
-    """Neither used nor taken back; some may have expired."""
-    leader: NotRequired[int | None]
-    """The member that leads."""
-    leaderless_ms: NotRequired[int | None]
-    """For how long no leader has been in reach of this node, in milliseconds; absent while one is."""
-    members: list[QueryMemberListV1OutputMember]
-    """By id."""
-    realm: str
-    """Id of the realm."""
-    seen_by: NotRequired[int | None]
-    """The member that says how the others are: the leader, where it is reached."""
-    unsettled: NotRequired[str | None]
-    """Why the list is what this node knew last, and may be old."""
-
-
-class QueryModelsListV1Input(TypedDict):
-    pass
-
-
-class QueryModelsListV1OutputModel(TypedDict):
-    """A model that this node can run."""
-
-    installed: bool
-    """Whether the realm has the files."""
-    licence: str
-    """The licence, as an identifier of SPDX."""
-    model: str
-    """The name that the makers gave the model."""
+    """The public key of its node, in hexadecimal."""
     name: str
-    """The name for `althing models install`."""
-    paths: list[str]
-    """The paths of the files in the realm."""
-    size: int
-    """Bytes of all files."""
+    """The name with which its series begin."""
 
 
-class QueryModelsListV1Output(TypedDict):
-    """The models that this node can run."""
+class StateInput(TypedDict):
+    """An actor, and the step whose state to read."""
 
-    lack: str | None
-    """If no member can run the models: the reason, and the remedy."""
-    models: list[QueryModelsListV1OutputModel]
-    """The models, installed or not."""
+    actor: str
+    """The actor's id."""
+    step: NotRequired[int | None]
+    """Read the state after this step. Default: the newest step."""
 
 
-class QueryMqttShowV1Input(TypedDict):
-    pass
+class StateOutput(TypedDict):
+    """An actor's state at one step."""
 
-
-class QueryMqttShowV1OutputBroker(TypedDict):
-    """The settings, unless the state is `off` or they are damaged."""
-
-    address: str
-    """`mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS."""
-    ca: NotRequired[str | None]
-    """The certificates of the issuers to trust, in PEM. Without them, a node trusts the issuers of its machine."""
-    credential: NotRequired[str | None]
-    """The credential with the user's password."""
-    discovery: str
-    """The topic below which Home Assistant looks for sensors."""
-    lease_s: int
-    """If the holder of the lease dies, another node takes over after at most this many seconds."""
-    topic: str
-    """The base topic: the realm publishes below it."""
-    user: NotRequired[str | None]
-    """The name of the user at the broker."""
-
-
-class QueryMqttShowV1OutputInputs(TypedDict):
-    """A topic whose messages become a series."""
-
-    field: NotRequired[str | None]
-    """If the messages are JSON: the field with the value, such as `AM2301.Temperature`."""
-    interval_s: int
-    """The time between two messages, in seconds. After three such times without a value, the reading is stale."""
-    topic: str
-    """The topic."""
-    unit: str
-    """The unit of the values."""
-
-
-class QueryMqttShowV1OutputTrouble(TypedDict):
-    """Why the connection fails, or does only a part of its work."""
-
-    command: NotRequired[str | None]
-    """The command that mends the fault, where there is one."""
-    may_pass: bool
-    """Whether the fault may end without a person, as when the broker restarts."""
-    reason: str
-    """The fault, as a sentence."""
-    remedy: str
-    """The remedy, as a sentence."""
-
-
-class QueryMqttShowV1Output(TypedDict):
-    """The broker of the realm, and the state of the connection."""
-
-    broker: NotRequired[QueryMqttShowV1OutputBroker | None]
-    """The settings, unless the state is `off` or they are damaged."""
-    inputs: dict[str, QueryMqttShowV1OutputInputs]
-    """The topics that become series, by `DEVICE/NAME`."""
-    member: NotRequired[int | None]
-    """The number of the member that has the lease."""
-    since_us: NotRequired[int | None]
-    """The beginning of this state, in microseconds since the Unix epoch."""
-    state: Literal['off', 'connecting', 'connected', 'failing']
-    """`off`, `connecting`, `connected` or `failing`."""
-    trouble: NotRequired[QueryMqttShowV1OutputTrouble | None]
-    """Why the connection fails, or does only a part of its work."""
-
-
-class QueryNameListV1Input(TypedDict):
-    pass
-
-
-QueryNameListV1OutputName = TypedDict(
-    'QueryNameListV1OutputName',
-    {
-        'is': str,
-        'key': str,
-        'name': str,
-    },
-)
-
-
-class QueryNameListV1Output(TypedDict):
-    """The names that the node knows for keys."""
-
-    names: list[QueryNameListV1OutputName]
-    """Names that this node knows for public keys. A key may have several."""
-
-
-class QueryNodePingV1Input(TypedDict):
-    """A text to get back."""
-
-    text: NotRequired[str]
-    """Any text."""
-
-
-class QueryNodePingV1Output(TypedDict):
-    """The answer to a ping."""
-
-    key: str
-    """The public key whose grants count for the caller."""
-    text: str
-    """The text of the input."""
-
-
-class QueryOperationListV1Input(TypedDict):
-    pass
-
-
-class QueryOperationListV1OutputOperationGrant(TypedDict):
-    """The grant that the caller needs."""
-
-    method: str
-    """The method."""
-    path: NotRequired[str | None]
-    """The field of the input that holds the path."""
-    program: str
-    """The program, as `sys` or `{program}`; empty when no grant is needed."""
-
-
-class QueryOperationListV1OutputOperation(TypedDict):
-    """The description of an operation."""
-
-    example: NotRequired[Any]
-    """An input that works."""
-    grant: QueryOperationListV1OutputOperationGrant
-    """The grant that the caller needs."""
-    input: dict[str, Any] | bool
-    """JSON schema of the input."""
-    kind: Literal['query', 'action']
-    """Whether it reads or changes."""
-    name: str
-    """`query:` or `action:`, a dotted name, a version."""
-    output: dict[str, Any] | bool
-    """JSON schema of the output."""
-    replicated: bool
-    """Whether it becomes instructions in the log."""
-    summary: str
-    """One sentence."""
-
-
-class QueryOperationListV1Output(TypedDict):
-    """The output of the operation that lists all others."""
-
-    operations: list[QueryOperationListV1OutputOperation]
-    """All operations, by name."""
-
-
-class QueryPlacementTestV1Input(TypedDict):
-    """An image, and a page of capsules."""
-
-    after: NotRequired[str | None]
-    """The `next` of the page before."""
-    args: NotRequired[dict[str, Any] | None]
-    """The arguments. Default: those in the policy of each capsule."""
-    image: str
-    """BLAKE3 of a placement program that was uploaded to this node."""
-    limit: NotRequired[int | None]
-    """Most capsules to return, up to 1,000. Default: 100."""
-    prefix: NotRequired[str]
-    """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
-
-
-class QueryPlacementTestV1OutputCapsuleAfterStripe(TypedDict):
-    """Absent if each of the members has whole copies."""
-
-    data: int
-    """Shards that hold a part of the chunk."""
-    parity: int
-    """Further shards. So many nodes may be lost."""
-
-
-class QueryPlacementTestV1OutputCapsuleAfter(TypedDict):
-    """The layout that a put would get, with each member that can stay."""
-
-    members: list[int]
-    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
-    stripe: NotRequired[QueryPlacementTestV1OutputCapsuleAfterStripe | None]
-    """Absent if each of the members has whole copies."""
-
-
-class QueryPlacementTestV1OutputCapsuleBeforeStripe(TypedDict):
-    """Absent if each of the members has whole copies."""
-
-    data: int
-    """Shards that hold a part of the chunk."""
-    parity: int
-    """Further shards. So many nodes may be lost."""
-
-
-class QueryPlacementTestV1OutputCapsuleBefore(TypedDict):
-    """The layout in force."""
-
-    members: list[int]
-    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
-    stripe: NotRequired[QueryPlacementTestV1OutputCapsuleBeforeStripe | None]
-    """Absent if each of the members has whole copies."""
-
-
-class QueryPlacementTestV1OutputCapsuleDecisionScheme(TypedDict):
-    """So many whole copies, each on a node of its own."""
-
-    replicate: int
-
-
-class QueryPlacementTestV1OutputCapsuleDecisionScheme1Erasure(TypedDict):
-    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
-
-    data: int
-    """Shards that hold a part of the chunk."""
-    parity: int
-    """Further shards. So many nodes may be lost."""
-
-
-class QueryPlacementTestV1OutputCapsuleDecisionScheme1(TypedDict):
-    """Shards, each on a node of its own."""
-
-    erasure: QueryPlacementTestV1OutputCapsuleDecisionScheme1Erasure
-    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
-
-
-class QueryPlacementTestV1OutputCapsuleDecision(TypedDict):
-    """The answer of the program. Null if it gave none."""
-
-    avoid: NotRequired[list[tuple[str, str]]]
-    """No node with any of these labels."""
-    compression: NotRequired[Literal['zstd', 'lz4', 'none'] | None]
-    """If absent, the policy decides."""
-    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none'] | None]
-    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
-    require: NotRequired[list[tuple[str, str]]]
-    """Only nodes with all of these labels, each as name and value."""
-    scheme: (
-        QueryPlacementTestV1OutputCapsuleDecisionScheme
-        | QueryPlacementTestV1OutputCapsuleDecisionScheme1
-    )
-    """Copies or shards."""
-    spread_by: NotRequired[str | None]
-    """No two of the nodes have the same value of this label."""
-
-
-class QueryPlacementTestV1OutputCapsule(TypedDict):
-    """The decision that a program would make for one capsule."""
-
-    after: QueryPlacementTestV1OutputCapsuleAfter
-    """The layout that a put would get, with each member that can stay."""
-    before: QueryPlacementTestV1OutputCapsuleBefore
-    """The layout in force."""
-    decision: QueryPlacementTestV1OutputCapsuleDecision | None
-    """The answer of the program. Null if it gave none."""
-    path: str
-    """The path."""
-    size: int
-    """Bytes of the original."""
-    warning: str | None
-    """The reason why the default would hold."""
-
-
-class QueryPlacementTestV1Output(TypedDict):
-    """The decisions for a page of capsules."""
-
-    capsules: list[QueryPlacementTestV1OutputCapsule]
-    """The capsules, in the order of their paths."""
-    next: NotRequired[str | None]
-    """If there is another page, its `after`."""
-
-
-class QueryPolicyGetV1Input(TypedDict):
-    """A place in the tree."""
-
-    path: str
-    """The path of a capsule or a folder. It need not exist."""
-
-
-class QueryPolicyGetV1OutputPolicyPlacement(TypedDict):
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-
-    args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written."""
-    program: str
-    """The id of a program of the realm. Its active image decides."""
-
-
-class QueryPolicyGetV1OutputPolicyTransformItemResources(TypedDict):
-    """Its limits."""
-
-    fuel_limit: NotRequired[int | None]
-    """Fuel for each call; none is as much as a call can use in its time."""
-    max_memory_pages: int
-    """Memory, in pages of 64 KiB."""
-
-
-class QueryPolicyGetV1OutputPolicyTransformItemVerification(TypedDict):
-    """The hash and the signature that its image must have."""
-
-    sha256: NotRequired[str | None]
-    """SHA-256 of the image, in hexadecimal."""
-    signature: NotRequired[str | None]
-    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
-
-
-class QueryPolicyGetV1OutputPolicyTransformItem(TypedDict):
-    """One program of a chain."""
-
-    args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
-    image: str
-    """Where its module is, like `file://resize.wasm`."""
-    name: str
-    """Its name in errors."""
-    resources: QueryPolicyGetV1OutputPolicyTransformItemResources
-    """Its limits."""
-    trigger: Literal['on-read', 'on-write']
-    """When it runs."""
-    verification: QueryPolicyGetV1OutputPolicyTransformItemVerification
-    """The hash and the signature that its image must have."""
-
-
-class QueryPolicyGetV1OutputPolicy(TypedDict):
-    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
-
-    compression: Literal['zstd', 'lz4', 'none']
-    """How stored chunks are compressed."""
-    dedupe: bool
-    """Whether equal chunks are stored once."""
-    encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
-    """How stored chunks are encrypted."""
-    placement: NotRequired[QueryPolicyGetV1OutputPolicyPlacement | None]
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-    require_signature: bool
-    """Whether each transform needs the signature of a trusted publisher."""
-    transform: list[QueryPolicyGetV1OutputPolicyTransformItem]
-    """The programs in their order: each gets the output of the one before it."""
-    trash: NotRequired[str | None]
-    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
-
-
-class QueryPolicyGetV1Output(TypedDict):
-    """A policy at its prefix."""
-
-    policy: QueryPolicyGetV1OutputPolicy
-    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
-    prefix: str
-    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
-    publishers: list[str]
-    """Public keys of the publishers that signed its modules."""
-    seekable: bool
-    """Whether a range can be cut out of the original before the `on-read` transforms run."""
-
-
-class QueryPolicyListV1Input(TypedDict):
-    pass
-
-
-class QueryPolicyListV1OutputPolicyPolicyPlacement(TypedDict):
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-
-    args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written."""
-    program: str
-    """The id of a program of the realm. Its active image decides."""
-
-
-class QueryPolicyListV1OutputPolicyPolicyTransformItemResources(TypedDict):
-    """Its limits."""
-
-    fuel_limit: NotRequired[int | None]
-    """Fuel for each call; none is as much as a call can use in its time."""
-    max_memory_pages: int
-    """Memory, in pages of 64 KiB."""
-
-
-class QueryPolicyListV1OutputPolicyPolicyTransformItemVerification(TypedDict):
-    """The hash and the signature that its image must have."""
-
-    sha256: NotRequired[str | None]
-    """SHA-256 of the image, in hexadecimal."""
-    signature: NotRequired[str | None]
-    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
-
-
-class QueryPolicyListV1OutputPolicyPolicyTransformItem(TypedDict):
-    """One program of a chain."""
-
-    args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
-    image: str
-    """Where its module is, like `file://resize.wasm`."""
-    name: str
-    """Its name in errors."""
-    resources: QueryPolicyListV1OutputPolicyPolicyTransformItemResources
-    """Its limits."""
-    trigger: Literal['on-read', 'on-write']
-    """When it runs."""
-    verification: QueryPolicyListV1OutputPolicyPolicyTransformItemVerification
-    """The hash and the signature that its image must have."""
-
-
-class QueryPolicyListV1OutputPolicyPolicy(TypedDict):
-    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
-
-    compression: Literal['zstd', 'lz4', 'none']
-    """How stored chunks are compressed."""
-    dedupe: bool
-    """Whether equal chunks are stored once."""
-    encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
-    """How stored chunks are encrypted."""
-    placement: NotRequired[QueryPolicyListV1OutputPolicyPolicyPlacement | None]
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
-    require_signature: bool
-    """Whether each transform needs the signature of a trusted publisher."""
-    transform: list[QueryPolicyListV1OutputPolicyPolicyTransformItem]
-    """The programs in their order: each gets the output of the one before it."""
-    trash: NotRequired[str | None]
-    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
-
-
-class QueryPolicyListV1OutputPolicy(TypedDict):
-    """A policy at its prefix."""
-
-    policy: QueryPolicyListV1OutputPolicyPolicy
-    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
-    prefix: str
-    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
-    publishers: list[str]
-    """Public keys of the publishers that signed its modules."""
-    seekable: bool
-    """Whether a range can be cut out of the original before the `on-read` transforms run."""
-
-
-class QueryPolicyListV1Output(TypedDict):
-    """All policies."""
-
-    policies: list[QueryPolicyListV1OutputPolicy]
-    """The policies, in the order of their prefixes."""
-
-
-class QueryProgramDescribeV1Input(TypedDict):
-    """Names a program."""
-
-    program: str
-    """The program's id."""
-
-
-class QueryProgramDescribeV1Output(TypedDict):
-    """The description that a program gives of itself."""
-
-    description: Any
-    """
-    What the version that runs says of itself; `null` if it says nothing. For a contract, an object
-    with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
-    perhaps a text `about`. For actors, an object with the JSON schemas `message` and `state`.
-    """
+    hash: str
+    """BLAKE3 of the state as canonical JSON."""
     index: int
     """Index of the last entry that this read saw."""
-    kind: str
-    """`contract`, `actor` or `placement`."""
-    program: str
-    """The program's id."""
-    version: str
-    """The version that runs."""
-
-
-class QueryProgramListV1Input(TypedDict):
-    """No input."""
-
-
-class QueryProgramListV1OutputProgramActive(TypedDict):
-    """The image that calls run."""
-
-    activated_index: NotRequired[int | None]
-    """Index of the entry that last activated the image."""
-    description: str
-    """One sentence about the package."""
-    fuel_max: int
-    """The most fuel that one call may use. 0: the default limit."""
-    image: str
-    """BLAKE3 of the component."""
-    kind: str
-    """`contract`, `actor` or `placement`."""
-    memory_bytes_max: int
-    """The most linear memory that one call may use, in bytes. 0: the default limit."""
-    publisher: NotRequired[str | None]
-    """Public key of the publisher that signed the image."""
-    staged_index: int
-    """Index of the entry that staged the image."""
-    version: str
-    """The package's version."""
-
-
-class QueryProgramListV1OutputProgramDisabled(TypedDict):
-    """Present while the program is disabled: it refuses calls and queries."""
-
-    index: int
-    """Index of the entry that disabled the program."""
-    key: str
-    """Public key that signed that entry."""
-    removing: bool
-    """Whether the program's keys are being deleted. If so, the program cannot be enabled again."""
-
-
-class QueryProgramListV1OutputProgramStaged(TypedDict):
-    """The image that can be activated next."""
-
-    activated_index: NotRequired[int | None]
-    """Index of the entry that last activated the image."""
-    description: str
-    """One sentence about the package."""
-    fuel_max: int
-    """The most fuel that one call may use. 0: the default limit."""
-    image: str
-    """BLAKE3 of the component."""
-    kind: str
-    """`contract`, `actor` or `placement`."""
-    memory_bytes_max: int
-    """The most linear memory that one call may use, in bytes. 0: the default limit."""
-    publisher: NotRequired[str | None]
-    """Public key of the publisher that signed the image."""
-    staged_index: int
-    """Index of the entry that staged the image."""
-    version: str
-    """The package's version."""
-
-
-class QueryProgramListV1OutputProgramVersion(TypedDict):
-    """A version of a program: a component and its manifest."""
-
-    activated_index: NotRequired[int | None]
-    """Index of the entry that last activated the image."""
-    description: str
-    """One sentence about the package."""
-    fuel_max: int
-    """The most fuel that one call may use. 0: the default limit."""
-    image: str
-    """BLAKE3 of the component."""
-    kind: str
-    """`contract`, `actor` or `placement`."""
-    memory_bytes_max: int
-    """The most linear memory that one call may use, in bytes. 0: the default limit."""
-    publisher: NotRequired[str | None]
-    """Public key of the publisher that signed the image."""
-    staged_index: int
-    """Index of the entry that staged the image."""
-    version: str
-    """The package's version."""
-
-
-class QueryProgramListV1OutputProgram(TypedDict):
-    """A program of the realm."""
-
-    active: NotRequired[QueryProgramListV1OutputProgramActive | None]
-    """The image that calls run."""
-    disabled: NotRequired[QueryProgramListV1OutputProgramDisabled | None]
-    """Present while the program is disabled: it refuses calls and queries."""
-    held_bytes: NotRequired[int]
-    """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
-    held_capsules: NotRequired[int]
-    """Number of the capsules that the program holds. Absent if there are none."""
-    owner: str
-    """Public key of the program's owner, who may manage it."""
-    program: str
-    """The program's id."""
-    publishers: list[str]
-    """
-    Public keys of the program's publishers. One of them must have signed each new image. Empty:
-    images need no signature.
-    """
-    role: NotRequired[str | None]
-    """The role whose members may manage the program like its owner."""
-    staged: NotRequired[QueryProgramListV1OutputProgramStaged | None]
-    """The image that can be activated next."""
-    versions: list[QueryProgramListV1OutputProgramVersion]
-    """Earlier images, newest first. A rollback can activate them again."""
-
-
-class QueryProgramListV1Output(TypedDict):
-    """The programs of the realm."""
-
-    programs: list[QueryProgramListV1OutputProgram]
-    """One item for each program."""
-
-
-class QueryProgramLogsV1Input(TypedDict):
-    """Lines of a program's log."""
-
-    after: NotRequired[int]
-    """Only lines with a number above this one."""
-    limit: NotRequired[int | None]
-    """Most lines to return, up to 1,000. Default: 100."""
-    program: str
-    """The program's id."""
-
-
-class QueryProgramLogsV1OutputLine(TypedDict):
-    """A line of a program's log."""
-
-    actor: NotRequired[str | None]
-    """The actor that wrote the line, if the program has actors."""
-    index: int
-    """Index of the entry that wrote the line. For a query: the last entry that the query saw."""
-    level: str
-    """`debug`, `info`, `warn` or `error`."""
-    number: int
-    """
-    Number of the line, counted for each program since the node started. Give it as `after` to read
-    the lines that follow.
-    """
-    text: str
-    """The text."""
-
-
-class QueryProgramLogsV1Output(TypedDict):
-    """Lines that a guest logged on this node."""
-
-    lines: list[QueryProgramLogsV1OutputLine]
-    """The lines, oldest first."""
-
-
-class QueryProgramQueryV1Input(TypedDict):
-    """A query."""
-
-    args: NotRequired[Any]
-    """The args, as any JSON. The program gets the JSON text."""
-    args_base64: NotRequired[str | None]
-    """The args, as bytes in base64."""
-    method: str
-    """The query's name."""
-    program: str
-    """The program's id."""
-
-
-class QueryProgramQueryV1Output(TypedDict):
-    """A contract's answer to a query."""
-
-    fuel: int
-    """Fuel used."""
-    index: int
-    """Index of the last entry that the query saw."""
-    output: NotRequired[Any]
-    """The answer. Present if the answer is JSON."""
-    output_base64: NotRequired[str | None]
-    """The answer in base64. Present if the answer is not JSON."""
-
-
-class QueryProgramShowV1Input(TypedDict):
-    """Names a program."""
-
-    count_keys: NotRequired[bool]
-    """Whether to count the program's keys. The node reads all of them for it."""
-    program: str
-    """The program's id."""
-
-
-class QueryProgramShowV1OutputActive(TypedDict):
-    """The image that calls run."""
-
-    activated_index: NotRequired[int | None]
-    """Index of the entry that last activated the image."""
-    description: str
-    """One sentence about the package."""
-    fuel_max: int
-    """The most fuel that one call may use. 0: the default limit."""
-    image: str
-    """BLAKE3 of the component."""
-    kind: str
-    """`contract`, `actor` or `placement`."""
-    memory_bytes_max: int
-    """The most linear memory that one call may use, in bytes. 0: the default limit."""
-    publisher: NotRequired[str | None]
-    """Public key of the publisher that signed the image."""
-    staged_index: int
-    """Index of the entry that staged the image."""
-    version: str
-    """The package's version."""
-
-
-class QueryProgramShowV1OutputDisabled(TypedDict):
-    """Present while the program is disabled: it refuses calls and queries."""
-
-    index: int
-    """Index of the entry that disabled the program."""
-    key: str
-    """Public key that signed that entry."""
-    removing: bool
-    """Whether the program's keys are being deleted. If so, the program cannot be enabled again."""
-
-
-class QueryProgramShowV1OutputStaged(TypedDict):
-    """The image that can be activated next."""
-
-    activated_index: NotRequired[int | None]
-    """Index of the entry that last activated the image."""
-    description: str
-    """One sentence about the package."""
-    fuel_max: int
-    """The most fuel that one call may use. 0: the default limit."""
-    image: str
-    """BLAKE3 of the component."""
-    kind: str
-    """`contract`, `actor` or `placement`."""
-    memory_bytes_max: int
-    """The most linear memory that one call may use, in bytes. 0: the default limit."""
-    publisher: NotRequired[str | None]
-    """Public key of the publisher that signed the image."""
-    staged_index: int
-    """Index of the entry that staged the image."""
-    version: str
-    """The package's version."""
-
-
-class QueryProgramShowV1OutputVersion(TypedDict):
-    """A version of a program: a component and its manifest."""
-
-    activated_index: NotRequired[int | None]
-    """Index of the entry that last activated the image."""
-    description: str
-    """One sentence about the package."""
-    fuel_max: int
-    """The most fuel that one call may use. 0: the default limit."""
-    image: str
-    """BLAKE3 of the component."""
-    kind: str
-    """`contract`, `actor` or `placement`."""
-    memory_bytes_max: int
-    """The most linear memory that one call may use, in bytes. 0: the default limit."""
-    publisher: NotRequired[str | None]
-    """Public key of the publisher that signed the image."""
-    staged_index: int
-    """Index of the entry that staged the image."""
-    version: str
-    """The package's version."""
-
-
-class QueryProgramShowV1Output(TypedDict):
-    """A program, with the number of its keys."""
-
-    active: NotRequired[QueryProgramShowV1OutputActive | None]
-    """The image that calls run."""
-    disabled: NotRequired[QueryProgramShowV1OutputDisabled | None]
-    """Present while the program is disabled: it refuses calls and queries."""
-    held_bytes: NotRequired[int]
-    """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
-    held_capsules: NotRequired[int]
-    """Number of the capsules that the program holds. Absent if there are none."""
-    keys: NotRequired[int | None]
-    """Number of the program's keys. Present if the input asked for it."""
-    keys_more: NotRequired[bool | None]
-    """
-    Whether the program has more keys. Counting ends at 100,000 keys, or at 64 MiB of keys and
-    values.
-    """
-    owner: str
-    """Public key of the program's owner, who may manage it."""
-    program: str
-    """The program's id."""
-    publishers: list[str]
-    """
-    Public keys of the program's publishers. One of them must have signed each new image. Empty:
-    images need no signature.
-    """
-    role: NotRequired[str | None]
-    """The role whose members may manage the program like its owner."""
-    staged: NotRequired[QueryProgramShowV1OutputStaged | None]
-    """The image that can be activated next."""
-    versions: list[QueryProgramShowV1OutputVersion]
-    """Earlier images, newest first. A rollback can activate them again."""
-
-
-class QueryReadingsHistoryV1Input(TypedDict):
-    """Which part of which series."""
-
-    from_us: NotRequired[int | None]
-    """The beginning, in microseconds since the Unix epoch. Default: a day before the end."""
-    points: NotRequired[int | None]
-    """Values at most, up to 5,000, without those that mark a gap. Default: 600."""
-    series: str
-    """`NODE/PLUGIN/NAME`."""
-    to_us: NotRequired[int | None]
-    """The end. Default: now."""
-
-
-class QueryReadingsHistoryV1Output(TypedDict):
-    """Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap."""
-
-    max: list[float | None]
-    """The greatest value of each row."""
-    mean: list[float | None]
-    """The mean of each row."""
-    min: list[float | None]
-    """The least value of each row."""
-    series: str
-    """`NODE/PLUGIN/NAME`."""
-    simulated: bool
-    """Whether some of the values come from a simulated device."""
-    step_us: int
-    """The time that one value stands for, at most."""
-    times_us: list[int]
-    """The time of each row, in microseconds since the Unix epoch."""
-    unit: str
-    """The unit of all values."""
-
-
-class QueryReadingsKeepV1Input(TypedDict):
-    pass
-
-
-class QueryReadingsKeepV1Output(TypedDict):
-    """
-    How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
-    and null.
-    """
-
-    hour_days: int | None
-    """Mean, least and greatest value of each hour."""
-    minute_days: int | None
-    """Mean, least and greatest value of each minute."""
-    raw_days: int | None
-    """Measured values."""
-
-
-class QueryReadingsListV1Input(TypedDict):
-    """Which readings."""
-
-    prefix: NotRequired[str | None]
-    """Only those of this node, of this plugin (`NODE/PLUGIN`), or of this series. Default: all."""
-
-
-class QueryReadingsListV1OutputReading(TypedDict):
-    """The newest reading of a series."""
-
-    interval_us: int
-    """Time between two measurements, in microseconds."""
-    name: str
-    """The name within the plugin."""
-    node: str
-    """The machine that measures."""
-    plugin: str
-    """Its plugin."""
-    quality: Literal['good', 'uncertain', 'bad']
-    """Whether the value can be trusted."""
-    reason: NotRequired[str | None]
-    """Why the value cannot be trusted, or why there is none."""
-    series: str
-    """`NODE/PLUGIN/NAME`."""
-    simulated: bool
-    """Whether a simulated device gave the value."""
-    stale: bool
-    """Whether three measurements are missing since."""
-    time_us: int
-    """Time of the measurement, in microseconds since the Unix epoch."""
-    unit: str
-    """The unit."""
-    value: float | None
-    """The value. Null if the quality is `bad`."""
-
-
-class QueryReadingsListV1Output(TypedDict):
-    """Readings at one time."""
-
-    now_us: int
-    """Time of the machine that answers, in microseconds since the Unix epoch."""
-    readings: list[QueryReadingsListV1OutputReading]
-    """The readings, by series."""
-
-
-class QueryRealmStatusV1Input(TypedDict):
-    """No input."""
-
-
-class QueryRealmStatusV1OutputActors(TypedDict):
-    """The actors of the realm. Null if this node can no longer read its state."""
-
-    letters: int
-    """Dead letters that are kept."""
-    ready: int
-    """
-    Actors that can get a waiting message now. Actors of a program that is disabled or being upgraded
-    cannot.
-    """
-    subscriptions: int
-    """Subscriptions."""
-    timers: int
-    """Timers."""
-    total: int
-    """Actors, including stopped ones."""
-    upgrading: int
-    """Programs whose actors are being migrated, or checked for waiting messages."""
-    waiting: int
-    """Messages that wait."""
-    waiting_bytes: int
-    """Size of the messages that wait, in bytes."""
-
-
-class QueryRealmStatusV1OutputGuests(TypedDict):
-    """Guests on this node."""
-
-    backend: str
-    """How their code runs: `native` or `portable`."""
-    images_preparing: int
-    """Images that the node compiles, or will soon."""
-    images_ready: int
-    """Images that can be called at once."""
-    memory: str
-    """How their memory is reserved: `full`, `small` or `on-demand`."""
-    queries_waiting: int
-    """Queries that wait."""
-    query_threads: int
-    """Number of queries that can run at the same time."""
-
-
-class QueryRealmStatusV1Output(TypedDict):
+    info: ShownActor
+    """The actor as it is now."""
+    replay_from: NotRequired[int | None]
+    """If the state is absent, a replay from this step computes it."""
+    state: NotRequired[Any]
+    """The state. Absent if the realm no longer keeps it."""
+    step: int
+    """The step after which the actor had this state."""
+
+
+class Status(TypedDict):
     """A realm on this node, at one moment."""
 
-    actors: QueryRealmStatusV1OutputActors | None
+    actors: Actors | None
     """The actors of the realm. Null if this node can no longer read its state."""
     clock_ahead_us: int
     """How far the log's clock is ahead of this machine's clock, in microseconds. 0 if it is not."""
@@ -13037,7 +4359,7 @@ class QueryRealmStatusV1Output(TypedDict):
     """Public key of the realm's founder."""
     fuel: int
     """Fuel used since the node started."""
-    guests: QueryRealmStatusV1OutputGuests
+    guests: Guests
     """Guests on this node."""
     index: int
     """Index of the last entry applied."""
@@ -13083,37 +4405,89 @@ class QueryRealmStatusV1Output(TypedDict):
     """Of an observer that was meant to run entries: why it no longer does."""
 
 
-class QueryRoleListV1Input(TypedDict):
-    """No input."""
+class StoreInput(TypedDict):
+    """A secret, and the places that may receive it."""
+
+    api_key: NotRequired[bool]
+    """The secret is an API key, which a request carries as `Authorization: Bearer KEY`."""
+    header: NotRequired[str | None]
+    """The secret is an API key, which a request carries bare in this header."""
+    name: str
+    """1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced."""
+    receiver: NotRequired[str | None]
+    """One more of the `receivers`."""
+    receivers: NotRequired[list[str]]
+    """The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`."""
+    secret: str
+    """With receivers, a password or an API key. Without receivers, the address of a webhook."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    user: NotRequired[str | None]
+    """The user that goes with the password."""
 
 
-class QueryRoleListV1OutputMember(TypedDict):
-    """A key, and a role that the key has."""
+class Stripe(TypedDict):
+    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
 
-    key: str
-    """Public key that holds the role."""
-    role: str
-    """The role."""
-
-
-class QueryRoleListV1Output(TypedDict):
-    """The roles of all keys."""
-
-    members: list[QueryRoleListV1OutputMember]
-    """One item for each key in each role."""
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
 
 
-class QuerySemanticsCheckV1Input(TypedDict):
-    """A switch of the semantics."""
+class SubmitInput(TypedDict):
+    """Instructions, in order."""
 
-    anyway: NotRequired[bool]
-    """Go on without learners that do not answer or cannot run the new number."""
-    to: int
-    """The new number. It must be higher than the number in force."""
+    instructions: list[InstructionInput]
+    """1 to 256 instructions."""
 
 
-QuerySemanticsCheckV1Output = TypedDict(
-    'QuerySemanticsCheckV1Output',
+class SubmitOutput(TypedDict):
+    """The outcomes of submitted instructions."""
+
+    index: int
+    """Index of the log entry."""
+    outcomes: list[Given]
+    """The result of each instruction, in order."""
+
+
+class SubscribeInput(TypedDict):
+    """A topic, and a place in the log."""
+
+    after: NotRequired[int | None]
+    """Only events after this entry of the log: the `next` of the last answer. Default: events from now on."""
+    limit: NotRequired[int | None]
+    """The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000."""
+    topic: NotRequired[str | None]
+    """The topic. Default: all topics."""
+    wait_ms: NotRequired[int]
+    """If there is no event, the call waits this long for one: 0 to 30,000. Default: 0."""
+
+
+class Subscriptions(TypedDict):
+    """A page of subscriptions."""
+
+    index: int
+    """Index of the last entry that this read saw."""
+    more: bool
+    """Whether there are more items after this page."""
+    subscriptions: list[ShownSubscription]
+    """The subscriptions of this page."""
+
+
+class SubscriptionsInput(TypedDict):
+    """A page of an actor's subscriptions."""
+
+    actor: str
+    """The actor's id."""
+    after: NotRequired[AfterTopicInput | None]
+    """Only subscriptions after this one. For the next page, give the last one of this page."""
+    limit: NotRequired[int | None]
+    """Most subscriptions to return, up to 1,000. Default: 100."""
+
+
+SwitchChecked = TypedDict(
+    'SwitchChecked',
     {
         'from': int,
         'leader': NotRequired[int | None],
@@ -13123,167 +4497,121 @@ QuerySemanticsCheckV1Output = TypedDict(
 )
 
 
-class QuerySemanticsShowV1Input(TypedDict):
-    """No input."""
+class SwitchInput(TypedDict):
+    """A switch of the semantics."""
+
+    anyway: NotRequired[bool]
+    """Go on without learners that do not answer or cannot run the new number."""
+    to: int
+    """The new number. It must be higher than the number in force."""
 
 
-class QuerySemanticsShowV1OutputMember(TypedDict):
-    """A member, and the semantics that its binary runs."""
+class Target(TypedDict):
+    """A machine that takes commands."""
 
-    answers: bool
-    """Whether the member answered within 3 seconds."""
-    id: int
-    """The member's number."""
-    runs: NotRequired[int | None]
-    """The highest number that the member's binary runs. Absent if the member does not answer."""
-    version: NotRequired[str | None]
-    """Version of the member's binary. Absent if the member does not answer."""
-    votes: bool
-    """Whether the member votes, or will vote once it has caught up."""
-
-
-class QuerySemanticsShowV1Output(TypedDict):
-    """The semantics of a realm and of its members."""
-
-    leader: NotRequired[int | None]
-    """The member that leads."""
-    members: list[QuerySemanticsShowV1OutputMember]
-    """The members, by id. An observer lists none."""
-    newest: int
-    """The highest number that the binary of this node runs."""
-    semantics: int
-    """The number in force."""
-    unsettled: NotRequired[str | None]
-    """Why the number in force may be out of date on this node."""
-
-
-class QuerySessionListV1Input(TypedDict):
-    """The author whose sessions to list."""
-
-    author: NotRequired[str | None]
-    """Public key of the author, in hexadecimal. Default: the caller's key."""
-
-
-class QuerySessionListV1OutputSession(TypedDict):
-    """An open session."""
-
-    floor: int
-    """All sequence numbers below this one are decided."""
-    label: str
-    """The session's purpose, for people."""
-    next: int
-    """One above the highest sequence number that was used."""
-    session: int
-    """The session's number."""
-    used: int
-    """Index of the last entry that used the session."""
-
-
-class QuerySessionListV1Output(TypedDict):
-    """An author's sessions."""
-
-    author: str
-    """Public key of the author, in hexadecimal."""
-    next_open: int
-    """
-    The sequence number in session 0 that opens the next session. It equals the number of
-    sessions opened so far.
-    """
-    sessions: list[QuerySessionListV1OutputSession]
-    """The open sessions, oldest first."""
-
-
-class QuerySpokeListV1Input(TypedDict):
-    pass
-
-
-class QuerySpokeListV1OutputHub(TypedDict):
-    """If this node is a spoke, the way to its hub."""
-
-    command: str | None
-    """If only a grant is missing, the command that gives it on the hub."""
-    name: str
-    """The name of this machine at the hub."""
-    reason: str | None
-    """Why nothing is delivered."""
-    since_us: int
-    """Since when it is in this state, in microseconds since the Unix epoch."""
-    state: Literal['starting', 'delivering', 'delivered', 'away', 'refused']
-    """`starting`; `delivering` a backlog; `delivered`; `away` if no hub answers; or `refused`."""
-    url: str
-    """The hub's address."""
-
-
-class QuerySpokeListV1OutputRefusedItem(TypedDict):
-    """A machine that wants to be a spoke. Any machine on the network can put itself on this list."""
-
-    command: str | None
-    """If only a grant is missing, the command that gives it."""
-    key: str
-    """The public key that it has proved, in hexadecimal."""
-    name: str
-    """The name that it asks for."""
-    reason: str
-    """The hub's answer."""
-    since_us: int
-    """Time of the first refusal, in microseconds since the Unix epoch."""
-
-
-class QuerySpokeListV1OutputSpoke(TypedDict):
-    """A spoke, as its hub knows it."""
-
-    heard_us: int
-    """Time of its last push, in microseconds since the Unix epoch."""
-    key: str
-    """The public key of its node, in hexadecimal."""
+    is_spoke: bool
+    """Whether it is a spoke, and no member."""
     name: str
     """The name with which its series begin."""
 
 
-class QuerySpokeListV1Output(TypedDict):
-    """The spokes of a realm, and the hub of a node."""
+class TestInput(TypedDict):
+    """An image, and a page of capsules."""
 
-    hub: QuerySpokeListV1OutputHub | None
-    """If this node is a spoke, the way to its hub."""
-    is_hub: bool
-    """Whether this node takes pushes."""
-    key: str
-    """The public key of the node that answers, in hexadecimal."""
-    refused: list[QuerySpokeListV1OutputRefusedItem]
-    """Machines that this node has refused within the last minute."""
-    spokes: list[QuerySpokeListV1OutputSpoke]
-    """The spokes that the realm admits and has heard, by name."""
-
-
-class QueryTokenListV1Input(TypedDict):
-    pass
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    args: NotRequired[dict[str, Any] | None]
+    """The arguments. Default: those in the policy of each capsule."""
+    image: str
+    """BLAKE3 of a placement program that was uploaded to this node."""
+    limit: NotRequired[int | None]
+    """Most capsules to return, up to 1,000. Default: 100."""
+    prefix: NotRequired[str]
+    """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
 
 
-class QueryTokenListV1OutputToken(TypedDict):
-    """A token, without its secret."""
+class Timers(TypedDict):
+    """A page of timers."""
 
-    created_us: int
-    """When it was made, in microseconds since 1970, UTC. 0 if every node takes the token: nobody notes it."""
-    ends_us: int | None
-    """The end of the token, or else of its last grant, in microseconds since 1970, UTC. 0: never. Null: it may do nothing."""
-    has_ended: bool
-    """Whether every node took the token, and none does any more."""
-    is_everywhere: bool
-    """Whether every node of the realm takes the token. Otherwise only this one does."""
-    key: str
-    """Its public key, in hexadecimal."""
+    index: int
+    """Index of the last entry that this read saw."""
+    more: bool
+    """Whether there are more items after this page."""
+    timers: list[ShownTimer]
+    """The timers of this page."""
+
+
+class TimersInput(TypedDict):
+    """A page of an actor's timers."""
+
+    actor: str
+    """The actor's id."""
+    after: NotRequired[str | None]
+    """Only timers after this name. For the next page, give the last name of this page."""
+    limit: NotRequired[int | None]
+    """Most timers to return, up to 1,000. Default: 100."""
+
+
+class TokenNamedInput(TypedDict):
     name: str
     """The caller's name."""
 
 
-class QueryTokenListV1Output(TypedDict):
-    """The tokens that this node takes."""
+class TokenShown(TypedDict):
+    """A new token."""
 
-    tokens: list[QueryTokenListV1OutputToken]
-    """All callers, by name."""
+    key: str
+    """Public key that the node keeps for it, in hexadecimal: grants go to `key:KEY`."""
+    name: str
+    """The caller's name."""
+    token: str
+    """The token. It is shown this once."""
 
 
-class QueryTrashListV1Input(TypedDict):
+class ToolsInput(TypedDict):
+    """A choice among the tools."""
+
+    all: NotRequired[bool]
+    """Also list the tools that the owner has not picked."""
+    name: NotRequired[str | None]
+    """Only this tool, whatever the caller's grants are. If the tool is not picked, the answer is `not-found`."""
+
+
+class TopicInput(TypedDict):
+    """An actor, and the events that it gets as messages."""
+
+    actor: str
+    """The actor's id."""
+    prefix: NotRequired[str | None]
+    """With sys and kv: only keys under this prefix of whole segments, as text. Default: all keys."""
+    prefix_base64: NotRequired[str | None]
+    """The prefix, in base64."""
+    program: str
+    """The program that emits the events. Program sys with topic kv stands for keys that change."""
+    topic: str
+    """The events' topic."""
+
+
+class TransferInput(TypedDict):
+    """To whom."""
+
+    to: NotRequired[int | None]
+    """The voter that is to lead; absent for the fittest that does not."""
+
+
+class Transferred(TypedDict):
+    """The leadership after a transfer."""
+
+    leader: int
+    """The member that leads now."""
+    returns_to: NotRequired[int | None]
+    """
+    The voter that gets the leadership back when it has been well for a while: its priority is
+    higher.
+    """
+
+
+class TrashListInput(TypedDict):
     """A page of the trash."""
 
     after: NotRequired[str | None]
@@ -13298,7 +4626,7 @@ class QueryTrashListV1Input(TypedDict):
     """List the files of this snapshot that have lost their paths since."""
 
 
-class QueryTrashListV1OutputVersion(TypedDict):
+class TrashedVersion(TypedDict):
     """A capsule that has lost its path. Times are microseconds since the Unix epoch."""
 
     deleted_us: int
@@ -13317,37 +4645,69 @@ class QueryTrashListV1OutputVersion(TypedDict):
     """The end of its time in the trash. A snapshot may keep it for longer."""
 
 
-class QueryTrashListV1Output(TypedDict):
-    """Versions in the order of their paths, the newest first."""
-
-    next: NotRequired[str | None]
-    """If there is another page, its `after`."""
-    versions: list[QueryTrashListV1OutputVersion]
-    """The versions whose paths the caller may list."""
+Trigger: TypeAlias = Literal['on-read', 'on-write']
+"""When a transform runs."""
 
 
-class QueryTrustListV1Input(TypedDict):
-    pass
+TriggerInput: TypeAlias = Literal['on-read', 'on-write']
+"""When a transform runs."""
 
 
-class QueryTrustListV1OutputPublisher(TypedDict):
-    """A trusted publisher."""
+class TrustAddInput(TypedDict):
+    """A publisher to trust."""
 
     key: str
-    """The public key, in hexadecimal."""
-    name: str
-    """The name for people. It may be empty."""
+    """The publisher's public key, in hexadecimal."""
+    name: NotRequired[str]
+    """A name for people."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
 
 
-class QueryTrustListV1Output(TypedDict):
+class TrustRemoveInput(TypedDict):
+    """A publisher that the realm trusts."""
+
+    key: str
+    """The publisher's public key, in hexadecimal."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class Trusted(TypedDict):
     """All trusted publishers."""
 
-    publishers: list[QueryTrustListV1OutputPublisher]
+    publishers: list[Publisher]
     """The publishers, in the order of their keys."""
 
 
-QueryVdfsCountUnreadV1Input = TypedDict(
-    'QueryVdfsCountUnreadV1Input',
+class UndeleteInput(TypedDict):
+    """The versions to bring back. By default, the newest one of each free path."""
+
+    after: NotRequired[str | None]
+    """The `next` of the call before."""
+    path: str
+    """A file or a folder."""
+    replace: NotRequired[bool]
+    """Replace the present values too. Capsules among them go to the trash."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    since_us: NotRequired[int | None]
+    """Of each path, the first version that was deleted or replaced at this time or later."""
+    snapshot: NotRequired[str | None]
+    """The versions of this snapshot."""
+    version: NotRequired[str | None]
+    """Only the version of the file `path` whose UUID begins so."""
+
+
+class UninviteInput(TypedDict):
+    """Names an invitation."""
+
+    invite: str
+    """The invitation's public key, in hexadecimal, as query:member.list.v1 shows it."""
+
+
+UnreadInput = TypedDict(
+    'UnreadInput',
     {
         'except': NotRequired[list[str]],
         'namespace': str,
@@ -13356,21 +4716,57 @@ QueryVdfsCountUnreadV1Input = TypedDict(
 )
 
 
-class QueryVdfsCountUnreadV1Output(TypedDict):
-    """A number of entries."""
+class Unsigned(TypedDict):
+    """A change that waits for the client's own signature."""
 
-    count: int
-    """The unread entries that the caller may list."""
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
 
 
-class QueryVdfsGetEntryV1Input(TypedDict):
-    """An entry."""
+class UpdateInput(TypedDict):
+    """New fields of one namespace."""
 
     entry: str
-    """Its UUID, or its path."""
+    """The UUID or the path of the entry."""
+    fields: dict[str, Any]
+    """The fields to set. `null` removes a field."""
+    if_revision: NotRequired[int | None]
+    """Write only while the entry's content has this revision."""
+    namespace: str
+    """The namespace. It goes with its last field."""
+    replace: NotRequired[bool]
+    """Remove all other fields of the namespace."""
 
 
-class QueryVdfsGetEntryV1Output(TypedDict):
+class UpgradeOutput(TypedDict):
+    """The upgrades of a program's actors."""
+
+    actors: int
+    """Number of the program's actors."""
+    generation: int
+    """Number of the last upgrade that changed the program's version. 0: none did."""
+    index: int
+    """Index of the last entry that this read saw."""
+    last: NotRequired[ShownUpgraded | None]
+    """How the last upgrade ended."""
+    program: str
+    """The program's id."""
+    upgrade: NotRequired[ShownUpgrading | None]
+    """The upgrade in progress."""
+
+
+class Uploaded(TypedDict):
+    """The progress of an upload."""
+
+    offset: int
+    """The number of bytes that the node has. 0 for an upload that the node does not know."""
+
+
+class VdfsEntry(TypedDict):
     """An entry of the tree."""
 
     content_type: NotRequired[str | None]
@@ -13395,7 +4791,7 @@ class QueryVdfsGetEntryV1Output(TypedDict):
     """Bytes of the content."""
 
 
-class QueryVdfsListEntriesV1Input(TypedDict):
+class VdfsListInput(TypedDict):
     """A page of a folder."""
 
     after: NotRequired[str | None]
@@ -13408,72 +4804,7 @@ class QueryVdfsListEntriesV1Input(TypedDict):
     """List the entries of deeper folders too, and no folders."""
 
 
-class QueryVdfsListEntriesV1OutputEntry(TypedDict):
-    """An entry of the tree."""
-
-    content_type: NotRequired[str | None]
-    """The media type of a capsule. Absent for plain bytes."""
-    entry_type: str
-    """The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes."""
-    hash: str
-    """Names the bytes that a read gives."""
-    id: str
-    """The UUID. New content and `move_entry` keep it."""
-    metadata: dict[str, dict[str, Any]]
-    """Fields by namespace."""
-    modified_us: NotRequired[int | None]
-    """The time at which a capsule was put, in microseconds since the Unix epoch."""
-    name: str
-    """The name for people. Default: the last part of the path."""
-    path: str
-    """The path."""
-    revision: int
-    """Index of the log entry that wrote the content."""
-    size: int
-    """Bytes of the content."""
-
-
-class QueryVdfsListEntriesV1Output(TypedDict):
-    """Entries and folders, each in the order of their paths."""
-
-    entries: list[QueryVdfsListEntriesV1OutputEntry]
-    """The entries."""
-    folders: list[str]
-    """The folders, each with a slash at its end."""
-    next: NotRequired[str | None]
-    """If there is another page, its `after`. A short or empty page may have one, too."""
-
-
-class QueryVdfsListSidecarsV1Input(TypedDict):
-    """An entry."""
-
-    entry: str
-    """Its UUID, or its path."""
-
-
-class QueryVdfsListSidecarsV1OutputSidecar(TypedDict):
-    """A capsule that belongs to an entry."""
-
-    modified_us: int
-    """The time of the write, in microseconds since the Unix epoch."""
-    name: str
-    """The name that its writer gave."""
-    path: str
-    """Its key in the tree, for `althing kv del`."""
-    size: int
-    """The number of bytes."""
-    writer: str
-    """`extension:NAME` or `key:HEX`."""
-
-
-class QueryVdfsListSidecarsV1Output(TypedDict):
-    """The sidecars of an entry."""
-
-    sidecars: list[QueryVdfsListSidecarsV1OutputSidecar]
-    """The sidecars, by writer and name."""
-
-
-class QueryVdfsReadSidecarV1Input(TypedDict):
+class VdfsReadInput(TypedDict):
     """A piece of a sidecar."""
 
     entry: str
@@ -13488,121 +4819,740 @@ class QueryVdfsReadSidecarV1Input(TypedDict):
     """`extension:NAME` or `key:HEX`. Default: the caller."""
 
 
-class QueryVdfsReadSidecarV1Output(TypedDict):
-    """Some bytes of a capsule or a sidecar."""
+class VdfsSetInput(TypedDict):
+    """Entries with their embeddings. All of them change, or none."""
 
-    data_base64: str
+    entries: list[EntryEmbeddingInput]
+    """1 to 64 entries."""
+
+
+class Verification(TypedDict):
+    """The hash and the signature that an image must have."""
+
+    sha256: NotRequired[str | None]
+    """SHA-256 of the image, in hexadecimal."""
+    signature: NotRequired[str | None]
+    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
+
+
+class VerificationInput(TypedDict):
+    """The hash and the signature that an image must have."""
+
+    sha256: NotRequired[str | None]
+    """SHA-256 of the image, in hexadecimal."""
+    signature: NotRequired[str | None]
+    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
+
+
+class VerifyInput(TypedDict):
+    """The capsules to check."""
+
+    prefix: NotRequired[str]
+    """A capsule or a folder. Default: all capsules."""
+
+
+class WaitingOutput(TypedDict):
+    """A message that waits for its actor."""
+
+    index: int
+    """Index of the log entry."""
+    waiting: int
+    """Messages that wait for this actor, including this one."""
+
+
+class WriteInput(TypedDict):
+    """A sidecar with its bytes."""
+
+    data: NotRequired[str | None]
+    """The bytes, as text."""
+    data_base64: NotRequired[str | None]
     """The bytes, in base64."""
-    hash: str
-    """Names all bytes. If two pieces differ here, a writer came between them."""
+    entry: str
+    """The UUID or the path of the entry."""
+    if_revision: NotRequired[int | None]
+    """Write only while the entry's content has this revision."""
+    name: str
+    """Any name."""
+    upload: NotRequired[ExtensionUploadInput | None]
+    """The bytes, as an upload for the path of the entry with `/.vdfs` behind it."""
+
+
+class ExtensionPlacementLabels(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
+
+
+class ExtensionPlacementInputLabels(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
+
+
+class OpInputPut(TypedDict):
+    """Writes a key."""
+
+    put: PutStepInput
+
+
+class OpInputDelete(TypedDict):
+    """Deletes a key."""
+
+    delete: CapsuleKeyInput
+
+
+class OpInputGet(TypedDict):
+    """Reads a key."""
+
+    get: CapsuleKeyInput
+
+
+class OpOutputPut(TypedDict):
+    """The result of a put."""
+
+    put: PutOutput
+
+
+class OpOutputDeleteDelete(TypedDict):
+    existed: bool
+    """Whether the key existed."""
+
+
+class OpOutputDelete(TypedDict):
+    """The result of a delete."""
+
+    delete: OpOutputDeleteDelete
+
+
+class OpOutputMounted(TypedDict):
+    """The key lies in a mount, and the mount's program did the step."""
+
+    mounted: dict[str, Any]
+
+
+class OpOutputGetGet(TypedDict):
+    pair: Pair | None
+    """Null when the key does not exist."""
+
+
+class OpOutputGet(TypedDict):
+    """The result of a get."""
+
+    get: OpOutputGetGet
+
+
+class SchemeReplicate(TypedDict):
+    """So many whole copies, each on a node of its own."""
+
+    replicate: int
+
+
+class SchemeErasure(TypedDict):
+    """Shards, each on a node of its own."""
+
+    erasure: Stripe
+
+
+class ShownSenderKey(TypedDict):
+    """A signed instruction."""
+
+    key: str
+    """The public key that signed it."""
+    kind: Literal['key']
+
+
+class ShownSenderActor(TypedDict):
+    """Another actor."""
+
+    actor: str
+    """The actor's id."""
+    kind: Literal['actor']
+    program: str
+    """The actor's program at that time."""
+
+
+class ShownSenderTimer(TypedDict):
+    """A timer."""
+
+    author: str
+    """Public key that signed the timer."""
+    kind: Literal['timer']
+    timer: str
+    """The timer's name."""
+
+
+class ShownSenderTopic(TypedDict):
+    """An event."""
+
+    author: str
+    """Public key that signed the subscription."""
+    kind: Literal['topic']
+    program: str
+    """The program that emitted the event."""
+    topic: str
+    """The event's topic."""
+
+
+class ShownSenderUnknown(TypedDict):
+    """A kind of sender that this version of althing does not know."""
+
+    kind: Literal['unknown']
+
+
+class ShownStepBegun(TypedDict):
+    """The actor was made."""
+
+    kind: Literal['begun']
+    after: str
+    """BLAKE3 of the state after the step. A refused message does not change the state."""
+    before: NotRequired[str | None]
+    """BLAKE3 of the state before the step. Absent in the first step."""
+    failure: NotRequired[ShownFailure | None]
+    """Why the message was refused."""
+    fuel: int
+    """Fuel used."""
+    image: str
+    """BLAKE3 of the component that ran."""
+    index: int
+    """Index of the log entry."""
+    previous: str
+    """Hash chain over the steps before this one."""
+    sends: NotRequired[list[ShownOut]]
+    """Messages that the actor sent, in order."""
+    step: int
+    """The step's number. The first step is 1."""
+    timestamp_us: int
+    """Time of the entry, in microseconds since the Unix epoch."""
+
+
+class ShownStepRollback(TypedDict):
+    """A rollback restored an earlier state."""
+
+    author: str
+    """Public key that signed the rollback."""
+    kind: Literal['rollback']
+    to: int
+    """The step whose state was restored."""
+    after: str
+    """BLAKE3 of the state after the step. A refused message does not change the state."""
+    before: NotRequired[str | None]
+    """BLAKE3 of the state before the step. Absent in the first step."""
+    failure: NotRequired[ShownFailure | None]
+    """Why the message was refused."""
+    fuel: int
+    """Fuel used."""
+    image: str
+    """BLAKE3 of the component that ran."""
+    index: int
+    """Index of the log entry."""
+    previous: str
+    """Hash chain over the steps before this one."""
+    sends: NotRequired[list[ShownOut]]
+    """Messages that the actor sent, in order."""
+    step: int
+    """The step's number. The first step is 1."""
+    timestamp_us: int
+    """Time of the entry, in microseconds since the Unix epoch."""
+
+
+class ShownStepMigrated(TypedDict):
+    """An upgrade migrated the state to another version of the program."""
+
+    from_image: str
+    """BLAKE3 of the previous component."""
+    from_version: str
+    """The previous version, from its manifest."""
+    kind: Literal['migrated']
+    after: str
+    """BLAKE3 of the state after the step. A refused message does not change the state."""
+    before: NotRequired[str | None]
+    """BLAKE3 of the state before the step. Absent in the first step."""
+    failure: NotRequired[ShownFailure | None]
+    """Why the message was refused."""
+    fuel: int
+    """Fuel used."""
+    image: str
+    """BLAKE3 of the component that ran."""
+    index: int
+    """Index of the log entry."""
+    previous: str
+    """Hash chain over the steps before this one."""
+    sends: NotRequired[list[ShownOut]]
+    """Messages that the actor sent, in order."""
+    step: int
+    """The step's number. The first step is 1."""
+    timestamp_us: int
+    """Time of the entry, in microseconds since the Unix epoch."""
+
+
+class ShownStepUnknown(TypedDict):
+    """A kind of step that this version of althing does not know."""
+
+    kind: Literal['unknown']
+    after: str
+    """BLAKE3 of the state after the step. A refused message does not change the state."""
+    before: NotRequired[str | None]
+    """BLAKE3 of the state before the step. Absent in the first step."""
+    failure: NotRequired[ShownFailure | None]
+    """Why the message was refused."""
+    fuel: int
+    """Fuel used."""
+    image: str
+    """BLAKE3 of the component that ran."""
+    index: int
+    """Index of the log entry."""
+    previous: str
+    """Hash chain over the steps before this one."""
+    sends: NotRequired[list[ShownOut]]
+    """Messages that the actor sent, in order."""
+    step: int
+    """The step's number. The first step is 1."""
+    timestamp_us: int
+    """Time of the entry, in microseconds since the Unix epoch."""
+
+
+class VerifyRangeCheckpoint(TypedDict):
+    """From the oldest kept checkpoint on, at this index. Earlier entries are compacted away."""
+
+    checkpoint: int
+
+
+class ActorPage(TypedDict):
+    """A page of actors."""
+
+    actors: list[ShownActor]
+    """The actors, sorted by id."""
+    index: int
+    """Index of the last entry that this read saw."""
+    more: bool
+    """Whether there are more actors after this page."""
+
+
+class AlarmDelivery(TypedDict):
+    """The way of a notice to one receiver."""
+
+    reason: str | None
+    """Why the receiver did not get the notice."""
+    state: DeliveryState
+    """How far the delivery is."""
+    to: str
+    """`mqtt` or `webhook:NAME`."""
+
+
+class AlarmNotice(TypedDict):
+    """The beginning or the end of a firing."""
+
+    deliveries: list[AlarmDelivery]
+    """Its way to each receiver."""
+    id: str
+    """The id that receivers get."""
+    text: str
+    """The notice in one line."""
+    time_us: int
+    """Its time, in microseconds since the Unix epoch."""
+
+
+class AlarmSetInput(TypedDict):
+    """An alarm's rule. It replaces the whole rule of an alarm of this name."""
+
+    above: NotRequired[LimitInput | None]
+    """A greater value is trouble. The unit is the present unit of the series."""
+    below: NotRequired[LimitInput | None]
+    """A smaller value is trouble."""
+    calm_seconds: NotRequired[int | None]
+    """The series must be back for so long before the alarm ends. Default: 60, and 20 for needs."""
+    for_seconds: NotRequired[int | None]
+    """Trouble must last so long before the alarm comes on. Default: 0, and 20 for needs."""
+    mqtt: NotRequired[bool]
+    """Whether to publish the alarm at the realm's MQTT broker."""
+    name: str
+    """The alarm's name: 1 to 64 of `a-z 0-9 - _`."""
+    needs: NotRequired[bool]
+    """Whether to send each need of the house. Such an alarm has no series and no limits."""
+    series: NotRequired[str]
+    """The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`."""
+    silent: NotRequired[bool]
+    """Whether a series without values is trouble."""
+    webhooks: NotRequired[list[str]]
+    """Names of up to four credentials, each with the address of a webhook."""
+
+
+class AlarmShown(TypedDict):
+    """An alarm."""
+
+    above: float | None
+    """A greater value is trouble."""
+    below: float | None
+    """A smaller value is trouble."""
+    calm_seconds: int
+    """The series must be back for so long before the alarm ends."""
+    failing: list[AlarmDelivery]
+    """Deliveries that have failed several times. The leader keeps trying."""
+    for_seconds: int
+    """Trouble must last so long before the alarm comes on."""
+    mqtt: bool
+    """Whether the MQTT broker gets its notices."""
+    name: str
+    """Its name."""
+    needs: bool
+    """Whether it sends each need of the house."""
+    rule: str
+    """The rule in words."""
+    series: str
+    """The series that it watches. Empty for an alarm on needs."""
+    set_by: str
+    """The caller that set the rule."""
+    silent: bool
+    """Whether a series without values is trouble."""
+    since_us: int | None
+    """The beginning of that trouble, in microseconds since the Unix epoch."""
+    state: AlarmState
+    """How the alarm is now."""
+    trouble: str | None
+    """While it waits or is on: the trouble in words, such as `above -15 °C`."""
+    unit: str
+    """The unit of both limits."""
+    webhooks: list[str]
+    """The credentials of the webhooks that get its notices."""
+
+
+class AlarmTrial(TypedDict):
+    """The result of a trial."""
+
+    deliveries: list[AlarmDelivery]
+    """The way to each receiver. Empty if the alarm has no receiver."""
+
+
+class Audit(TypedDict):
+    """The last calls of an extension on one node, since that node started."""
+
+    calls: list[Called]
+    """The calls, the oldest first."""
+
+
+class AuditPage(TypedDict):
+    """A page of the audit."""
+
+    first_kept: int
+    """First entry that this node keeps. The audit knows nothing of earlier entries."""
+    grants: list[AuditGrant]
+    """
+    The grants that the records name. A revoked grant is missing if the log no longer has the entry that
+    gave it.
+    """
+    last: int
+    """Last entry that is applied."""
     next: NotRequired[int | None]
-    """If more bytes follow, their `offset`."""
+    """Present if entries are left to search. Pass it as `since`; with `backwards`, pass it as `before`."""
+    records: list[AuditRecord]
+    """The instructions that were found, oldest first. A page may have none although `next` is present."""
 
 
-class QueryVdfsSearchSimilarV1Input(TypedDict):
-    """A search. Give one of `text`, `embedding` and `like`."""
+class Backup(TypedDict):
+    """A backup that was written to its end."""
 
-    embedding: NotRequired[list[float] | None]
-    """The numbers that `query:ai.generate_embedding.v1` gave."""
-    like: NotRequired[str | None]
-    """The UUID or the path of an indexed entry. That entry is not among the results."""
-    limit: NotRequired[int | None]
-    """Most entries to return, up to 100. Default: 10."""
-    path: NotRequired[str]
-    """The folder, with all folders in it. Default: `/`."""
-    text: NotRequired[str | None]
-    """Words that describe the wanted entries."""
-
-
-class QueryVdfsSearchSimilarV1OutputResultEntry(TypedDict):
-    """The entry."""
-
-    content_type: NotRequired[str | None]
-    """The media type of a capsule. Absent for plain bytes."""
-    entry_type: str
-    """The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes."""
-    hash: str
-    """Names the bytes that a read gives."""
+    added_bytes: int
+    """The bytes that this backup added to the archive."""
+    bytes: int
+    """The size of its streams."""
+    gaps: NotRequired[int]
+    """The number of things that the backup lacks, such as capsules whose disk was missing. Absent if it lacks nothing."""
+    header: BackupHeader
+    """Its realm, its time and its kind."""
     id: str
-    """The UUID. New content and `move_entry` keep it."""
-    metadata: dict[str, dict[str, Any]]
-    """Fields by namespace."""
-    modified_us: NotRequired[int | None]
-    """The time at which a capsule was put, in microseconds since the Unix epoch."""
-    name: str
-    """The name for people. Default: the last part of the path."""
+    """Its number in the archive, its time in UTC, and four random digits."""
+    recipient: str | None
+    """The public half of the recovery key that opens it. Null if the backup is not encrypted."""
+    streams: int
+    """The number of its streams."""
+
+
+class BackupStatus(TypedDict):
+    """The backups of the realm."""
+
+    flaw: NotRequired[BackupFlaw | None]
+    """Present if the newest backup cannot be restored in full."""
+    last: NotRequired[LastBackup | None]
+    """The last good backup, by hand or by the schedule."""
+    recovery_key: NotRequired[str | None]
+    """The public half of the realm's recovery key, if the realm has one."""
+    schedule: NotRequired[BackupSchedule | None]
+    """The schedule, if a member has one."""
+
+
+class BackupTakeInput(TypedDict):
+    """A backup to take."""
+
+    no_capsules: NotRequired[bool]
+    """Leave out the chunks of capsules."""
+    s3: NotRequired[S3Input | None]
+    """The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`."""
+    secrets: NotRequired[bool]
+    """Add the secret keys of the node and of its callers. Only for the caller `local`."""
+    to: NotRequired[str | None]
+    """
+    The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
+    of the node's settings. Only the caller `local` may name a place.
+    """
+
+
+class CallOutput(TypedDict):
+    """The result of a call."""
+
+    events: list[Emitted]
+    """Events that the call emitted."""
+    fuel: int
+    """Fuel used."""
+    index: int
+    """Index of the log entry."""
+    output: NotRequired[Any]
+    """The output, if it is JSON."""
+    output_base64: NotRequired[str | None]
+    """The output, in base64, if it is not JSON and not empty."""
+
+
+class Capsule(TypedDict):
+    """A capsule at one of its paths."""
+
+    content_type: str
+    """The media type, like `image/jpeg`."""
+    encrypted: bool
+    """Whether the chunks are encrypted."""
+    failure: NotRequired[str | None]
+    """The error of the transforms, if they failed on this capsule."""
+    hash: NotRequired[str | None]
+    """BLAKE3 of the original. Absent if the caller may not read the original."""
+    id: str
+    """The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew."""
+    metadata: dict[str, str]
+    """Names and values that the writer gave."""
+    modified_us: int
+    """The time of the put, in microseconds since the Unix epoch."""
     path: str
     """The path."""
+    policy: NotRequired[str | None]
+    """The prefix of the policy that holds. Absent where no policy is set."""
+    result: NotRequired[Measure | None]
+    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
     revision: int
-    """Index of the log entry that wrote the content."""
+    """Index of the entry that wrote the record."""
     size: int
-    """Bytes of the content."""
+    """Bytes of the original."""
+    transforms: list[str]
+    """Names of the transforms that a read runs."""
 
 
-class QueryVdfsSearchSimilarV1OutputResult(TypedDict):
-    """An entry that a search has found."""
+class CapsulePage(TypedDict):
+    """Capsules and folders, each in the order of their paths."""
 
-    entry: QueryVdfsSearchSimilarV1OutputResultEntry
-    """The entry."""
-    score: float
-    """The cosine similarity, from -1 to 1. Unrelated texts are near 0."""
-
-
-class QueryVdfsSearchSimilarV1Output(TypedDict):
-    """The entries that are nearest in meaning."""
-
-    outdated: int
-    """Entries that would be among the results, but whose content changed after they got their embeddings."""
-    results: list[QueryVdfsSearchSimilarV1OutputResult]
-    """The entries that the caller may read, the nearest first."""
+    capsules: list[Capsule]
+    """The capsules. An empty capsule whose path ends with a slash marks a folder, for clients of S3."""
+    folders: list[str]
+    """The folders, each with a slash at its end."""
+    next: NotRequired[str | None]
+    """If there is another page, its `after`."""
 
 
-class QueryVdfsSearchV1Input(TypedDict):
-    """A page of the entries that meet all conditions."""
+class CasInput(TypedDict):
+    """The key to write, the state in which it must be now, and its new value."""
 
-    after: NotRequired[str | None]
-    """The `next` of the page before."""
+    expected: ExpectedInput
+    """The state in which the key must be now."""
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+    value: NotRequired[str | None]
+    """The new value, as text. Exactly one of value and value_base64."""
+    value_base64: NotRequired[str | None]
+    """The new value, in base64."""
+
+
+class CommandShown(TypedDict):
+    """A command, and how far it has come."""
+
+    device: str
+    """`buzzer`, `fan` or `led/INDEX`."""
+    id: int
+    """The index of its entry."""
+    node: str
+    """The machine."""
+    reason: str | None
+    """Why it is not done."""
+    says: str
+    """The command in words. Empty if it is replaced."""
+    sent_us: int | None
+    """When it was sent, by the log's clock, in microseconds since the Unix epoch."""
+    state: CommandState
+    """`waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results."""
+
+
+class Commands(TypedDict):
+    """Machines and their last commands."""
+
+    commands: list[CommandShown]
+    """The last commands, the newest first."""
+    machines: list[Target]
+    """The members that have or had a board, and the spokes, by name."""
+
+
+class Concluded(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[Unsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class CreateInput(TypedDict):
+    """A new entry."""
+
+    content_type: NotRequired[str | None]
+    """The media type. Default: by the ending of the path."""
+    data: NotRequired[str | None]
+    """The content, as text."""
+    data_base64: NotRequired[str | None]
+    """The content, in base64."""
     entry_type: NotRequired[str | None]
-    """The type."""
-    limit: NotRequired[int | None]
-    """Most entries to return, up to 1,000. Default: 100."""
+    """A type of the caller's choice. Default: `file`."""
     metadata: NotRequired[dict[str, dict[str, Any]]]
-    """Namespaces that the entry has, each with the fields that must be equal."""
-    path: NotRequired[str]
-    """The folder, with all folders in it. Default: `/`."""
-    text: NotRequired[str]
-    """Text in the name, in the path or in a text of the metadata, in any letter case."""
-
-
-class QueryVdfsSearchV1OutputEntry(TypedDict):
-    """An entry of the tree."""
-
-    content_type: NotRequired[str | None]
-    """The media type of a capsule. Absent for plain bytes."""
-    entry_type: str
-    """The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes."""
-    hash: str
-    """Names the bytes that a read gives."""
-    id: str
-    """The UUID. New content and `move_entry` keep it."""
-    metadata: dict[str, dict[str, Any]]
     """Fields by namespace."""
-    modified_us: NotRequired[int | None]
-    """The time at which a capsule was put, in microseconds since the Unix epoch."""
-    name: str
+    name: NotRequired[str | None]
     """The name for people. Default: the last part of the path."""
+    on_conflict: NotRequired[OnConflictInput]
+    """Default: `fail`."""
     path: str
-    """The path."""
-    revision: int
-    """Index of the log entry that wrote the content."""
-    size: int
-    """Bytes of the content."""
+    """The path. A missing slash in front is added."""
+    upload: NotRequired[ExtensionUploadInput | None]
+    """The content, as an upload for `path`."""
 
 
-class QueryVdfsSearchV1Output(TypedDict):
+class Credential(TypedDict):
+    """A credential without its secret."""
+
+    client: NotRequired[OauthClient | None]
+    """For `oauth`: the settings with which the account was connected."""
+    command: NotRequired[str | None]
+    """In the state `reconnect`: the command that connects the account again."""
+    expires_us: NotRequired[int | None]
+    """The end of the access token, in microseconds since the Unix epoch."""
+    kind: CredentialKind
+    """`webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid."""
+    name: str
+    """Its name, which is its handle too. An extension has stored a credential named `EXTENSION/NAME`."""
+    reason: NotRequired[str | None]
+    """Why the last refresh failed."""
+    receiver: NotRequired[str | None]
+    """The first of the `receivers`."""
+    receivers: NotRequired[list[str]]
+    """The only addresses that may receive the secret."""
+    since_us: NotRequired[int | None]
+    """The last refresh if `connected`, else the beginning of the state. In microseconds since the Unix epoch."""
+    state: NotRequired[CredentialState | None]
+    """For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again."""
+    user: NotRequired[str | None]
+    """The user that goes with the password or the token."""
+
+
+class CredentialList(TypedDict):
+    """The credentials of the realm."""
+
+    credentials: list[Credential]
+    """In the order of their names."""
+
+
+class CredentialsConnectInput(TypedDict):
+    """The answer that a provider gave to a browser, and the settings of the account."""
+
+    client: OauthClientInput
+    """The registered program."""
+    client_secret: NotRequired[str | None]
+    """Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint."""
+    code: str
+    """The authorization code."""
+    name: str
+    """1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced."""
+    receivers: list[str]
+    """The only addresses that may receive the access token, such as `imaps://imap.example.com`."""
+    redirect_uri: str
+    """The address to which the provider sent the code."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    user: NotRequired[str | None]
+    """The user that goes with the token. IMAP needs the user."""
+    verifier: str
+    """The verifier of PKCE."""
+
+
+class Descriptor(TypedDict):
+    """The description of an operation."""
+
+    example: NotRequired[Any]
+    """An input that works."""
+    grant: GrantNeeded
+    """The grant that the caller needs."""
+    input: Schema
+    """JSON schema of the input."""
+    kind: OperationKind
+    """Whether it reads or changes."""
+    name: str
+    """`query:` or `action:`, a dotted name, a version."""
+    output: Schema
+    """JSON schema of the output."""
+    replicated: bool
+    """Whether it becomes instructions in the log."""
+    summary: str
+    """One sentence."""
+
+
+class Descriptors(TypedDict):
+    """The output of the operation that lists all others."""
+
+    operations: list[Descriptor]
+    """All operations, by name."""
+
+
+class Devices(TypedDict):
+    """The board of a machine, and its plugins."""
+
+    board: str | None
+    """`simulated`, `linux`, or `machine` for the computer alone. Null if no plugin can run here."""
+    devices: list[Device]
+    """Devices of a simulated board."""
+    interval_us: int
+    """Time from one poll to the next, in microseconds."""
+    leds: list[str]
+    """Colours of the row of LEDs, as #rrggbb."""
+    node: str
+    """The machine's name, with which its series begin."""
+    notices: list[str]
+    """What the owner should look at, such as a file that is passed over, or two plugins for one LED."""
+    permission_error: str | None
+    """The mistake for which that file is not in force."""
+    permission_file: str | None
+    """The path of permission.toml on the machine."""
+    plugins: list[PluginShown]
+    """All plugins, in their order. Of two plugins that set one LED, the later one wins."""
+    screen: bool
+    """Whether the board has a picture to show: GET /v1/board/screen.png."""
+
+
+class Diagnosis(TypedDict):
+    """The result of all checks of one node."""
+
+    checks: list[DoctorCheck]
+    """Each check, with or without findings."""
+    findings: list[DoctorFinding]
+    """The problems, in the order of the checks. Empty for a healthy node."""
+    is_running: bool
+    """Whether the node answered. If not, the command has read the node's data directory."""
+
+
+class EntryPage(TypedDict):
     """Entries and folders, each in the order of their paths."""
 
-    entries: list[QueryVdfsSearchV1OutputEntry]
+    entries: list[VdfsEntry]
     """The entries."""
     folders: list[str]
     """The folders, each with a slash at its end."""
@@ -13610,30 +5560,150 @@ class QueryVdfsSearchV1Output(TypedDict):
     """If there is another page, its `after`. A short or empty page may have one, too."""
 
 
-class Refusal(TypedDict):
-    """The answer to a request that failed."""
+class EventPage(TypedDict):
+    """The next events of a subscriber."""
 
-    error: Error
-
-
-class QueryLogExplainV1OutputInstructionCall(TypedDict):
-    """A call of a host function."""
-
-    args: list[tuple[str, str]]
-    """Its arguments, long ones cut."""
-    calls: NotRequired[list[QueryLogExplainV1OutputCallShown]]
-    """What that program asked of the host, in order."""
-    fuel: int
-    """What it cost, and what the program cost that it called."""
-    function: str
-    """The function."""
-    granted_to: NotRequired[str | None]
-    """The grant that let it call another program."""
-    result: NotRequired[str]
-    """What it gave, if anything."""
+    events: list[Published]
+    """The events, in the order of the log."""
+    gap: bool
+    """
+    Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
+    caller's grant.
+    """
+    next: int
+    """The `after` of the next call, at any member."""
 
 
-class QueryLogExplainV1OutputInstruction(TypedDict):
+class ExtensionActivateInput(TypedDict):
+    """The owner's answer to a staged version."""
+
+    accept: NotRequired[str | None]
+    """The `id` of the staged version, to say that the owner has seen its `waits_for`."""
+    grants: NotRequired[list[PermitInput]]
+    """The grants to add, from the `requests` of the version."""
+    name: str
+    """The name of the extension."""
+    settings: NotRequired[dict[str, str | None]]
+    """The settings to change. `null` brings a default back."""
+
+
+ExtensionPlacement: TypeAlias = (
+    Literal['leader'] | Literal['every-node'] | ExtensionPlacementLabels
+)
+"""The nodes on which an extension may run."""
+
+
+ExtensionPlacementInput: TypeAlias = (
+    Literal['leader'] | Literal['every-node'] | ExtensionPlacementInputLabels
+)
+"""The nodes on which an extension may run."""
+
+
+class Facts(TypedDict):
+    """All that a placement program knows."""
+
+    args: dict[str, str]
+    """The `args` of `placement` in the policy."""
+    capsule: CapsuleFacts
+    """The capsule."""
+    nodes: list[NodeFacts]
+    """The members that offer to keep chunks."""
+
+
+class FetchInput(TypedDict):
+    """A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path."""
+
+    account: str
+    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended."""
+    limit: NotRequired[int | None]
+    """Look at this many new messages at most: 1 to 1000. Default: 1000."""
+    source: MailSourceInput
+    """The mailbox, and the folder of the capsules."""
+    wait_s: NotRequired[int]
+    """If no message is new, wait this many seconds for one: 0 to 300."""
+
+
+class FolderSnapshots(TypedDict):
+    """Snapshots and schedules, in the order of their folders."""
+
+    schedules: list[SnapshotSchedule]
+    """The schedules."""
+    snapshots: list[FolderSnapshot]
+    """The snapshots, the oldest of a folder first."""
+
+
+class Found(TypedDict):
+    """The lease on one name."""
+
+    lease: ShownLease | None
+    """Null if the name is free."""
+
+
+class Granted(TypedDict):
+    """A grant that an extension has."""
+
+    grant: Permit
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class GrantsInput(TypedDict):
+    """An extension, and some grants."""
+
+    grants: list[PermitInput]
+    """The grants."""
+    name: str
+    """The name of the extension."""
+
+
+class House(TypedDict):
+    """The house at one moment. Times are absolute: a house in which nothing happens stays the same."""
+
+    answering: int
+    """Those of them that answer."""
+    index: int
+    """Index of the last entry applied here."""
+    last_backup: NotRequired[LastBackup | None]
+    """The last good backup, if the realm has had one."""
+    machines: list[Machine]
+    """All members, by number."""
+    member: int
+    """This node's number among the members."""
+    name: str
+    """Name of the realm."""
+    needs: list[Need]
+    """Things that need a person, the most urgent first."""
+    reads: NotRequired[Reads | None]
+    """If this node is no member and only reads along: how far it is."""
+    realm: str
+    """The realm's id."""
+    rest: str
+    """How it is apart from that."""
+    sentence: str
+    """Whether anything needs a person, in one sentence."""
+    spare: int
+    """Voters that may still fail before nothing can be written."""
+    voters: int
+    """Machines that vote."""
+
+
+class InstanceShown(TypedDict):
+    """An extension on one member."""
+
+    lag: Lag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: ExtensionState
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
+class InstructionShown(TypedDict):
     """What an instruction did."""
 
     args: NotRequired[Any]
@@ -13642,15 +5712,15 @@ class QueryLogExplainV1OutputInstruction(TypedDict):
     """The args in base64, if they are not."""
     author: str
     """Who signed it."""
-    calls: list[QueryLogExplainV1OutputInstructionCall]
+    calls: list[CallShown]
     """What its program asked of the host, in order."""
     calls_dropped: NotRequired[int]
     """Further ones."""
-    grants: list[QueryLogExplainV1OutputInstructionGrant]
+    grants: list[GrantShown]
     """What it needed, and the grants that gave it."""
     method: str
     """Its method."""
-    outcome: NotRequired[QueryLogExplainV1OutputInstructionOutcome | None]
+    outcome: NotRequired[ShownOutcome | None]
     """What it gave."""
     program: str
     """The program."""
@@ -13660,28 +5730,1135 @@ class QueryLogExplainV1OutputInstruction(TypedDict):
     """Its number in the session."""
     session: int
     """The author's session."""
-    writes: list[QueryLogExplainV1OutputInstructionWrite]
+    writes: list[ChangeShown]
     """What changed in the state, by key."""
     writes_dropped: NotRequired[int]
     """Further ones."""
 
 
-class QueryLogExplainV1Output(TypedDict):
+class InviteInput(TypedDict):
+    """An invitation."""
+
+    expires_us: int
+    """When the invitation ends, in microseconds since the Unix epoch."""
+    invite: str
+    """
+    Public half of a key made for this invitation, in hexadecimal. The secret half goes into
+    the join token only.
+    """
+    role: MemberRoleInput
+    """The machine's role in the realm."""
+
+
+class JobLogs(TypedDict):
+    """The end of the text that the attempts of a job printed."""
+
+    dropped: int
+    """Bytes between `from` and `text` that the realm no longer keeps."""
+    next: int
+    """To get only later text, give this number as `from`."""
+    state: JobState
+    """The state of the job."""
+    text: str
+    """The text."""
+
+
+class JobPage(TypedDict):
+    """A page of jobs."""
+
+    index: int
+    """Index of the last entry that this read saw."""
+    jobs: list[ShownJob]
+    """The jobs, newest first."""
+    next: str | None
+    """For the next page, give this text as `next`. A page can be empty without being the last page."""
+    now_us: int
+    """The log's clock."""
+
+
+class JobSchedules(TypedDict):
+    """All schedules."""
+
+    schedules: list[ShownSchedule]
+    """The schedules, by name."""
+
+
+class JobsOverview(TypedDict):
+    """The queue at a glance."""
+
+    counts: JobCounts
+    """The jobs that the realm keeps."""
+    entered: JobCounts
+    """How often a job has entered each state."""
+    groups: list[JobGroup]
+    """Up to 50 groups: groups with open jobs first, then the newest."""
+    index: int
+    """Index of the last entry that this read saw."""
+    lost: int
+    """Attempts whose lease ran out."""
+    now_us: int
+    """The log's clock, in microseconds since the Unix epoch."""
+    rules: JobRules
+    """The rules of the queue."""
+    waiting: list[JobsWaiting]
+    """The queued jobs, by type and by the reason why they wait. Stuck jobs come first."""
+    workers: list[ShownWorker]
+    """The workers, by name."""
+
+
+class JobsScheduleInput(TypedDict):
+    """A schedule."""
+
+    arguments: NotRequired[dict[str, Any]]
+    """The arguments, as the schema of the type describes them."""
+    attempts: NotRequired[int | None]
+    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    backoff_us: NotRequired[int | None]
+    """
+    The longest wait after the first failed attempt, in microseconds. Each further attempt
+    doubles the wait. Default: 10 seconds.
+    """
+    cron: str
+    """Minute, hour, day, month and weekday, like `30 2 * * *`."""
+    deadline_at_us: NotRequired[int | None]
+    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    deadline_in_us: NotRequired[int | None]
+    """The same, in microseconds from the time at which the job may start."""
+    folder: NotRequired[str | None]
+    """Files go into this folder of the first place, like `2026/june`."""
+    inputs: NotRequired[list[str]]
+    """Paths of the capsules that the job reads."""
+    missed: NotRequired[MissedInput]
+    """Default: `one`."""
+    name: str
+    """The schedule replaces the schedule of the same name."""
+    overlap: NotRequired[OverlapInput]
+    """Default: `skip`."""
+    places: NotRequired[list[str]]
+    """The result may write at and below these paths only. Files go to the first place."""
+    priority: NotRequired[int | None]
+    """Higher numbers run first. Default: 0."""
+    requires: NotRequired[list[str]]
+    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    type: str
+    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    zone: NotRequired[str | None]
+    """The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`."""
+    zone_name: NotRequired[str | None]
+    """The name of that zone, like `Europe/Berlin`. Only people read the name."""
+
+
+class Layout(TypedDict):
+    """The members that keep the chunks of a capsule."""
+
+    members: list[int]
+    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
+    stripe: NotRequired[Stripe | None]
+    """Absent if each of the members has whole copies."""
+
+
+class LeasesPage(TypedDict):
+    """A page of leases."""
+
+    leases: list[ShownLease]
+    """The leases, in the order of their names."""
+    more: bool
+    """Whether there are more leases after this page."""
+    now_us: int
+    """The log's clock, in microseconds since the Unix epoch."""
+
+
+class Lines(TypedDict):
+    """Lines that a guest logged on this node."""
+
+    lines: list[LoggedLine]
+    """The lines, oldest first."""
+
+
+class Link(TypedDict):
+    """The way from a spoke to its hub."""
+
+    command: str | None
+    """If only a grant is missing, the command that gives it on the hub."""
+    name: str
+    """The name of this machine at the hub."""
+    reason: str | None
+    """Why nothing is delivered."""
+    since_us: int
+    """Since when it is in this state, in microseconds since the Unix epoch."""
+    state: LinkState
+    """`starting`; `delivering` a backlog; `delivered`; `away` if no hub answers; or `refused`."""
+    url: str
+    """The hub's address."""
+
+
+class List(TypedDict):
+    """The tokens that this node takes."""
+
+    tokens: list[Listed]
+    """All callers, by name."""
+
+
+class ListOutput(TypedDict):
+    """An author's sessions."""
+
+    author: str
+    """Public key of the author, in hexadecimal."""
+    next_open: int
+    """
+    The sequence number in session 0 that opens the next session. It equals the number of
+    sessions opened so far.
+    """
+    sessions: list[Session]
+    """The open sessions, oldest first."""
+
+
+class MailAccount(TypedDict):
+    """A mailbox from which the realm gets mail."""
+
+    address: str
+    """The server."""
+    credential: str
+    """The name of the credential."""
+    folders: list[str]
+    """The folders on the server."""
+    is_followed: bool
+    """Whether a node follows the account. Otherwise, mail comes only by `action:mail.fetch.v1`."""
+    is_pushed: bool
+    """Whether the server announces new mail (IDLE). Otherwise, the node polls."""
+    last_mail_us: NotRequired[int | None]
+    """When a node last stored a new message, in microseconds since the Unix epoch."""
+    mails: int
+    """Messages that were stored."""
+    may_pass: bool
+    """Whether the fault may end without a person, as when the server restarts."""
+    member: NotRequired[int | None]
+    """The number of the member that made the last connection."""
+    name: str
+    """The name of the account."""
+    path: str
+    """The folder of the capsules."""
+    since_us: NotRequired[int | None]
+    """The beginning of this state, in microseconds since the Unix epoch."""
+    state: MailState
+    """`connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well)."""
+    too_large: int
+    """Messages that were passed over for their size."""
+    trouble: NotRequired[str | None]
+    """If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy."""
+
+
+class MailAccountList(TypedDict):
+    """The mail accounts of the realm."""
+
+    accounts: list[MailAccount]
+    """By name."""
+
+
+class MailConnectInput(TypedDict):
+    """A mailbox to follow. `role:node` needs `sys/get` and `sys/put` at the path."""
+
+    account: str
+    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`."""
+    lease_s: NotRequired[int | None]
+    """If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300."""
+    poll_s: NotRequired[int | None]
+    """Seconds between two looks at all folders, which also test the connection: 1 to 1500. Default: 60."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    source: MailSourceInput
+    """The mailbox, and the folder of the capsules."""
+
+
+class McpTool(TypedDict):
+    """An operation as a tool."""
+
+    is_picked: bool
+    """Whether the realm offers the tool."""
+    name: str
+    """The name, like `kv_get`."""
+    only_reads: bool
+    """Whether the tool changes nothing."""
+    operation: Descriptor
+    """The operation that the tool calls."""
+
+
+class McpTools(TypedDict):
+    """The tools of one caller."""
+
+    picks: McpPicks
+    """The picks in force."""
+    tools: list[McpTool]
+    """The tools, by name."""
+
+
+class MemberHealth(TypedDict):
+    """The part of one member in the health of the capsules."""
+
+    left_bytes: int
+    """Bytes of capsules that the member has yet to obtain or to read back."""
+    member: int
+    """The number of the member."""
+    obstacle: str | None
+    """The reason why the member does not answer, or does not get on."""
+    state: MemberPresence
+    """Whether the member takes part."""
+
+
+class MemberList(TypedDict):
+    """The members of a realm, as one of them knows them."""
+
+    invites: list[InviteShown]
+    """Neither used nor taken back; some may have expired."""
+    leader: NotRequired[int | None]
+    """The member that leads."""
+    leaderless_ms: NotRequired[int | None]
+    """For how long no leader has been in reach of this node, in milliseconds; absent while one is."""
+    members: list[MemberShown]
+    """By id."""
+    realm: str
+    """Id of the realm."""
+    seen_by: NotRequired[int | None]
+    """The member that says how the others are: the leader, where it is reached."""
+    unsettled: NotRequired[str | None]
+    """Why the list is what this node knew last, and may be old."""
+
+
+class MoveInput(TypedDict):
+    """An entry, and its new path."""
+
+    entry: str
+    """The UUID or the path of the entry."""
+    on_conflict: NotRequired[OnConflictInput]
+    """Default: `fail`."""
+    to: str
+    """The new path."""
+
+
+class MqttStatus(TypedDict):
+    """The broker of the realm, and the state of the connection."""
+
+    broker: NotRequired[Broker | None]
+    """The settings, unless the state is `off` or they are damaged."""
+    inputs: dict[str, Input]
+    """The topics that become series, by `DEVICE/NAME`."""
+    member: NotRequired[int | None]
+    """The number of the member that has the lease."""
+    since_us: NotRequired[int | None]
+    """The beginning of this state, in microseconds since the Unix epoch."""
+    state: MqttState
+    """`off`, `connecting`, `connected` or `failing`."""
+    trouble: NotRequired[MqttTrouble | None]
+    """Why the connection fails, or does only a part of its work."""
+
+
+class OcrInput(TypedDict):
+    """A JPEG, PNG, WebP or PDF. Give one of `path`, `data_base64` and `upload`."""
+
+    data_base64: NotRequired[str | None]
+    """The bytes, in base64."""
+    pages: NotRequired[OcrPagesInput | None]
+    """The pages to read, at most 50. Default: all pages."""
+    path: NotRequired[str | None]
+    """The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first."""
+    upload: NotRequired[ExtensionUploadInput | None]
+    """Bytes that the caller has sent for the path `/.althing/scratch`."""
+
+
+class OcrPage(TypedDict):
+    """A page that was read. A picture is one page."""
+
+    height: float
+    """The height of that rectangle."""
+    number: int
+    """The number in the file, from 1."""
+    rotation: float
+    """Degrees by which OCR turned the page clockwise, starting from the page as a viewer shows it."""
+    source: OcrSource
+    """The origin of the text."""
+    width: float
+    """The width of the rectangle around the upright page, in the unit of the boxes."""
+
+
+OpInput: TypeAlias = OpInputPut | OpInputDelete | OpInputGet
+"""One operation of a transaction."""
+
+
+OpOutput: TypeAlias = OpOutputPut | OpOutputDelete | OpOutputMounted | OpOutputGet
+"""The result of one step of a transaction."""
+
+
+class ParseInput(TypedDict):
+    """A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`."""
+
+    attachments_to: NotRequired[str | None]
+    """
+    The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
+    The call replaces no capsule, so a repeated call changes nothing.
+    """
+    data_base64: NotRequired[str | None]
+    """The bytes, in base64."""
+    only: NotRequired[list[int] | None]
+    """Only the attachments with these numbers become capsules. Default: all."""
+    path: NotRequired[str | None]
+    """The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first."""
+    piece: NotRequired[PieceInput | None]
+    """Asks for bytes of one attachment. The answer then has only that attachment, and no text."""
+    upload: NotRequired[ExtensionUploadInput | None]
+    """Bytes that the caller has sent for the path `/.althing/scratch`."""
+
+
+class PathAccess(TypedDict):
+    """The rights at a path and below it."""
+
+    private: list[str]
+    """The reserved paths above, at and below the path."""
+    rights: list[PathRight]
+    """The rights, by subject."""
+
+
+class ReplyOutput(TypedDict):
+    """The step that an actor took for a request."""
+
+    chain: str
+    """Hash chain over the actor's history, up to this step."""
+    fuel: int
+    """Fuel used."""
+    index: int
+    """Index of the log entry."""
+    sends: list[ShownOut]
+    """Messages that the actor sent, in order."""
+    state: NotRequired[Any]
+    """The new state. Absent if it is too long for an outcome: query:actor.state.v1 returns it."""
+    state_hash: str
+    """BLAKE3 of the new state as canonical JSON."""
+    step: int
+    """The number of the step that handled the message."""
+
+
+Scheme: TypeAlias = SchemeReplicate | SchemeErasure
+"""Copies or shards."""
+
+
+class ShownInstruction(TypedDict):
+    """An instruction and its outcome."""
+
+    args: NotRequired[Any]
+    """The args, if they are JSON; those of native programs are shown as JSON."""
+    args_base64: NotRequired[str | None]
+    """The args in base64, if they are not."""
+    method: str
+    """Its method."""
+    outcome: NotRequired[ShownOutcome | None]
+    """What it gave."""
+    program: str
+    """The program."""
+
+
+ShownSender: TypeAlias = (
+    ShownSenderKey
+    | ShownSenderActor
+    | ShownSenderTimer
+    | ShownSenderTopic
+    | ShownSenderUnknown
+)
+"""The sender of a message."""
+
+
+class SimilarEntry(TypedDict):
+    """An entry that a search has found."""
+
+    entry: VdfsEntry
+    """The entry."""
+    score: float
+    """The cosine similarity, from -1 to 1. Unrelated texts are near 0."""
+
+
+class Standing(TypedDict):
+    """The spokes of a realm, and the hub of a node."""
+
+    hub: Link | None
+    """If this node is a spoke, the way to its hub."""
+    is_hub: bool
+    """Whether this node takes pushes."""
+    key: str
+    """The public key of the node that answers, in hexadecimal."""
+    refused: list[Refused]
+    """Machines that this node has refused within the last minute."""
+    spokes: list[SpokeShown]
+    """The spokes that the realm admits and has heard, by name."""
+
+
+class Stat(TypedDict):
+    """A capsule with all its paths."""
+
+    capsule: Capsule
+    """The capsule at the path that was asked for."""
+    paths: list[str]
+    """The first 100 of its paths that the caller may read."""
+
+
+class Taken(TypedDict):
+    """A backup that was written."""
+
+    backup: Backup
+    """The backup."""
+    place: str
+    """The file, folder or bucket that has the backup."""
+    warnings: list[str]
+    """Things that a person should know, such as capsules that are lost."""
+
+
+class Transform(TypedDict):
+    """One program of a chain."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    image: str
+    """Where its module is, like `file://resize.wasm`."""
+    name: str
+    """Its name in errors."""
+    resources: Resources
+    """Its limits."""
+    trigger: Trigger
+    """When it runs."""
+    verification: Verification
+    """The hash and the signature that its image must have."""
+
+
+class TransformInput(TypedDict):
+    """One program of a chain."""
+
+    args: NotRequired[dict[str, str]]
+    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    image: str
+    """Where its module is, like `file://resize.wasm`."""
+    name: str
+    """Its name in errors."""
+    resources: NotRequired[ResourcesInput]
+    """Its limits."""
+    trigger: NotRequired[TriggerInput]
+    """When it runs."""
+    verification: NotRequired[VerificationInput]
+    """The hash and the signature that its image must have."""
+
+
+class TrashPage(TypedDict):
+    """Versions in the order of their paths, the newest first."""
+
+    next: NotRequired[str | None]
+    """If there is another page, its `after`."""
+    versions: list[TrashedVersion]
+    """The versions whose paths the caller may list."""
+
+
+class TrashStep(TypedDict):
+    """One transaction on the trash."""
+
+    bytes: int
+    """The sum of their sizes."""
+    capsules: int
+    """Capsules that came back, or that were destroyed."""
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    next: NotRequired[str | None]
+    """If work may be left, call again with this as `after`."""
+    paths: NotRequired[list[str]]
+    """The paths that came back."""
+    skipped: int
+    """Capsules that stay: their paths are taken, or a snapshot has them."""
+    taken: NotRequired[list[str]]
+    """The first 100 paths that are taken."""
+    unsigned: NotRequired[Unsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class TxnInput(TypedDict):
+    """Conditions, and the operations to run."""
+
+    bind: NotRequired[bool | None]
+    """Whether the keys that the transaction puts disappear with the lease. Default: false."""
+    conditions: NotRequired[list[ConditionInput]]
+    """Conditions that must all hold. An empty list always holds."""
+    failure: NotRequired[list[OpInput]]
+    """Operations to run if one condition does not hold."""
+    fence: NotRequired[int | None]
+    """The fence that the lease must have. Default: any fence."""
+    lease: NotRequired[str | None]
+    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
+    success: NotRequired[list[OpInput]]
+    """Operations to run if all conditions hold."""
+
+
+class TxnOutput(TypedDict):
+    """The result of a transaction."""
+
+    index: int
+    """Index of the log entry."""
+    results: list[OpOutput]
+    """The result of each operation, in order."""
+    succeeded: bool
+    """Whether the conditions held."""
+
+
+VerifyRange: TypeAlias = Literal['genesis'] | VerifyRangeCheckpoint
+"""The start of the part of the log that a node can verify."""
+
+
+class VersionShown(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: Limits
+    """Its limits."""
+    placement: ExtensionPlacement
+    """The nodes on which it may run."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[RequestShown]
+    """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
+    version: str
+    """The version in the manifest."""
+
+
+class AlarmDetails(TypedDict):
+    """An alarm with its history."""
+
+    alarm: AlarmShown
+    """The alarm."""
+    history: list[AlarmNotice]
+    """The notices of its last firings, newest first."""
+    lost: int
+    """Notices that made room for newer ones before each receiver had them."""
+
+
+class AlarmList(TypedDict):
+    """The alarms of a realm."""
+
+    alarms: list[AlarmShown]
+    """The alarms, by name."""
+    hindrance: NotRequired[Hindrance | None]
+    """Present while no alarm on a series can be set or can fire."""
+    stalled: int
+    """The number of alarms that the hindrance stops."""
+
+
+class CapsuleHealth(TypedDict):
+    """The health of all capsules of the realm."""
+
+    being_repaired: AffectedCapsules
+    """The capsules that are being repaired."""
+    bytes: int
+    """The sum of their sizes."""
+    bytes_per_second_max: int | None
+    """The rate limit of the node that answers. Null for no limit."""
+    capsules: int
+    """Capsules, held ones too. A capsule with several paths counts once."""
+    degraded: AffectedCapsules
+    """The capsules that are degraded."""
+    done_bytes: int
+    """Bytes of capsules that the running repairs and moves have done, summed over the members."""
+    is_settled: bool
+    """Whether all capsules are whole, and nothing is left to check, decide, move or delete."""
+    left_bytes: int
+    """Bytes that they have left."""
+    lost: AffectedCapsules
+    """The capsules that are lost."""
+    members: list[MemberHealth]
+    """The members, in the order of their numbers."""
+    moving: int
+    """Capsules on their way to another layout."""
+    seconds_left: int | None
+    """The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left."""
+    state: CapsuleState
+    """The worst state of any capsule."""
+    surplus: int
+    """Copies and shards that members have yet to delete."""
+    to_check: int
+    """Capsules whose parts a member has yet to look for."""
+    to_decide: int
+    """Capsules for which the leader has yet to decide."""
+    waiting: int
+    """Capsules that move if the answer of their placement program stays the same."""
+    warnings: list[PlacementWarning]
+    """The most frequent warnings of placement programs."""
+
+
+class Decision(TypedDict):
+    """Where the bytes of a capsule lie, and how they are stored."""
+
+    avoid: NotRequired[list[tuple[str, str]]]
+    """No node with any of these labels."""
+    compression: NotRequired[Compression | None]
+    """If absent, the policy decides."""
+    encryption: NotRequired[Encryption | None]
+    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
+    require: NotRequired[list[tuple[str, str]]]
+    """Only nodes with all of these labels, each as name and value."""
+    scheme: Scheme
+    """Copies or shards."""
+    spread_by: NotRequired[str | None]
+    """No two of the nodes have the same value of this label."""
+
+
+class Drained(TypedDict):
+    """How far a member has handed its data over."""
+
+    dependent: int
+    """Capsules that would be lost without the member."""
+    health: CapsuleHealth
+    """The health of all capsules."""
+
+
+class Extension(TypedDict):
+    """An extension of the realm."""
+
+    active: VersionShown | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[VersionShown]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[Granted]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[InstanceShown]
+    """The members that run it, or are to run it."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: VersionShown | None
+    """The version that waits to be activated."""
+    state: ExtensionState
+    """The last word of its nodes. If one instance is failing, the extension is."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
+
+
+class ExtensionList(TypedDict):
+    """Extensions of the realm."""
+
+    extensions: list[Extension]
+    """The extensions, by name."""
+
+
+class ExtensionManifestInput(TypedDict):
+    """The name of an extension, and its wishes."""
+
+    description: NotRequired[str]
+    """For people."""
+    events: NotRequired[list[str]]
+    """The extension hears of changes at these paths and below them. It needs `sys/list` there."""
+    grants: NotRequired[list[RequestInput]]
+    """The grants that it asks for."""
+    limits: NotRequired[LimitsInput]
+    """Its limits."""
+    name: str
+    """Small letters, digits, `-` and `_`, a letter first."""
+    placement: NotRequired[ExtensionPlacementInput]
+    """The nodes on which it may run. Default: the leader."""
+    settings: NotRequired[dict[str, str]]
+    """The settings that the owner may change, with their defaults."""
+    single: NotRequired[bool]
+    """Exactly one instance lives, on one of the nodes that `placement` names."""
+    topics: NotRequired[list[str]]
+    """The extension hears the events that are published at these topics and below them."""
+    version: NotRequired[str]
+    """For people."""
+
+
+class ExtensionStageInput(TypedDict):
+    """A package."""
+
+    manifest: ExtensionManifestInput
+    """The manifest."""
+    signature: NotRequired[ExtensionSignatureInput | None]
+    """The output of `althing sign`."""
+    upload: ExtensionUploadInput
+    """The component, as an upload for the path `/.althing/extensions`."""
+
+
+class Forecast(TypedDict):
+    """The decision that a program would make for one capsule."""
+
+    after: Layout
+    """The layout that a put would get, with each member that can stay."""
+    before: Layout
+    """The layout in force."""
+    decision: Decision | None
+    """The answer of the program. Null if it gave none."""
+    path: str
+    """The path."""
+    size: int
+    """Bytes of the original."""
+    warning: str | None
+    """The reason why the default would hold."""
+
+
+class Forecasts(TypedDict):
+    """The decisions for a page of capsules."""
+
+    capsules: list[Forecast]
+    """The capsules, in the order of their paths."""
+    next: NotRequired[str | None]
+    """If there is another page, its `after`."""
+
+
+class OcrOutput(TypedDict):
+    """The text of a picture or PDF."""
+
+    attachments: list[OcrAttachment]
+    """The XML files that a PDF embeds, like the invoice of ZUGFeRD or Factur-X."""
+    lines: list[OcrLine]
+    """The pieces of the rows, in the order of `text`."""
+    model: str
+    """The model that read the pixels, or `none` if all text comes from a text layer."""
+    page_count: int
+    """The number of pages in the file."""
+    pages: list[OcrPage]
+    """The pages that were read."""
+    provider: str
+    """`local`: the node read the file itself."""
+    text: str
+    """The rows as printed. One space joins the lines of a row. An empty row parts two pages."""
+
+
+class Policy(TypedDict):
+    """How files are stored, and which programs change them."""
+
+    compression: Compression
+    """How stored chunks are compressed."""
+    dedupe: bool
+    """Whether equal chunks are stored once."""
+    encryption: Encryption
+    """How stored chunks are encrypted."""
+    placement: NotRequired[PolicyPlacement | None]
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+    require_signature: bool
+    """Whether each transform needs the signature of a trusted publisher."""
+    transform: list[Transform]
+    """The programs in their order: each gets the output of the one before it."""
+    trash: NotRequired[str | None]
+    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
+
+
+class PolicyInput(TypedDict):
+    """How files are stored, and which programs change them."""
+
+    compression: NotRequired[CompressionInput]
+    """How stored chunks are compressed."""
+    dedupe: NotRequired[bool]
+    """Whether equal chunks are stored once."""
+    encryption: NotRequired[EncryptionInput]
+    """How stored chunks are encrypted."""
+    placement: NotRequired[PolicyPlacementInput | None]
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+    require_signature: NotRequired[bool]
+    """Whether each transform needs the signature of a trusted publisher."""
+    transform: NotRequired[list[TransformInput]]
+    """The programs in their order: each gets the output of the one before it."""
+    trash: NotRequired[str | None]
+    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
+
+
+class PolicySetInput(TypedDict):
+    """A policy for a prefix."""
+
+    policy: PolicyInput
+    """The policy."""
+    prefix: str
+    """The policy holds at this path and below it, unless a longer prefix has a policy."""
+    sign: NotRequired[bool]
+    """Whether the client signs with its own key."""
+    uploads: NotRequired[dict[str, str]]
+    """For each `file://` image of the policy, the name of an upload for the path `/.althing/images`."""
+
+
+class Rule(TypedDict):
+    """A policy at its prefix."""
+
+    policy: Policy
+    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+    prefix: str
+    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
+    publishers: list[str]
+    """Public keys of the publishers that signed its modules."""
+    seekable: bool
+    """Whether a range can be cut out of the original before the `on-read` transforms run."""
+
+
+class Run(TypedDict):
+    """One run of a placement program."""
+
+    decision: Decision | None
+    """Its answer. Null if it gave none."""
+    facts: Facts | None
+    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
+    image: str | None
+    """Its active image. Null if it had none."""
+    layout: Layout | None
+    """The members for that answer. Null if the default holds."""
+    program: str
+    """The id of the program."""
+    warning: str | None
+    """The reason why the default holds."""
+
+
+class ShownEntry(TypedDict):
+    """An entry, for people and programs that read JSON."""
+
+    author: NotRequired[str | None]
+    """Who signed it."""
+    checkpoint: NotRequired[ShownCheckpoint | None]
+    """What a checkpoint says."""
+    index: int
+    """Its index."""
+    instructions: NotRequired[list[ShownInstruction]]
+    """What was to be done, and what it gave."""
+    kind: str
+    """`signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own."""
+    outcome: NotRequired[ShownOutcome | None]
+    """What a tick gave, when it has something to tell."""
+    sequence: NotRequired[int | None]
+    """Sequence number of the first instruction."""
+    session: NotRequired[int | None]
+    """The author's session."""
+    signature: NotRequired[str | None]
+    """The author's signature, in hexadecimal."""
+    summary: str
+    """What it did, in a few words that leave out who signed it: `put /notes/first`."""
+    term: int
+    """Term of the leader that proposed it."""
+    timestamp_us: NotRequired[int | None]
+    """When it was proposed, in microseconds since the Unix epoch."""
+
+
+ShownLetter = TypedDict(
+    'ShownLetter',
+    {
+        'actor': str,
+        'failure': ShownFailure,
+        'from': ShownSender,
+        'hops': int,
+        'index': int,
+        'letter': int,
+        'message': Any,
+        'sent': int,
+        'timestamp_us': int,
+    },
+)
+
+
+ShownMail = TypedDict(
+    'ShownMail',
+    {
+        'from': ShownSender,
+        'hops': int,
+        'message': Any,
+        'sent': int,
+    },
+)
+
+
+class Similar(TypedDict):
+    """The entries that are nearest in meaning."""
+
+    outdated: int
+    """Entries that would be among the results, but whose content changed after they got their embeddings."""
+    results: list[SimilarEntry]
+    """The entries that the caller may read, the nearest first."""
+
+
+class Trial(TypedDict):
+    """The changes that a policy would make."""
+
+    after: Rule
+    """The policy as it would be set."""
+    before: Rule
+    """The policy that holds at the prefix now."""
+    capsules: int
+    """The number of capsules for which it would hold."""
+    samples: list[Sample]
+    """Reads of the first ten of them."""
+
+
+Verified = TypedDict(
+    'Verified',
+    {
+        'checkpoints': int,
+        'entries': int,
+        'entry_chain': str,
+        'from': VerifyRange,
+        'result_chain': str,
+        'signatures': int,
+        'state_hash': str,
+        'state_index': int,
+        'to': int,
+    },
+)
+
+
+class ShownStepMessage(ShownMail):
+    """The actor got a message."""
+
+    kind: Literal['message']
+    after: str
+    """BLAKE3 of the state after the step. A refused message does not change the state."""
+    before: NotRequired[str | None]
+    """BLAKE3 of the state before the step. Absent in the first step."""
+    failure: NotRequired[ShownFailure | None]
+    """Why the message was refused."""
+    fuel: int
+    """Fuel used."""
+    image: str
+    """BLAKE3 of the component that ran."""
+    index: int
+    """Index of the log entry."""
+    previous: str
+    """Hash chain over the steps before this one."""
+    sends: NotRequired[list[ShownOut]]
+    """Messages that the actor sent, in order."""
+    step: int
+    """The step's number. The first step is 1."""
+    timestamp_us: int
+    """Time of the entry, in microseconds since the Unix epoch."""
+
+
+class Again(TypedDict):
+    """The result of running a recorded decision again."""
+
+    decision: Decision | None
+    """The answer, if there is one."""
+    failure: str | None
+    """Otherwise, the reason."""
+    is_same: bool | None
+    """Whether the image gave the recorded answer. Null if the image could not run."""
+
+
+class Explanation(TypedDict):
+    """Where a capsule lies, and why."""
+
+    again: Again | None
+    """The same image on the same facts, once more. Null if no program has decided."""
+    chunks: int | None
+    """The number of chunks that were looked for: those of the capsule, up to 4,096. Null if their list is lost."""
+    decided: Run | None
+    """The run that decided. Null if no program has decided."""
+    is_settled: bool
+    """False while chunks are on their way to these members."""
+    layout: Layout
+    """The members that are to keep the chunks."""
+    members: list[Keeper]
+    """The members that have some of these chunks, or that do not answer."""
+    now: Run | None
+    """The active program on the facts of now. Null if the policy names no program."""
+    path: str
+    """The path."""
+
+
+class Letters(TypedDict):
+    """A page of dead letters."""
+
+    index: int
+    """Index of the last entry that this read saw."""
+    letters: list[ShownLetter]
+    """The letters, oldest first."""
+    next: NotRequired[int | None]
+    """
+    For the next page, give this number as `after`. Absent on the last page. A page can be empty
+    without being the last one, because letters for other actors count too.
+    """
+
+
+LogPage = TypedDict(
+    'LogPage',
+    {
+        'entries': list[ShownEntry],
+        'first_kept': int,
+        'from': int,
+        'last': int,
+    },
+)
+
+
+class Policies(TypedDict):
+    """All policies."""
+
+    policies: list[Rule]
+    """The policies, in the order of their prefixes."""
+
+
+ShownStep: TypeAlias = (
+    ShownStepBegun
+    | ShownStepMessage
+    | ShownStepRollback
+    | ShownStepMigrated
+    | ShownStepUnknown
+)
+"""One step of an actor's history."""
+
+
+class DeliveryShown(TypedDict):
+    """A message that was delivered to an actor, or could not be."""
+
+    actor: str
+    """The actor."""
+    failure: NotRequired[ShownFailure | None]
+    """Why it is a dead letter, if it is."""
+    step: NotRequired[ShownStep | None]
+    """The step that it became; absent when it did not even reach the actor."""
+
+
+class HistoryPage(TypedDict):
+    """A page of an actor's history."""
+
+    chain: str
+    """Hash chain over all steps."""
+    index: int
+    """Index of the last entry that this read saw."""
+    last: int
+    """Number of the actor's newest step."""
+    more: bool
+    """Whether there are more steps after this page."""
+    steps: list[ShownStep]
+    """The steps of this page."""
+
+
+class ShownExplanation(TypedDict):
     """What an entry did, run again."""
 
     agrees: NotRequired[bool | None]
     """Whether the result is the one that this node recorded; absent when it keeps none."""
-    deliveries: NotRequired[list[QueryLogExplainV1OutputDelivery]]
+    deliveries: NotRequired[list[DeliveryShown]]
     """Messages that were delivered to actors, behind the instructions or by a tick, in order."""
-    events: NotRequired[list[QueryLogExplainV1OutputEvent]]
+    events: NotRequired[list[ShownEvent]]
     """The events of a tick, in order. The events of an instruction stand in its outcome."""
     index: int
     """The entry."""
-    instructions: list[QueryLogExplainV1OutputInstruction]
+    instructions: list[InstructionShown]
     """Its instructions in order."""
-    logs: NotRequired[list[QueryLogExplainV1OutputLog]]
+    logs: NotRequired[list[LogShown]]
     """Lines that programs logged."""
-    recorded: NotRequired[list[QueryLogExplainV1OutputRecordedItem]]
+    recorded: NotRequired[list[ShownOutcome]]
     """The recorded outcomes, when they are others."""
     recorded_writes_digest: NotRequired[str | None]
     """The recorded digest of writes, when the result is another."""
@@ -13691,3 +6868,1011 @@ class QueryLogExplainV1Output(TypedDict):
     """The entry whose state the log was run from; 0 is genesis."""
     writes_digest: NotRequired[str | None]
     """Digest of all its writes."""
+
+# Each operation has a name for its input and its output.
+ActionActorCancelV1Input = CancelInput
+ActionActorCancelV1Output = Done
+ActionActorRemoveV1Input = ActorInput
+ActionActorRemoveV1Output = ActorRemoveOutput
+ActionActorRequestV1Input = MessageInput
+ActionActorRequestV1Output = ReplyOutput
+ActionActorRetryV1Input = RetryInput
+ActionActorRetryV1Output = WaitingOutput
+ActionActorRollbackV1Input = ActorRollbackInput
+ActionActorRollbackV1Output = InfoOutput
+ActionActorSendAtV1Input = SendAtInput
+ActionActorSendAtV1Output = Done
+ActionActorSendEveryV1Input = SendEveryInput
+ActionActorSendEveryV1Output = Done
+ActionActorSendV1Input = MessageInput
+ActionActorSendV1Output = WaitingOutput
+ActionActorSpawnV1Input = SpawnInput
+ActionActorSpawnV1Output = InfoOutput
+ActionActorStopV1Input = ActorInput
+ActionActorStopV1Output = InfoOutput
+ActionActorSubscribeV1Input = TopicInput
+ActionActorSubscribeV1Output = Done
+ActionActorUnsubscribeV1Input = TopicInput
+ActionActorUnsubscribeV1Output = Done
+ActionAlarmRemoveV1Input = AlarmNamedInput
+ActionAlarmRemoveV1Output = AlarmRemoved
+ActionAlarmSetV1Input = AlarmSetInput
+ActionAlarmSetV1Output = AlarmShown
+ActionAlarmTryV1Input = AlarmNamedInput
+ActionAlarmTryV1Output = AlarmTrial
+ActionBackupTakeV1Input = BackupTakeInput
+ActionBackupTakeV1Output = Taken
+ActionBlobPutV1Input = BlobPutInput
+ActionBlobPutV1Output = Progress
+ActionBoardFaultV1Input = FaultInput
+ActionBoardFaultV1Output = FaultOutput
+ActionCapsuleAppendV1Input = AppendInput
+ActionCapsuleAppendV1Output = Uploaded
+ActionCapsuleConfirmV1Input = ConfirmInput
+ActionCapsuleConfirmV1Output = Nothing
+ActionCapsuleCopyV1Input = CopyInput
+ActionCapsuleCopyV1Output = Concluded
+ActionCapsuleDrainV1Input = DrainInput
+ActionCapsuleDrainV1Output = Drained
+ActionCapsuleGcV1Input = CapsuleNothingInput
+ActionCapsuleGcV1Output = CollectedAnswers
+ActionCapsuleMoveV1Input = CopyInput
+ActionCapsuleMoveV1Output = Concluded
+ActionCapsulePutV1Input = CapsulePutInput
+ActionCapsulePutV1Output = Concluded
+ActionCapsuleRemoveV1Input = CapsuleRemoveInput
+ActionCapsuleRemoveV1Output = Concluded
+ActionCapsuleVerifyV1Input = VerifyInput
+ActionCapsuleVerifyV1Output = CheckedAnswers
+ActionCapsuleWriteV1Input = TxnInput
+ActionCapsuleWriteV1Output = TxnOutput
+ActionCommandBeepV1Input = BeepInput
+ActionCommandBeepV1Output = Sent
+ActionCommandFanV1Input = FanInput
+ActionCommandFanV1Output = Sent
+ActionCommandLedV1Input = LedInput
+ActionCommandLedV1Output = Sent
+ActionCredentialsConnectV1Input = CredentialsConnectInput
+ActionCredentialsConnectV1Output = Concluded
+ActionCredentialsDeleteV1Input = CredentialsDeleteInput
+ActionCredentialsDeleteV1Output = Concluded
+ActionCredentialsStoreV1Input = StoreInput
+ActionCredentialsStoreV1Output = Concluded
+ActionEventsPublishV1Input = PublishInput
+ActionEventsPublishV1Output = EventLogged
+ActionExtensionActivateV1Input = ExtensionActivateInput
+ActionExtensionActivateV1Output = Extension
+ActionExtensionDisableV1Input = ExtensionNamedInput
+ActionExtensionDisableV1Output = Extension
+ActionExtensionDiscardV1Input = ExtensionNamedInput
+ActionExtensionDiscardV1Output = Nothing
+ActionExtensionEnableV1Input = ExtensionNamedInput
+ActionExtensionEnableV1Output = Extension
+ActionExtensionGrantV1Input = GrantsInput
+ActionExtensionGrantV1Output = Extension
+ActionExtensionRekeyV1Input = CapsuleNothingInput
+ActionExtensionRekeyV1Output = Nothing
+ActionExtensionReloadV1Input = ReloadInput
+ActionExtensionReloadV1Output = Extension
+ActionExtensionRemoveV1Input = ExtensionNamedInput
+ActionExtensionRemoveV1Output = Nothing
+ActionExtensionRevokeV1Input = GrantsInput
+ActionExtensionRevokeV1Output = Extension
+ActionExtensionRollbackV1Input = ExtensionRollbackInput
+ActionExtensionRollbackV1Output = Extension
+ActionExtensionStageV1Input = ExtensionStageInput
+ActionExtensionStageV1Output = Extension
+ActionFolderRemoveSnapshotV1Input = FolderRemoveInput
+ActionFolderRemoveSnapshotV1Output = Concluded
+ActionFolderScheduleSnapshotsV1Input = FolderScheduleInput
+ActionFolderScheduleSnapshotsV1Output = Concluded
+ActionFolderSnapshotV1Input = FolderTakeInput
+ActionFolderSnapshotV1Output = Concluded
+ActionGrantAddV1Input = GrantAddInput
+ActionGrantAddV1Output = AddOutput
+ActionGrantRevokeV1Input = RevokeInput
+ActionGrantRevokeV1Output = Done
+ActionHttpRequestV1Input = HttpRequestInput
+ActionHttpRequestV1Output = HttpAnswer
+ActionImagePrepareV1Input = ImageInput
+ActionImagePrepareV1Output = ImageStatus
+ActionInstructionSubmitV1Input = SubmitInput
+ActionInstructionSubmitV1Output = SubmitOutput
+ActionJobsCancelManyV1Input = IdsInput
+ActionJobsCancelManyV1Output = JobsChanged
+ActionJobsCancelV1Input = IdInput
+ActionJobsCancelV1Output = JobStatus
+ActionJobsConfigureV1Input = ConfigureInput
+ActionJobsConfigureV1Output = JobRules
+ActionJobsDispatchManyV1Input = DispatchManyInput
+ActionJobsDispatchManyV1Output = JobsChanged
+ActionJobsDispatchV1Input = DispatchInput
+ActionJobsDispatchV1Output = JobStatus
+ActionJobsRetryManyV1Input = IdsInput
+ActionJobsRetryManyV1Output = JobsChanged
+ActionJobsRetryV1Input = IdInput
+ActionJobsRetryV1Output = JobStatus
+ActionJobsScheduleV1Input = JobsScheduleInput
+ActionJobsScheduleV1Output = ShownSchedule
+ActionJobsUnscheduleV1Input = NameInput
+ActionJobsUnscheduleV1Output = Done
+ActionKeysExportV1Input = CapsuleNothingInput
+ActionKeysExportV1Output = Export
+ActionKeysImportV1Input = KeysImportInput
+ActionKeysImportV1Output = Concluded
+ActionKeysRotateV1Input = RotateInput
+ActionKeysRotateV1Output = Concluded
+ActionKvCasV1Input = CasInput
+ActionKvCasV1Output = PutOutput
+ActionKvDeleteV1Input = KvDeleteInput
+ActionKvDeleteV1Output = DeleteOutput
+ActionKvPutV1Input = KvPutInput
+ActionKvPutV1Output = PutOutput
+ActionKvTxnV1Input = TxnInput
+ActionKvTxnV1Output = TxnOutput
+ActionLeaderTransferV1Input = TransferInput
+ActionLeaderTransferV1Output = Transferred
+ActionLeasesAcquireV1Input = AcquireInput
+ActionLeasesAcquireV1Output = ShownLease
+ActionLeasesReleaseV1Input = HeldInput
+ActionLeasesReleaseV1Output = Done
+ActionLeasesRenewV1Input = HeldInput
+ActionLeasesRenewV1Output = ShownLease
+ActionMailConnectV1Input = MailConnectInput
+ActionMailConnectV1Output = Concluded
+ActionMailDisconnectV1Input = DisconnectInput
+ActionMailDisconnectV1Output = Concluded
+ActionMailFetchV1Input = FetchInput
+ActionMailFetchV1Output = MailFetched
+ActionMcpPickV1Input = PickInput
+ActionMcpPickV1Output = Concluded
+ActionMemberInviteV1Input = InviteInput
+ActionMemberInviteV1Output = Done
+ActionMemberRemoveV1Input = MemberRemoveInput
+ActionMemberRemoveV1Output = Done
+ActionMemberSetV1Input = MemberSetInput
+ActionMemberSetV1Output = Done
+ActionMemberUninviteV1Input = UninviteInput
+ActionMemberUninviteV1Output = Done
+ActionModelsInstallV1Input = InstallModelInput
+ActionModelsInstallV1Output = Concluded
+ActionModelsRemoveV1Input = RemoveModelInput
+ActionModelsRemoveV1Output = Concluded
+ActionMqttAddV1Input = MqttAddInput
+ActionMqttAddV1Output = Concluded
+ActionMqttOffV1Input = OffInput
+ActionMqttOffV1Output = Concluded
+ActionMqttRemoveV1Input = MqttRemoveInput
+ActionMqttRemoveV1Output = Concluded
+ActionMqttSetV1Input = MqttSetInput
+ActionMqttSetV1Output = Concluded
+ActionNodeAcceptClockV1Input = CapsuleNothingInput
+ActionNodeAcceptClockV1Output = ClockAccepted
+ActionNodeLeaveV1Input = CapsuleNothingInput
+ActionNodeLeaveV1Output = Left
+ActionPluginPageV1Input = PageInput
+ActionPluginPageV1Output = PageOutput
+ActionPolicyRemoveV1Input = PolicyRemoveInput
+ActionPolicyRemoveV1Output = Concluded
+ActionPolicySetV1Input = PolicySetInput
+ActionPolicySetV1Output = Concluded
+ActionPolicyTestV1Input = PolicySetInput
+ActionPolicyTestV1Output = Trial
+ActionProgramActivateV1Input = ProgramActivateInput
+ActionProgramActivateV1Output = Done
+ActionProgramCallV1Input = CallInput
+ActionProgramCallV1Output = CallOutput
+ActionProgramDisableV1Input = ProgramInput
+ActionProgramDisableV1Output = Done
+ActionProgramEnableV1Input = ProgramInput
+ActionProgramEnableV1Output = Done
+ActionProgramRemoveV1Input = ProgramInput
+ActionProgramRemoveV1Output = ProgramRemoveOutput
+ActionProgramRollbackV1Input = ProgramRollbackInput
+ActionProgramRollbackV1Output = Done
+ActionProgramRulesV1Input = RulesInput
+ActionProgramRulesV1Output = Done
+ActionProgramStageV1Input = ProgramStageInput
+ActionProgramStageV1Output = Done
+ActionReadingsImportV1Input = ReadingsImportInput
+ActionReadingsImportV1Output = Imported
+ActionReadingsKeepV1Input = KeepInput
+ActionReadingsKeepV1Output = Kept
+ActionRoleAddV1Input = RoleInput
+ActionRoleAddV1Output = Done
+ActionRoleRemoveV1Input = RoleInput
+ActionRoleRemoveV1Output = Done
+ActionSemanticsRaiseV1Input = SwitchInput
+ActionSemanticsRaiseV1Output = Done
+ActionSessionCloseV1Input = CloseInput
+ActionSessionCloseV1Output = Done
+ActionSnapshotSaveV1Input = SaveInput
+ActionSnapshotSaveV1Output = Saved
+ActionTokenCreateV1Input = TokenNamedInput
+ActionTokenCreateV1Output = TokenShown
+ActionTokenRevokeV1Input = TokenNamedInput
+ActionTokenRevokeV1Output = Revoked
+ActionTokenSealV1Input = SealInput
+ActionTokenSealV1Output = Concluded
+ActionTrashEmptyV1Input = EmptyInput
+ActionTrashEmptyV1Output = TrashStep
+ActionTrashUndeleteV1Input = UndeleteInput
+ActionTrashUndeleteV1Output = TrashStep
+ActionTrustAddV1Input = TrustAddInput
+ActionTrustAddV1Output = Concluded
+ActionTrustRemoveV1Input = TrustRemoveInput
+ActionTrustRemoveV1Output = Concluded
+ActionVdfsCreateEntryV1Input = CreateInput
+ActionVdfsCreateEntryV1Output = Changed
+ActionVdfsDeleteEntryV1Input = EntryInput
+ActionVdfsDeleteEntryV1Output = Changed
+ActionVdfsIndexEntriesV1Input = IndexInput
+ActionVdfsIndexEntriesV1Output = Indexed
+ActionVdfsMoveEntryV1Input = MoveInput
+ActionVdfsMoveEntryV1Output = Changed
+ActionVdfsSetEmbeddingsV1Input = VdfsSetInput
+ActionVdfsSetEmbeddingsV1Output = Embedded
+ActionVdfsUpdateMetadataV1Input = UpdateInput
+ActionVdfsUpdateMetadataV1Output = Changed
+ActionVdfsWriteSidecarV1Input = WriteInput
+ActionVdfsWriteSidecarV1Output = Changed
+Entry = ShownEntry
+Event = ShownEvent
+Outcome = ShownOutcome
+QueryAccessKeyV1Input = AccessKeyInput
+QueryAccessKeyV1Output = KeyAccess
+QueryAccessPathV1Input = PathInput
+QueryAccessPathV1Output = PathAccess
+QueryActorDescribeV1Input = ActorProgramInput
+QueryActorDescribeV1Output = ActorDescription
+QueryActorHistoryV1Input = ActorHistoryInput
+QueryActorHistoryV1Output = HistoryPage
+QueryActorLettersV1Input = LettersInput
+QueryActorLettersV1Output = Letters
+QueryActorListV1Input = ActorListInput
+QueryActorListV1Output = ActorPage
+QueryActorLogsV1Input = ActorLogsInput
+QueryActorLogsV1Output = Lines
+QueryActorReplayV1Input = ReplayInput
+QueryActorReplayV1Output = Replayed
+QueryActorStateV1Input = StateInput
+QueryActorStateV1Output = StateOutput
+QueryActorSubscriptionsV1Input = SubscriptionsInput
+QueryActorSubscriptionsV1Output = Subscriptions
+QueryActorTimersV1Input = TimersInput
+QueryActorTimersV1Output = Timers
+QueryActorUpgradeV1Input = ActorProgramInput
+QueryActorUpgradeV1Output = UpgradeOutput
+QueryAiClassifyTextV1Input = ClassifyInput
+QueryAiClassifyTextV1Output = Classified
+QueryAiGenerateEmbeddingV1Input = EmbedInput
+QueryAiGenerateEmbeddingV1Output = Embedding
+QueryAiOcrV1Input = OcrInput
+QueryAiOcrV1Output = OcrOutput
+QueryAiProvidersV1Input = ProvidersInput
+QueryAiProvidersV1Output = Providers
+QueryAlarmListV1Input = CapsuleNothingInput
+QueryAlarmListV1Output = AlarmList
+QueryAlarmShowV1Input = AlarmNamedInput
+QueryAlarmShowV1Output = AlarmDetails
+QueryAuditListV1Input = AuditInput
+QueryAuditListV1Output = AuditPage
+QueryBackupStatusV1Input = CapsuleNothingInput
+QueryBackupStatusV1Output = BackupStatus
+QueryBlobStatV1Input = BlobStatInput
+QueryBlobStatV1Output = Progress
+QueryCapsuleExplainV1Input = CapsuleExplainInput
+QueryCapsuleExplainV1Output = Explanation
+QueryCapsuleHealthV1Input = CapsuleNothingInput
+QueryCapsuleHealthV1Output = CapsuleHealth
+QueryCapsuleListV1Input = CapsuleListInput
+QueryCapsuleListV1Output = CapsulePage
+QueryCapsuleReadV1Input = CapsuleReadInput
+QueryCapsuleReadV1Output = Piece
+QueryCapsuleStatV1Input = CapsuleStatInput
+QueryCapsuleStatV1Output = Stat
+QueryCapsuleStatusV1Input = CapsuleNothingInput
+QueryCapsuleStatusV1Output = ReportAnswers
+QueryCapsuleUploadV1Input = CapsuleUploadInput
+QueryCapsuleUploadV1Output = Uploaded
+QueryCommandListV1Input = CommandListInput
+QueryCommandListV1Output = Commands
+QueryCommandShowV1Input = CommandShowInput
+QueryCommandShowV1Output = CommandShown
+QueryCredentialsGetV1Input = CredentialsGetInput
+QueryCredentialsGetV1Output = CredentialSecret
+QueryCredentialsListV1Input = CredentialsListInput
+QueryCredentialsListV1Output = CredentialList
+QueryDeviceListV1Input = CapsuleNothingInput
+QueryDeviceListV1Output = Devices
+QueryDoctorCheckV1Input = CapsuleNothingInput
+QueryDoctorCheckV1Output = Diagnosis
+QueryEventsSubscribeV1Input = SubscribeInput
+QueryEventsSubscribeV1Output = EventPage
+QueryExtensionAuditV1Input = InstanceInput
+QueryExtensionAuditV1Output = Audit
+QueryExtensionListV1Input = ExtensionListInput
+QueryExtensionListV1Output = ExtensionList
+QueryExtensionLogsV1Input = InstanceInput
+QueryExtensionLogsV1Output = Logs
+QueryFolderSnapshotsV1Input = FolderListInput
+QueryFolderSnapshotsV1Output = FolderSnapshots
+QueryGenesisShowV1Input = GenesisNothingInput
+QueryGenesisShowV1Output = GenesisShown
+QueryGrantListV1Input = GenesisNothingInput
+QueryGrantListV1Output = Grants
+QueryHouseShowV1Input = CapsuleNothingInput
+QueryHouseShowV1Output = House
+QueryHttpRequestV1Input = HttpRequestInput
+QueryHttpRequestV1Output = HttpAnswer
+QueryImageStatusV1Input = ImageInput
+QueryImageStatusV1Output = ImageStatus
+QueryJobsCheckpointV1Input = IdInput
+QueryJobsCheckpointV1Output = JobCheckpoint
+QueryJobsGroupV1Input = NameInput
+QueryJobsGroupV1Output = JobGroup
+QueryJobsListV1Input = JobsListInput
+QueryJobsListV1Output = JobPage
+QueryJobsLogsV1Input = JobsLogsInput
+QueryJobsLogsV1Output = JobLogs
+QueryJobsOverviewV1Input = GenesisNothingInput
+QueryJobsOverviewV1Output = JobsOverview
+QueryJobsPollV1Input = PollInput
+QueryJobsPollV1Output = Polled
+QueryJobsSchedulesV1Input = GenesisNothingInput
+QueryJobsSchedulesV1Output = JobSchedules
+QueryJobsShowV1Input = IdInput
+QueryJobsShowV1Output = ShownJob
+QueryJobsTypesV1Input = CapsuleNothingInput
+QueryJobsTypesV1Output = JobTypes
+QueryKvGetV1Input = KvGetInput
+QueryKvGetV1Output = Item
+QueryKvListV1Input = KvListInput
+QueryKvListV1Output = KvPage
+QueryLeasesGetV1Input = LeasesGetInput
+QueryLeasesGetV1Output = Found
+QueryLeasesListV1Input = LeasesListInput
+QueryLeasesListV1Output = LeasesPage
+QueryLogExplainV1Input = LogExplainInput
+QueryLogExplainV1Output = ShownExplanation
+QueryLogListV1Input = LogListInput
+QueryLogListV1Output = LogPage
+QueryLogVerifyV1Input = GenesisNothingInput
+QueryLogVerifyV1Output = Verified
+QueryMailAccountsV1Input = AccountsInput
+QueryMailAccountsV1Output = MailAccountList
+QueryMailParseV1Input = ParseInput
+QueryMailParseV1Output = Parsed
+QueryMcpToolsV1Input = ToolsInput
+QueryMcpToolsV1Output = McpTools
+QueryMemberListV1Input = MemberListInput
+QueryMemberListV1Output = MemberList
+QueryModelsListV1Input = ListModelsInput
+QueryModelsListV1Output = Models
+QueryMqttShowV1Input = MqttShowInput
+QueryMqttShowV1Output = MqttStatus
+QueryNameListV1Input = CapsuleNothingInput
+QueryNameListV1Output = Names
+QueryNodePingV1Input = PingInput
+QueryNodePingV1Output = Pong
+QueryOperationListV1Input = CapsuleNothingInput
+QueryOperationListV1Output = Descriptors
+QueryPlacementTestV1Input = TestInput
+QueryPlacementTestV1Output = Forecasts
+QueryPolicyGetV1Input = PolicyGetInput
+QueryPolicyGetV1Output = Rule
+QueryPolicyListV1Input = CapsuleNothingInput
+QueryPolicyListV1Output = Policies
+QueryProgramDescribeV1Input = DescribeInput
+QueryProgramDescribeV1Output = ProgramDescription
+QueryProgramListV1Input = GenesisNothingInput
+QueryProgramListV1Output = Programs
+QueryProgramLogsV1Input = ProgramLogsInput
+QueryProgramLogsV1Output = Lines
+QueryProgramQueryV1Input = QueryInput
+QueryProgramQueryV1Output = Answer
+QueryProgramShowV1Input = ProgramShowInput
+QueryProgramShowV1Output = ProgramShown
+QueryReadingsHistoryV1Input = ReadingsHistoryInput
+QueryReadingsHistoryV1Output = HistoryOutput
+QueryReadingsKeepV1Input = CapsuleNothingInput
+QueryReadingsKeepV1Output = Keep
+QueryReadingsListV1Input = ReadingsListInput
+QueryReadingsListV1Output = Readings
+QueryRealmStatusV1Input = GenesisNothingInput
+QueryRealmStatusV1Output = Status
+QueryRoleListV1Input = GenesisNothingInput
+QueryRoleListV1Output = Roles
+QuerySemanticsCheckV1Input = SwitchInput
+QuerySemanticsCheckV1Output = SwitchChecked
+QuerySemanticsShowV1Input = GenesisNothingInput
+QuerySemanticsShowV1Output = SemanticsShown
+QuerySessionListV1Input = SessionListInput
+QuerySessionListV1Output = ListOutput
+QuerySpokeListV1Input = CapsuleNothingInput
+QuerySpokeListV1Output = Standing
+QueryTokenListV1Input = CapsuleNothingInput
+QueryTokenListV1Output = List
+QueryTrashListV1Input = TrashListInput
+QueryTrashListV1Output = TrashPage
+QueryTrustListV1Input = CapsuleNothingInput
+QueryTrustListV1Output = Trusted
+QueryVdfsCountUnreadV1Input = UnreadInput
+QueryVdfsCountUnreadV1Output = QueryVdfsCountUnreadV1Unread
+QueryVdfsGetEntryV1Input = EntryInput
+QueryVdfsGetEntryV1Output = VdfsEntry
+QueryVdfsListEntriesV1Input = VdfsListInput
+QueryVdfsListEntriesV1Output = EntryPage
+QueryVdfsListSidecarsV1Input = EntryInput
+QueryVdfsListSidecarsV1Output = Sidecars
+QueryVdfsReadSidecarV1Input = VdfsReadInput
+QueryVdfsReadSidecarV1Output = Piece
+QueryVdfsSearchSimilarV1Input = QueryVdfsSearchSimilarV1SearchInput
+QueryVdfsSearchSimilarV1Output = Similar
+QueryVdfsSearchV1Input = QueryVdfsSearchV1SearchInput
+QueryVdfsSearchV1Output = EntryPage
+
+
+# Names of released clients.
+ActionActorRequestV1OutputSend = ShownOut
+ActionAlarmSetV1OutputFailingItem = AlarmDelivery
+ActionAlarmTryV1OutputDelivery = AlarmDelivery
+ActionBackupTakeV1InputS3 = S3Input
+ActionBackupTakeV1OutputBackup = Backup
+ActionBackupTakeV1OutputBackupHeader = BackupHeader
+ActionCapsuleCopyV1OutputUnsigned = Unsigned
+ActionCapsuleDrainV1OutputHealth = CapsuleHealth
+ActionCapsuleDrainV1OutputHealthBeingRepaired = AffectedCapsules
+ActionCapsuleDrainV1OutputHealthDegraded = AffectedCapsules
+ActionCapsuleDrainV1OutputHealthLost = AffectedCapsules
+ActionCapsuleDrainV1OutputHealthMember = MemberHealth
+ActionCapsuleDrainV1OutputHealthWarning = PlacementWarning
+ActionCapsuleGcV1OutputMember = CollectedAnswer
+ActionCapsuleGcV1OutputMemberAnswer = Collected
+ActionCapsuleMoveV1OutputUnsigned = Unsigned
+ActionCapsulePutV1OutputUnsigned = Unsigned
+ActionCapsuleRemoveV1OutputUnsigned = Unsigned
+ActionCapsuleVerifyV1OutputMember = CheckedAnswer
+ActionCapsuleVerifyV1OutputMemberAnswer = Checked
+ActionCapsuleWriteV1InputCondition = ConditionInput
+ActionCapsuleWriteV1InputFailure = OpInputPut
+ActionCapsuleWriteV1InputFailure1 = OpInputDelete
+ActionCapsuleWriteV1InputFailure1Delete = CapsuleKeyInput
+ActionCapsuleWriteV1InputFailure2 = OpInputGet
+ActionCapsuleWriteV1InputFailure2Get = CapsuleKeyInput
+ActionCapsuleWriteV1InputFailurePut = PutStepInput
+ActionCapsuleWriteV1InputSuccess = OpInputPut
+ActionCapsuleWriteV1InputSuccess1 = OpInputDelete
+ActionCapsuleWriteV1InputSuccess1Delete = CapsuleKeyInput
+ActionCapsuleWriteV1InputSuccess2 = OpInputGet
+ActionCapsuleWriteV1InputSuccess2Get = CapsuleKeyInput
+ActionCapsuleWriteV1InputSuccessPut = PutStepInput
+ActionCapsuleWriteV1OutputResults = OpOutputPut
+ActionCapsuleWriteV1OutputResults1 = OpOutputDelete
+ActionCapsuleWriteV1OutputResults1Delete = OpOutputDeleteDelete
+ActionCapsuleWriteV1OutputResults2 = OpOutputMounted
+ActionCapsuleWriteV1OutputResults3 = OpOutputGet
+ActionCapsuleWriteV1OutputResults3Get = OpOutputGetGet
+ActionCapsuleWriteV1OutputResults3GetPair = Pair
+ActionCapsuleWriteV1OutputResultsPut = PutOutput
+ActionCredentialsConnectV1InputClient = OauthClientInput
+ActionCredentialsConnectV1OutputUnsigned = Unsigned
+ActionCredentialsDeleteV1OutputUnsigned = Unsigned
+ActionCredentialsStoreV1OutputUnsigned = Unsigned
+ActionExtensionActivateV1InputGrant = PermitInput
+ActionExtensionActivateV1OutputActive = VersionShown
+ActionExtensionActivateV1OutputActiveLimits = Limits
+ActionExtensionActivateV1OutputActivePlacement = ExtensionPlacementLabels
+ActionExtensionActivateV1OutputActiveRequest = RequestShown
+ActionExtensionActivateV1OutputActiveRequestGrant = Permit
+ActionExtensionActivateV1OutputEarlierItem = VersionShown
+ActionExtensionActivateV1OutputEarlierItemLimits = Limits
+ActionExtensionActivateV1OutputEarlierItemPlacement = ExtensionPlacementLabels
+ActionExtensionActivateV1OutputEarlierItemRequest = RequestShown
+ActionExtensionActivateV1OutputEarlierItemRequestGrant = Permit
+ActionExtensionActivateV1OutputGrant = Granted
+ActionExtensionActivateV1OutputGrantGrant = Permit
+ActionExtensionActivateV1OutputInstance = InstanceShown
+ActionExtensionActivateV1OutputInstanceLag = Lag
+ActionExtensionActivateV1OutputStaged = VersionShown
+ActionExtensionActivateV1OutputStagedLimits = Limits
+ActionExtensionActivateV1OutputStagedPlacement = ExtensionPlacementLabels
+ActionExtensionActivateV1OutputStagedRequest = RequestShown
+ActionExtensionActivateV1OutputStagedRequestGrant = Permit
+ActionExtensionDisableV1OutputActive = VersionShown
+ActionExtensionDisableV1OutputActiveLimits = Limits
+ActionExtensionDisableV1OutputActivePlacement = ExtensionPlacementLabels
+ActionExtensionDisableV1OutputActiveRequest = RequestShown
+ActionExtensionDisableV1OutputActiveRequestGrant = Permit
+ActionExtensionDisableV1OutputEarlierItem = VersionShown
+ActionExtensionDisableV1OutputEarlierItemLimits = Limits
+ActionExtensionDisableV1OutputEarlierItemPlacement = ExtensionPlacementLabels
+ActionExtensionDisableV1OutputEarlierItemRequest = RequestShown
+ActionExtensionDisableV1OutputEarlierItemRequestGrant = Permit
+ActionExtensionDisableV1OutputGrant = Granted
+ActionExtensionDisableV1OutputGrantGrant = Permit
+ActionExtensionDisableV1OutputInstance = InstanceShown
+ActionExtensionDisableV1OutputInstanceLag = Lag
+ActionExtensionDisableV1OutputStaged = VersionShown
+ActionExtensionDisableV1OutputStagedLimits = Limits
+ActionExtensionDisableV1OutputStagedPlacement = ExtensionPlacementLabels
+ActionExtensionDisableV1OutputStagedRequest = RequestShown
+ActionExtensionDisableV1OutputStagedRequestGrant = Permit
+ActionExtensionEnableV1OutputActive = VersionShown
+ActionExtensionEnableV1OutputActiveLimits = Limits
+ActionExtensionEnableV1OutputActivePlacement = ExtensionPlacementLabels
+ActionExtensionEnableV1OutputActiveRequest = RequestShown
+ActionExtensionEnableV1OutputActiveRequestGrant = Permit
+ActionExtensionEnableV1OutputEarlierItem = VersionShown
+ActionExtensionEnableV1OutputEarlierItemLimits = Limits
+ActionExtensionEnableV1OutputEarlierItemPlacement = ExtensionPlacementLabels
+ActionExtensionEnableV1OutputEarlierItemRequest = RequestShown
+ActionExtensionEnableV1OutputEarlierItemRequestGrant = Permit
+ActionExtensionEnableV1OutputGrant = Granted
+ActionExtensionEnableV1OutputGrantGrant = Permit
+ActionExtensionEnableV1OutputInstance = InstanceShown
+ActionExtensionEnableV1OutputInstanceLag = Lag
+ActionExtensionEnableV1OutputStaged = VersionShown
+ActionExtensionEnableV1OutputStagedLimits = Limits
+ActionExtensionEnableV1OutputStagedPlacement = ExtensionPlacementLabels
+ActionExtensionEnableV1OutputStagedRequest = RequestShown
+ActionExtensionEnableV1OutputStagedRequestGrant = Permit
+ActionExtensionGrantV1InputGrant = PermitInput
+ActionExtensionGrantV1OutputActive = VersionShown
+ActionExtensionGrantV1OutputActiveLimits = Limits
+ActionExtensionGrantV1OutputActivePlacement = ExtensionPlacementLabels
+ActionExtensionGrantV1OutputActiveRequest = RequestShown
+ActionExtensionGrantV1OutputActiveRequestGrant = Permit
+ActionExtensionGrantV1OutputEarlierItem = VersionShown
+ActionExtensionGrantV1OutputEarlierItemLimits = Limits
+ActionExtensionGrantV1OutputEarlierItemPlacement = ExtensionPlacementLabels
+ActionExtensionGrantV1OutputEarlierItemRequest = RequestShown
+ActionExtensionGrantV1OutputEarlierItemRequestGrant = Permit
+ActionExtensionGrantV1OutputGrant = Granted
+ActionExtensionGrantV1OutputGrantGrant = Permit
+ActionExtensionGrantV1OutputInstance = InstanceShown
+ActionExtensionGrantV1OutputInstanceLag = Lag
+ActionExtensionGrantV1OutputStaged = VersionShown
+ActionExtensionGrantV1OutputStagedLimits = Limits
+ActionExtensionGrantV1OutputStagedPlacement = ExtensionPlacementLabels
+ActionExtensionGrantV1OutputStagedRequest = RequestShown
+ActionExtensionGrantV1OutputStagedRequestGrant = Permit
+ActionExtensionReloadV1OutputActive = VersionShown
+ActionExtensionReloadV1OutputActiveLimits = Limits
+ActionExtensionReloadV1OutputActivePlacement = ExtensionPlacementLabels
+ActionExtensionReloadV1OutputActiveRequest = RequestShown
+ActionExtensionReloadV1OutputActiveRequestGrant = Permit
+ActionExtensionReloadV1OutputEarlierItem = VersionShown
+ActionExtensionReloadV1OutputEarlierItemLimits = Limits
+ActionExtensionReloadV1OutputEarlierItemPlacement = ExtensionPlacementLabels
+ActionExtensionReloadV1OutputEarlierItemRequest = RequestShown
+ActionExtensionReloadV1OutputEarlierItemRequestGrant = Permit
+ActionExtensionReloadV1OutputGrant = Granted
+ActionExtensionReloadV1OutputGrantGrant = Permit
+ActionExtensionReloadV1OutputInstance = InstanceShown
+ActionExtensionReloadV1OutputInstanceLag = Lag
+ActionExtensionReloadV1OutputStaged = VersionShown
+ActionExtensionReloadV1OutputStagedLimits = Limits
+ActionExtensionReloadV1OutputStagedPlacement = ExtensionPlacementLabels
+ActionExtensionReloadV1OutputStagedRequest = RequestShown
+ActionExtensionReloadV1OutputStagedRequestGrant = Permit
+ActionExtensionRevokeV1InputGrant = PermitInput
+ActionExtensionRevokeV1OutputActive = VersionShown
+ActionExtensionRevokeV1OutputActiveLimits = Limits
+ActionExtensionRevokeV1OutputActivePlacement = ExtensionPlacementLabels
+ActionExtensionRevokeV1OutputActiveRequest = RequestShown
+ActionExtensionRevokeV1OutputActiveRequestGrant = Permit
+ActionExtensionRevokeV1OutputEarlierItem = VersionShown
+ActionExtensionRevokeV1OutputEarlierItemLimits = Limits
+ActionExtensionRevokeV1OutputEarlierItemPlacement = ExtensionPlacementLabels
+ActionExtensionRevokeV1OutputEarlierItemRequest = RequestShown
+ActionExtensionRevokeV1OutputEarlierItemRequestGrant = Permit
+ActionExtensionRevokeV1OutputGrant = Granted
+ActionExtensionRevokeV1OutputGrantGrant = Permit
+ActionExtensionRevokeV1OutputInstance = InstanceShown
+ActionExtensionRevokeV1OutputInstanceLag = Lag
+ActionExtensionRevokeV1OutputStaged = VersionShown
+ActionExtensionRevokeV1OutputStagedLimits = Limits
+ActionExtensionRevokeV1OutputStagedPlacement = ExtensionPlacementLabels
+ActionExtensionRevokeV1OutputStagedRequest = RequestShown
+ActionExtensionRevokeV1OutputStagedRequestGrant = Permit
+ActionExtensionRollbackV1OutputActive = VersionShown
+ActionExtensionRollbackV1OutputActiveLimits = Limits
+ActionExtensionRollbackV1OutputActivePlacement = ExtensionPlacementLabels
+ActionExtensionRollbackV1OutputActiveRequest = RequestShown
+ActionExtensionRollbackV1OutputActiveRequestGrant = Permit
+ActionExtensionRollbackV1OutputEarlierItem = VersionShown
+ActionExtensionRollbackV1OutputEarlierItemLimits = Limits
+ActionExtensionRollbackV1OutputEarlierItemPlacement = ExtensionPlacementLabels
+ActionExtensionRollbackV1OutputEarlierItemRequest = RequestShown
+ActionExtensionRollbackV1OutputEarlierItemRequestGrant = Permit
+ActionExtensionRollbackV1OutputGrant = Granted
+ActionExtensionRollbackV1OutputGrantGrant = Permit
+ActionExtensionRollbackV1OutputInstance = InstanceShown
+ActionExtensionRollbackV1OutputInstanceLag = Lag
+ActionExtensionRollbackV1OutputStaged = VersionShown
+ActionExtensionRollbackV1OutputStagedLimits = Limits
+ActionExtensionRollbackV1OutputStagedPlacement = ExtensionPlacementLabels
+ActionExtensionRollbackV1OutputStagedRequest = RequestShown
+ActionExtensionRollbackV1OutputStagedRequestGrant = Permit
+ActionExtensionStageV1InputManifest = ExtensionManifestInput
+ActionExtensionStageV1InputManifestGrant = RequestInput
+ActionExtensionStageV1InputManifestLimits = LimitsInput
+ActionExtensionStageV1InputManifestPlacement = ExtensionPlacementInputLabels
+ActionExtensionStageV1InputSignature = ExtensionSignatureInput
+ActionExtensionStageV1InputUpload = ExtensionUploadInput
+ActionExtensionStageV1OutputActive = VersionShown
+ActionExtensionStageV1OutputActiveLimits = Limits
+ActionExtensionStageV1OutputActivePlacement = ExtensionPlacementLabels
+ActionExtensionStageV1OutputActiveRequest = RequestShown
+ActionExtensionStageV1OutputActiveRequestGrant = Permit
+ActionExtensionStageV1OutputEarlierItem = VersionShown
+ActionExtensionStageV1OutputEarlierItemLimits = Limits
+ActionExtensionStageV1OutputEarlierItemPlacement = ExtensionPlacementLabels
+ActionExtensionStageV1OutputEarlierItemRequest = RequestShown
+ActionExtensionStageV1OutputEarlierItemRequestGrant = Permit
+ActionExtensionStageV1OutputGrant = Granted
+ActionExtensionStageV1OutputGrantGrant = Permit
+ActionExtensionStageV1OutputInstance = InstanceShown
+ActionExtensionStageV1OutputInstanceLag = Lag
+ActionExtensionStageV1OutputStaged = VersionShown
+ActionExtensionStageV1OutputStagedLimits = Limits
+ActionExtensionStageV1OutputStagedPlacement = ExtensionPlacementLabels
+ActionExtensionStageV1OutputStagedRequest = RequestShown
+ActionExtensionStageV1OutputStagedRequestGrant = Permit
+ActionInstructionSubmitV1InputInstruction = InstructionInput
+ActionInstructionSubmitV1OutputOutcome = Given
+ActionJobsCancelManyV1OutputJob = JobStatus
+ActionJobsCancelManyV1OutputRefusedItem = JobRefusal
+ActionJobsDispatchManyV1InputJob = DispatchInput
+ActionJobsDispatchManyV1OutputJob = JobStatus
+ActionJobsDispatchManyV1OutputRefusedItem = JobRefusal
+ActionJobsRetryManyV1OutputJob = JobStatus
+ActionJobsRetryManyV1OutputRefusedItem = JobRefusal
+ActionJobsScheduleV1OutputObstacle = JobWait
+ActionKeysImportV1InputExport = ExportInput
+ActionKeysImportV1OutputUnsigned = Unsigned
+ActionKeysRotateV1OutputUnsigned = Unsigned
+ActionKvCasV1InputExpected = ExpectedInput
+ActionKvTxnV1InputCondition = ConditionInput
+ActionKvTxnV1InputFailure = OpInputPut
+ActionKvTxnV1InputFailure1 = OpInputDelete
+ActionKvTxnV1InputFailure1Delete = CapsuleKeyInput
+ActionKvTxnV1InputFailure2 = OpInputGet
+ActionKvTxnV1InputFailure2Get = CapsuleKeyInput
+ActionKvTxnV1InputFailurePut = PutStepInput
+ActionKvTxnV1InputSuccess = OpInputPut
+ActionKvTxnV1InputSuccess1 = OpInputDelete
+ActionKvTxnV1InputSuccess1Delete = CapsuleKeyInput
+ActionKvTxnV1InputSuccess2 = OpInputGet
+ActionKvTxnV1InputSuccess2Get = CapsuleKeyInput
+ActionKvTxnV1InputSuccessPut = PutStepInput
+ActionKvTxnV1OutputResults = OpOutputPut
+ActionKvTxnV1OutputResults1 = OpOutputDelete
+ActionKvTxnV1OutputResults1Delete = OpOutputDeleteDelete
+ActionKvTxnV1OutputResults2 = OpOutputMounted
+ActionKvTxnV1OutputResults3 = OpOutputGet
+ActionKvTxnV1OutputResults3Get = OpOutputGetGet
+ActionKvTxnV1OutputResults3GetPair = Pair
+ActionKvTxnV1OutputResultsPut = PutOutput
+ActionMailConnectV1InputSource = MailSourceInput
+ActionMailConnectV1OutputUnsigned = Unsigned
+ActionMailDisconnectV1OutputUnsigned = Unsigned
+ActionMailFetchV1InputSource = MailSourceInput
+ActionMcpPickV1OutputUnsigned = Unsigned
+ActionModelsInstallV1InputUpload = ExtensionUploadInput
+ActionModelsInstallV1OutputUnsigned = Unsigned
+ActionModelsRemoveV1OutputUnsigned = Unsigned
+ActionMqttAddV1OutputUnsigned = Unsigned
+ActionMqttOffV1OutputUnsigned = Unsigned
+ActionMqttRemoveV1OutputUnsigned = Unsigned
+ActionMqttSetV1OutputUnsigned = Unsigned
+ActionPolicyRemoveV1OutputUnsigned = Unsigned
+ActionPolicySetV1InputPolicy = PolicyInput
+ActionPolicySetV1InputPolicyPlacement = PolicyPlacementInput
+ActionPolicySetV1InputPolicyTransformItem = TransformInput
+ActionPolicySetV1InputPolicyTransformItemResources = ResourcesInput
+ActionPolicySetV1InputPolicyTransformItemVerification = VerificationInput
+ActionPolicySetV1OutputUnsigned = Unsigned
+ActionPolicyTestV1InputPolicy = PolicyInput
+ActionPolicyTestV1InputPolicyPlacement = PolicyPlacementInput
+ActionPolicyTestV1InputPolicyTransformItem = TransformInput
+ActionPolicyTestV1InputPolicyTransformItemResources = ResourcesInput
+ActionPolicyTestV1InputPolicyTransformItemVerification = VerificationInput
+ActionPolicyTestV1OutputAfter = Rule
+ActionPolicyTestV1OutputAfterPolicy = Policy
+ActionPolicyTestV1OutputAfterPolicyPlacement = PolicyPlacement
+ActionPolicyTestV1OutputAfterPolicyTransformItem = Transform
+ActionPolicyTestV1OutputAfterPolicyTransformItemResources = Resources
+ActionPolicyTestV1OutputAfterPolicyTransformItemVerification = Verification
+ActionPolicyTestV1OutputBefore = Rule
+ActionPolicyTestV1OutputBeforePolicy = Policy
+ActionPolicyTestV1OutputBeforePolicyPlacement = PolicyPlacement
+ActionPolicyTestV1OutputBeforePolicyTransformItem = Transform
+ActionPolicyTestV1OutputBeforePolicyTransformItemResources = Resources
+ActionPolicyTestV1OutputBeforePolicyTransformItemVerification = Verification
+ActionPolicyTestV1OutputSample = Sample
+ActionProgramCallV1OutputEvent = Emitted
+ActionProgramStageV1InputManifest = ProgramManifestInput
+ActionProgramStageV1InputSignature = ProgramSignatureInput
+ActionTokenSealV1OutputUnsigned = Unsigned
+ActionTrustAddV1OutputUnsigned = Unsigned
+ActionTrustRemoveV1OutputUnsigned = Unsigned
+ActionVdfsCreateEntryV1InputUpload = ExtensionUploadInput
+ActionVdfsIndexEntriesV1OutputUnreadItem = ActionVdfsIndexEntriesV1Unread
+ActionVdfsSetEmbeddingsV1InputEntry = EntryEmbeddingInput
+ActionVdfsWriteSidecarV1InputUpload = ExtensionUploadInput
+EntryCheckpoint = ShownCheckpoint
+EntryInstruction = ShownInstruction
+EntryInstructionOutcome = ShownOutcome
+EntryInstructionOutcomeEvent = ShownEvent
+EntryOutcome = ShownOutcome
+EntryOutcomeEvent = ShownEvent
+OutcomeEvent = ShownEvent
+QueryActorHistoryV1OutputSteps = ShownStepBegun
+QueryActorHistoryV1OutputSteps1 = ShownStepMessage
+QueryActorHistoryV1OutputSteps1Failure = ShownFailure
+QueryActorHistoryV1OutputSteps1From = ShownSenderKey
+QueryActorHistoryV1OutputSteps1From1 = ShownSenderActor
+QueryActorHistoryV1OutputSteps1From2 = ShownSenderTimer
+QueryActorHistoryV1OutputSteps1From3 = ShownSenderTopic
+QueryActorHistoryV1OutputSteps1From4 = ShownSenderUnknown
+QueryActorHistoryV1OutputSteps1Send = ShownOut
+QueryActorHistoryV1OutputSteps2 = ShownStepRollback
+QueryActorHistoryV1OutputSteps2Failure = ShownFailure
+QueryActorHistoryV1OutputSteps2Send = ShownOut
+QueryActorHistoryV1OutputSteps3 = ShownStepMigrated
+QueryActorHistoryV1OutputSteps3Failure = ShownFailure
+QueryActorHistoryV1OutputSteps3Send = ShownOut
+QueryActorHistoryV1OutputSteps4 = ShownStepUnknown
+QueryActorHistoryV1OutputSteps4Failure = ShownFailure
+QueryActorHistoryV1OutputSteps4Send = ShownOut
+QueryActorHistoryV1OutputStepsFailure = ShownFailure
+QueryActorHistoryV1OutputStepsSend = ShownOut
+QueryActorLettersV1OutputLetter = ShownLetter
+QueryActorLettersV1OutputLetterFailure = ShownFailure
+QueryActorLettersV1OutputLetterFrom = ShownSenderKey
+QueryActorLettersV1OutputLetterFrom1 = ShownSenderActor
+QueryActorLettersV1OutputLetterFrom2 = ShownSenderTimer
+QueryActorLettersV1OutputLetterFrom3 = ShownSenderTopic
+QueryActorLettersV1OutputLetterFrom4 = ShownSenderUnknown
+QueryActorListV1OutputActor = ShownActor
+QueryActorLogsV1OutputLine = LoggedLine
+QueryActorReplayV1OutputFirstDifference = Difference
+QueryActorStateV1OutputInfo = ShownActor
+QueryActorSubscriptionsV1InputAfter = AfterTopicInput
+QueryActorSubscriptionsV1OutputSubscription = ShownSubscription
+QueryActorTimersV1OutputTimer = ShownTimer
+QueryActorUpgradeV1OutputLast = ShownUpgraded
+QueryActorUpgradeV1OutputLastFailure = ShownFailure
+QueryActorUpgradeV1OutputUpgrade = ShownUpgrading
+QueryAiOcrV1InputPages = OcrPagesInput
+QueryAiOcrV1InputUpload = ExtensionUploadInput
+QueryAiOcrV1OutputAttachment = OcrAttachment
+QueryAiOcrV1OutputLine = OcrLine
+QueryAiOcrV1OutputLineBox = OcrBox
+QueryAiOcrV1OutputPage = OcrPage
+QueryAiProvidersV1OutputPrompts = PromptProvider
+QueryAlarmListV1OutputAlarm = AlarmShown
+QueryAlarmListV1OutputAlarmFailingItem = AlarmDelivery
+QueryAlarmListV1OutputHindrance = Hindrance
+QueryAlarmShowV1OutputAlarm = AlarmShown
+QueryAlarmShowV1OutputAlarmFailingItem = AlarmDelivery
+QueryAlarmShowV1OutputHistoryItem = AlarmNotice
+QueryAlarmShowV1OutputHistoryItemDelivery = AlarmDelivery
+QueryAuditListV1OutputGrant = AuditGrant
+QueryAuditListV1OutputRecord = AuditRecord
+QueryBackupStatusV1OutputLast = LastBackup
+QueryBackupStatusV1OutputSchedule = BackupSchedule
+QueryCapsuleExplainV1OutputAgain = Again
+QueryCapsuleExplainV1OutputAgainDecision = Decision
+QueryCapsuleExplainV1OutputAgainDecisionScheme = SchemeReplicate
+QueryCapsuleExplainV1OutputAgainDecisionScheme1 = SchemeErasure
+QueryCapsuleExplainV1OutputAgainDecisionScheme1Erasure = Stripe
+QueryCapsuleExplainV1OutputDecided = Run
+QueryCapsuleExplainV1OutputDecidedDecision = Decision
+QueryCapsuleExplainV1OutputDecidedDecisionScheme = SchemeReplicate
+QueryCapsuleExplainV1OutputDecidedDecisionScheme1 = SchemeErasure
+QueryCapsuleExplainV1OutputDecidedDecisionScheme1Erasure = Stripe
+QueryCapsuleExplainV1OutputDecidedFacts = Facts
+QueryCapsuleExplainV1OutputDecidedFactsCapsule = CapsuleFacts
+QueryCapsuleExplainV1OutputDecidedFactsNode = NodeFacts
+QueryCapsuleExplainV1OutputDecidedLayout = Layout
+QueryCapsuleExplainV1OutputDecidedLayoutStripe = Stripe
+QueryCapsuleExplainV1OutputLayout = Layout
+QueryCapsuleExplainV1OutputLayoutStripe = Stripe
+QueryCapsuleExplainV1OutputMember = Keeper
+QueryCapsuleExplainV1OutputNow = Run
+QueryCapsuleExplainV1OutputNowDecision = Decision
+QueryCapsuleExplainV1OutputNowDecisionScheme = SchemeReplicate
+QueryCapsuleExplainV1OutputNowDecisionScheme1 = SchemeErasure
+QueryCapsuleExplainV1OutputNowDecisionScheme1Erasure = Stripe
+QueryCapsuleExplainV1OutputNowFacts = Facts
+QueryCapsuleExplainV1OutputNowFactsCapsule = CapsuleFacts
+QueryCapsuleExplainV1OutputNowFactsNode = NodeFacts
+QueryCapsuleExplainV1OutputNowLayout = Layout
+QueryCapsuleExplainV1OutputNowLayoutStripe = Stripe
+QueryCapsuleHealthV1OutputBeingRepaired = AffectedCapsules
+QueryCapsuleHealthV1OutputDegraded = AffectedCapsules
+QueryCapsuleHealthV1OutputLost = AffectedCapsules
+QueryCapsuleHealthV1OutputMember = MemberHealth
+QueryCapsuleHealthV1OutputWarning = PlacementWarning
+QueryCapsuleListV1OutputCapsule = Capsule
+QueryCapsuleListV1OutputCapsuleResult = Measure
+QueryCapsuleStatV1OutputCapsule = Capsule
+QueryCapsuleStatV1OutputCapsuleResult = Measure
+QueryCapsuleStatusV1OutputMember = ReportAnswer
+QueryCapsuleStatusV1OutputMemberAnswer = Report
+QueryCommandListV1OutputCommand = CommandShown
+QueryCommandListV1OutputMachine = Target
+QueryCredentialsListV1OutputCredential = Credential
+QueryCredentialsListV1OutputCredentialClient = OauthClient
+QueryDeviceListV1OutputDevice = Device
+QueryDeviceListV1OutputPlugin = PluginShown
+QueryDeviceListV1OutputPluginDenial = Denial
+QueryDeviceListV1OutputPluginLogItem = LineShown
+QueryDoctorCheckV1OutputCheck = DoctorCheck
+QueryDoctorCheckV1OutputFinding = DoctorFinding
+QueryEventsSubscribeV1OutputEvent = Published
+QueryExtensionAuditV1OutputCall = Called
+QueryExtensionListV1OutputExtension = Extension
+QueryExtensionListV1OutputExtensionActive = VersionShown
+QueryExtensionListV1OutputExtensionActiveLimits = Limits
+QueryExtensionListV1OutputExtensionActivePlacement = ExtensionPlacementLabels
+QueryExtensionListV1OutputExtensionActiveRequest = RequestShown
+QueryExtensionListV1OutputExtensionActiveRequestGrant = Permit
+QueryExtensionListV1OutputExtensionEarlierItem = VersionShown
+QueryExtensionListV1OutputExtensionEarlierItemLimits = Limits
+QueryExtensionListV1OutputExtensionEarlierItemPlacement = ExtensionPlacementLabels
+QueryExtensionListV1OutputExtensionEarlierItemRequest = RequestShown
+QueryExtensionListV1OutputExtensionEarlierItemRequestGrant = Permit
+QueryExtensionListV1OutputExtensionGrant = Granted
+QueryExtensionListV1OutputExtensionGrantGrant = Permit
+QueryExtensionListV1OutputExtensionInstance = InstanceShown
+QueryExtensionListV1OutputExtensionInstanceLag = Lag
+QueryExtensionListV1OutputExtensionStaged = VersionShown
+QueryExtensionListV1OutputExtensionStagedLimits = Limits
+QueryExtensionListV1OutputExtensionStagedPlacement = ExtensionPlacementLabels
+QueryExtensionListV1OutputExtensionStagedRequest = RequestShown
+QueryExtensionListV1OutputExtensionStagedRequestGrant = Permit
+QueryExtensionLogsV1OutputLine = LogLine
+QueryGrantListV1OutputGrant = Grant
+QueryHouseShowV1OutputLastBackup = LastBackup
+QueryHouseShowV1OutputMachine = Machine
+QueryHouseShowV1OutputNeed = Need
+QueryHouseShowV1OutputReads = Reads
+QueryJobsGroupV1OutputCounts = JobCounts
+QueryJobsListV1OutputJob = ShownJob
+QueryJobsListV1OutputJobProgress = JobProgress
+QueryJobsListV1OutputJobWaits = JobWait
+QueryJobsOverviewV1OutputCounts = JobCounts
+QueryJobsOverviewV1OutputEntered = JobCounts
+QueryJobsOverviewV1OutputGroup = JobGroup
+QueryJobsOverviewV1OutputGroupCounts = JobCounts
+QueryJobsOverviewV1OutputRules = JobRules
+QueryJobsOverviewV1OutputWaitingItem = JobsWaiting
+QueryJobsOverviewV1OutputWaitingItemWaits = JobWait
+QueryJobsOverviewV1OutputWorker = ShownWorker
+QueryJobsOverviewV1OutputWorkerRunningItem = RunningJob
+QueryJobsOverviewV1OutputWorkerRunningItemProgress = JobProgress
+QueryJobsPollV1InputHeldItem = JobHeldInput
+QueryJobsSchedulesV1OutputSchedule = ShownSchedule
+QueryJobsSchedulesV1OutputScheduleObstacle = JobWait
+QueryJobsShowV1OutputProgress = JobProgress
+QueryJobsShowV1OutputWaits = JobWait
+QueryJobsTypesV1OutputType = JobType
+QueryKvListV1OutputItem = Item
+QueryLeasesGetV1OutputLease = ShownLease
+QueryLeasesListV1OutputLease = ShownLease
+QueryLogExplainV1OutputCallShown = CallShown
+QueryLogExplainV1OutputDelivery = DeliveryShown
+QueryLogExplainV1OutputDeliveryFailure = ShownFailure
+QueryLogExplainV1OutputDeliveryStep = ShownStepBegun
+QueryLogExplainV1OutputDeliveryStep1 = ShownStepMessage
+QueryLogExplainV1OutputDeliveryStep1Failure = ShownFailure
+QueryLogExplainV1OutputDeliveryStep1From = ShownSenderKey
+QueryLogExplainV1OutputDeliveryStep1From1 = ShownSenderActor
+QueryLogExplainV1OutputDeliveryStep1From2 = ShownSenderTimer
+QueryLogExplainV1OutputDeliveryStep1From3 = ShownSenderTopic
+QueryLogExplainV1OutputDeliveryStep1From4 = ShownSenderUnknown
+QueryLogExplainV1OutputDeliveryStep1Send = ShownOut
+QueryLogExplainV1OutputDeliveryStep2 = ShownStepRollback
+QueryLogExplainV1OutputDeliveryStep2Failure = ShownFailure
+QueryLogExplainV1OutputDeliveryStep2Send = ShownOut
+QueryLogExplainV1OutputDeliveryStep3 = ShownStepMigrated
+QueryLogExplainV1OutputDeliveryStep3Failure = ShownFailure
+QueryLogExplainV1OutputDeliveryStep3Send = ShownOut
+QueryLogExplainV1OutputDeliveryStep4 = ShownStepUnknown
+QueryLogExplainV1OutputDeliveryStep4Failure = ShownFailure
+QueryLogExplainV1OutputDeliveryStep4Send = ShownOut
+QueryLogExplainV1OutputDeliveryStepFailure = ShownFailure
+QueryLogExplainV1OutputDeliveryStepSend = ShownOut
+QueryLogExplainV1OutputEvent = ShownEvent
+QueryLogExplainV1OutputInstruction = InstructionShown
+QueryLogExplainV1OutputInstructionCall = CallShown
+QueryLogExplainV1OutputInstructionGrant = GrantShown
+QueryLogExplainV1OutputInstructionOutcome = ShownOutcome
+QueryLogExplainV1OutputInstructionOutcomeEvent = ShownEvent
+QueryLogExplainV1OutputInstructionWrite = ChangeShown
+QueryLogExplainV1OutputInstructionWriteKey = BytesShown
+QueryLogExplainV1OutputInstructionWriteNew = BytesShown
+QueryLogExplainV1OutputInstructionWriteOld = BytesShown
+QueryLogExplainV1OutputLog = LogShown
+QueryLogExplainV1OutputRecordedItem = ShownOutcome
+QueryLogExplainV1OutputRecordedItemEvent = ShownEvent
+QueryLogListV1OutputEntry = ShownEntry
+QueryLogListV1OutputEntryCheckpoint = ShownCheckpoint
+QueryLogListV1OutputEntryInstruction = ShownInstruction
+QueryLogListV1OutputEntryInstructionOutcome = ShownOutcome
+QueryLogListV1OutputEntryInstructionOutcomeEvent = ShownEvent
+QueryLogListV1OutputEntryOutcome = ShownOutcome
+QueryLogListV1OutputEntryOutcomeEvent = ShownEvent
+QueryLogVerifyV1OutputFrom = VerifyRangeCheckpoint
+QueryMailAccountsV1OutputAccount = MailAccount
+QueryMailParseV1InputPiece = PieceInput
+QueryMailParseV1InputUpload = ExtensionUploadInput
+QueryMailParseV1OutputAttachment = Attachment
+QueryMailParseV1OutputCcItem = Mailbox
+QueryMailParseV1OutputFromItem = Mailbox
+QueryMailParseV1OutputHeader = Header
+QueryMailParseV1OutputToItem = Mailbox
+QueryMcpToolsV1OutputPicks = McpPicks
+QueryMcpToolsV1OutputTool = McpTool
+QueryMcpToolsV1OutputToolOperation = Descriptor
+QueryMcpToolsV1OutputToolOperationGrant = GrantNeeded
+QueryMemberListV1OutputInvite = InviteShown
+QueryMemberListV1OutputMember = MemberShown
+QueryMemberListV1OutputMemberLive = MemberNow
+QueryModelsListV1OutputModel = ListedModel
+QueryMqttShowV1OutputBroker = Broker
+QueryMqttShowV1OutputInputs = Input
+QueryMqttShowV1OutputTrouble = MqttTrouble
+QueryNameListV1OutputName = Named
+QueryOperationListV1OutputOperation = Descriptor
+QueryOperationListV1OutputOperationGrant = GrantNeeded
+QueryPlacementTestV1OutputCapsule = Forecast
+QueryPlacementTestV1OutputCapsuleAfter = Layout
+QueryPlacementTestV1OutputCapsuleAfterStripe = Stripe
+QueryPlacementTestV1OutputCapsuleBefore = Layout
+QueryPlacementTestV1OutputCapsuleBeforeStripe = Stripe
+QueryPlacementTestV1OutputCapsuleDecision = Decision
+QueryPlacementTestV1OutputCapsuleDecisionScheme = SchemeReplicate
+QueryPlacementTestV1OutputCapsuleDecisionScheme1 = SchemeErasure
+QueryPlacementTestV1OutputCapsuleDecisionScheme1Erasure = Stripe
+QueryPolicyGetV1OutputPolicy = Policy
+QueryPolicyGetV1OutputPolicyPlacement = PolicyPlacement
+QueryPolicyGetV1OutputPolicyTransformItem = Transform
+QueryPolicyGetV1OutputPolicyTransformItemResources = Resources
+QueryPolicyGetV1OutputPolicyTransformItemVerification = Verification
+QueryPolicyListV1OutputPolicy = Rule
+QueryPolicyListV1OutputPolicyPolicy = Policy
+QueryPolicyListV1OutputPolicyPolicyPlacement = PolicyPlacement
+QueryPolicyListV1OutputPolicyPolicyTransformItem = Transform
+QueryPolicyListV1OutputPolicyPolicyTransformItemResources = Resources
+QueryPolicyListV1OutputPolicyPolicyTransformItemVerification = Verification
+QueryProgramListV1OutputProgram = Program
+QueryProgramListV1OutputProgramActive = Image
+QueryProgramListV1OutputProgramDisabled = Disabled
+QueryProgramListV1OutputProgramStaged = Image
+QueryProgramListV1OutputProgramVersion = Image
+QueryProgramLogsV1OutputLine = LoggedLine
+QueryProgramShowV1OutputActive = Image
+QueryProgramShowV1OutputDisabled = Disabled
+QueryProgramShowV1OutputStaged = Image
+QueryProgramShowV1OutputVersion = Image
+QueryReadingsListV1OutputReading = Reading
+QueryRealmStatusV1OutputActors = Actors
+QueryRealmStatusV1OutputGuests = Guests
+QueryRoleListV1OutputMember = Member
+QuerySemanticsShowV1OutputMember = MemberSemantics
+QuerySessionListV1OutputSession = Session
+QuerySpokeListV1OutputHub = Link
+QuerySpokeListV1OutputRefusedItem = Refused
+QuerySpokeListV1OutputSpoke = SpokeShown
+QueryTokenListV1OutputToken = Listed
+QueryTrustListV1OutputPublisher = Publisher
+QueryVdfsListEntriesV1OutputEntry = VdfsEntry
+QueryVdfsListSidecarsV1OutputSidecar = Sidecar
+QueryVdfsSearchSimilarV1OutputResult = SimilarEntry
+QueryVdfsSearchSimilarV1OutputResultEntry = VdfsEntry
+QueryVdfsSearchV1OutputEntry = VdfsEntry

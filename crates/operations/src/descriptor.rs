@@ -1,6 +1,6 @@
 //! What the registry says about an operation.
 
-use schemars::{JsonSchema, Schema, generate::SchemaSettings};
+use schemars::{JsonSchema, Schema, SchemaGenerator, generate::SchemaSettings};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fmt;
@@ -89,6 +89,19 @@ pub struct Descriptor {
     /// An input that works.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub example: Option<Value>,
+    /// The Rust type of the input. A descriptor that was read from JSON has the type of any JSON here.
+    #[serde(skip, default = "any_json")]
+    pub input_type: AddType,
+    /// The Rust type of the output, likewise.
+    #[serde(skip, default = "any_json")]
+    pub output_type: AddType,
+}
+
+/// Adds a type to a generator and gives a reference to it, for a document that has each type once.
+pub type AddType = fn(&mut SchemaGenerator) -> Schema;
+
+fn any_json() -> AddType {
+    SchemaGenerator::subschema_for::<Value>
 }
 
 /// The output of the operation that lists all others.

@@ -29,7 +29,7 @@ pub mod text;
 pub mod uptime;
 
 pub use context::{Authority, Caller, Context, Freshness, Need};
-pub use descriptor::{Descriptor, Descriptors, GrantNeeded, OperationKind};
+pub use descriptor::{AddType, Descriptor, Descriptors, GrantNeeded, OperationKind};
 pub use known::known_fields;
 pub use op::Op;
 pub use operation::{Nothing, Operation, present, with};

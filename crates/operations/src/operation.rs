@@ -6,7 +6,7 @@ use crate::{
 };
 use althing_protocol::{Error, Result, limits, v1};
 use futures::future::BoxFuture;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, SchemaGenerator};
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{fmt, sync::Arc};
@@ -205,6 +205,8 @@ fn describe<I: JsonSchema, O: JsonSchema>(
         output: output_schema::<O>(),
         grant,
         example: None,
+        input_type: SchemaGenerator::subschema_for::<I>,
+        output_type: SchemaGenerator::subschema_for::<O>,
     })
 }
 

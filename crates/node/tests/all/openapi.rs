@@ -1,7 +1,7 @@
 //! The document of `GET /v1/openapi.json`, and the calls that it describes.
 #![allow(clippy::unwrap_used)]
 
-use crate::common::{HttpRequest, Reply, TestNode};
+use crate::common::{HttpRequest, Reply, TestNode, schema::facts};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -52,11 +52,34 @@ async fn the_document_knows_every_operation() {
         let path = format!("/v1/call/{}", operation["name"].as_str().unwrap());
         let described = &document["paths"][&path]["post"];
         assert_eq!(described["summary"], operation["summary"], "{path}");
-        let input =
-            described["requestBody"]["content"]["application/json"]["schema"]["$ref"].as_str();
-        let input = document.pointer(input.unwrap().strip_prefix('#').unwrap()).unwrap();
-        assert_eq!(input, &operation["input"], "{path}");
+        for (part, body) in
+            [("input", &described["requestBody"]), ("output", &described["responses"]["200"])]
+        {
+            let named = facts(&body["content"]["application/json"]["schema"], &document);
+            let inlined = facts(&operation[part], &operation[part]);
+            assert_eq!(inlined.difference(&named).next(), None, "{path}: {part}");
+            // In an inlined schema, the description of a field replaces the description of its type.
+            let more = named.difference(&inlined).find(|fact| fact.keyword != "description");
+            assert_eq!(more, None, "{path}: {part}");
+        }
     }
+}
+
+#[tokio::test]
+async fn a_type_is_there_once_and_has_a_plain_name() {
+    let document = TestNode::start().await.get("/v1/openapi.json").await.json();
+    let schemas = &document["components"]["schemas"];
+    for (operation, name) in [
+        ("ActionActorCancelV1Output", "Done"),
+        ("ActionActorSpawnV1Input", "SpawnInput"),
+        // Rust has several types `Page`.
+        ("QueryKvListV1Output", "KvPage"),
+        ("QueryLeasesListV1Output", "LeasesPage"),
+    ] {
+        assert_eq!(schemas[operation], json!({"$ref": format!("#/components/schemas/{name}")}));
+    }
+    assert!(schemas["KvPage"].to_string().contains("$ref"), "{}", schemas["KvPage"]);
+    assert!(schemas.get("Page").is_none() && schemas.get("Page2").is_none());
 }
 
 #[tokio::test]
@@ -66,6 +89,7 @@ async fn every_reference_of_the_document_leads_somewhere() {
     let mut references = BTreeSet::new();
     each_object(&document, &mut |object| {
         references.extend(object.get("$ref").and_then(Value::as_str).map(str::to_owned));
+        assert!(!(object.contains_key("$ref") && object.contains_key("properties")), "{object:?}");
     });
     assert!(references.len() > 100, "{references:?}");
     for reference in references {

@@ -8,6 +8,7 @@ mod endpoints;
 mod operations;
 mod refusals;
 mod schemas;
+mod types;
 
 use super::http::wrong_method;
 use super::refusal::Refusal;
@@ -35,11 +36,9 @@ async fn openapi(State(host): State<Arc<Host>>) -> Result<Json<Value>, Refusal> 
 }
 
 fn document(registry: &Registry) -> Value {
-    let mut schemas = schemas::common();
     let mut paths = endpoints::paths();
     for descriptor in registry.list() {
-        let path = operations::path(descriptor, &mut schemas);
-        paths.insert(format!("/v1/call/{}", descriptor.name), path);
+        paths.insert(format!("/v1/call/{}", descriptor.name), operations::path(descriptor));
     }
     json!({
         "openapi": "3.1.0",
@@ -61,7 +60,7 @@ fn document(registry: &Registry) -> Value {
         ],
         "paths": paths,
         "components": {
-            "schemas": schemas,
+            "schemas": schemas::all(registry),
             "responses": refusals::responses(),
             "parameters": parameters(),
             "securitySchemes": {

@@ -1,23 +1,32 @@
-//! Schemas that are not those of one operation.
+//! The schemas among the components of the document.
 
-use super::{Object, shared};
+use super::types::{self, Types};
+use super::{Object, operations::identifier, shared};
+use althing_operations::Registry;
 use althing_protocol::Kind;
 use althing_realm::{ShownEntry, ShownEvent, ShownOutcome};
-use schemars::JsonSchema;
-use schemars::generate::SchemaSettings;
+use schemars::{JsonSchema, SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Value, json};
 
-/// Schemas that several endpoints share, by name.
-pub(super) fn common() -> Object {
-    let schemas = [
+/// All schemas, by name. An operation has two names that never change, and each refers to a type.
+pub(super) fn all(registry: &Registry) -> Object {
+    let (mut read, mut written) = (Types::read(), Types::written());
+    let common = [
         ("Error", error()),
         ("Refusal", refusal()),
         ("KeyChange", key_change()),
-        ("Event", written::<ShownEvent>()),
-        ("Entry", written::<ShownEntry>()),
-        ("Outcome", written::<ShownOutcome>()),
+        ("Event", written.add("log", SchemaGenerator::subschema_for::<ShownEvent>)),
+        ("Entry", written.add("log", SchemaGenerator::subschema_for::<ShownEntry>)),
+        ("Outcome", written.add("log", SchemaGenerator::subschema_for::<ShownOutcome>)),
     ];
-    schemas.map(|(name, schema)| (name.into(), schema)).into_iter().collect()
+    let mut schemas = Object::from_iter(common.map(|(name, schema)| (name.into(), schema)));
+    for operation in registry.list() {
+        let (name, id) = (&operation.name, identifier(&operation.name));
+        schemas.insert(format!("{id}Input"), read.add(name, operation.input_type));
+        schemas.insert(format!("{id}Output"), written.add(name, operation.output_type));
+    }
+    types::name(read, written, &mut schemas);
+    schemas
 }
 
 fn error() -> Value {
@@ -76,20 +85,11 @@ pub(super) fn index() -> Value {
     json!({ "description": "Index of an entry.", "type": "integer", "format": "uint64", "minimum": 0 })
 }
 
-/// Schema of a `T` that a client sends.
+/// Schema of a `T` that a client sends to one endpoint only.
 pub(super) fn read<T: JsonSchema>() -> Value {
-    settings().into_generator().into_root_schema_for::<T>().into()
-}
-
-/// Schema of a `T` that the node sends.
-fn written<T: JsonSchema>() -> Value {
-    settings().for_serialize().into_generator().into_root_schema_for::<T>().into()
-}
-
-/// The same as for the schemas of operations.
-fn settings() -> SchemaSettings {
-    SchemaSettings::draft2020_12().with(|settings| {
+    let settings = SchemaSettings::draft2020_12().with(|settings| {
         settings.meta_schema = None;
         settings.inline_subschemas = true;
-    })
+    });
+    settings.into_generator().into_root_schema_for::<T>().into()
 }

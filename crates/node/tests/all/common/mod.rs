@@ -2,6 +2,8 @@
 
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
+pub mod schema;
+
 use althing_node::{Config, InitOptions, Initialised, Node, Overrides, init};
 use althing_protocol::{Batch, SecretKey, sign, v1};
 use althing_rpc::NodeClient;

@@ -1,0 +1,102 @@
+//! The Rust types of inputs and outputs, each once and under a name.
+//!
+//! A type has its name in Rust. If a client sends the type, the name ends with `Input`: the node reads a type by
+//! other rules than it writes it. If several types have one name, each gets the group of its first operation in
+//! front, like `KvPage`. If that does not part them, each gets the whole operation, and at last a number.
+
+use super::{Object, operations::identifier};
+use althing_operations::AddType;
+use schemars::{SchemaGenerator, generate::SchemaSettings};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+const CHOICES: usize = 4;
+
+/// The types that the node reads, or the types that it writes.
+pub(super) struct Types {
+    generator: SchemaGenerator,
+    ending: &'static str,
+    /// By the generator's reference.
+    found: BTreeMap<String, Type>,
+}
+
+struct Type {
+    /// The names that the type may get, the best one first.
+    names: [String; CHOICES],
+    schema: Value,
+}
+
+impl Types {
+    pub(super) fn read() -> Self {
+        Self::new(SchemaSettings::draft2020_12(), "/read", "Input")
+    }
+
+    pub(super) fn written() -> Self {
+        Self::new(SchemaSettings::draft2020_12().for_serialize(), "/written", "")
+    }
+
+    fn new(mut settings: SchemaSettings, path: &'static str, ending: &'static str) -> Self {
+        settings.definitions_path = path.into();
+        Self { generator: settings.into_generator(), ending, found: BTreeMap::new() }
+    }
+
+    /// Collects a type of `operation` and the types in it. Gives a reference, which [`name`] makes valid.
+    pub(super) fn add(&mut self, operation: &str, add_type: AddType) -> Value {
+        let added = add_type(&mut self.generator).to_value();
+        let id = identifier(operation);
+        let group = identifier(operation.split([':', '.']).nth(1).unwrap_or(operation));
+        for (numbered, schema) in self.generator.take_definitions(true) {
+            let reference =
+                |name| format!("#{}/{name}", self.generator.settings().definitions_path);
+            // The generator calls the second `Page` that it meets `Page2`. That number is not stable.
+            let bare = numbered.trim_end_matches(char::is_numeric);
+            let own = if self.found.contains_key(&reference(bare)) { bare } else { &numbered };
+            let grouped = group.clone() + own.trim_start_matches(&group);
+            let names = [own.into(), grouped, id.clone() + own, id.clone() + &numbered]
+                .map(|name| format!("{}{}", name.trim_end_matches(self.ending), self.ending));
+            self.found.entry(reference(&numbered)).or_insert(Type { names, schema });
+        }
+        added
+    }
+}
+
+/// Adds each type to `schemas` under the first of its names that is free, and corrects all references.
+pub(super) fn name(read: Types, written: Types, schemas: &mut Object) {
+    let mut unnamed = Vec::from_iter(read.found.into_iter().chain(written.found));
+    let mut names = BTreeMap::new();
+    for choice in 0..CHOICES {
+        let wanted = Vec::from_iter(unnamed.iter().map(|(_, it)| it.names[choice].clone()));
+        unnamed.retain_mut(|(reference, it)| {
+            let name = &it.names[choice];
+            let is_taken = schemas.contains_key(name)
+                || wanted.iter().filter(|other| *other == name).count() > 1;
+            if !is_taken {
+                schemas.insert(name.clone(), it.schema.take());
+                names.insert(reference.clone(), format!("#/components/schemas/{name}"));
+            }
+            is_taken
+        });
+    }
+    schemas.values_mut().for_each(|schema| refer(schema, &names));
+}
+
+fn refer(schema: &mut Value, names: &BTreeMap<String, String>) {
+    match schema {
+        Value::Object(fields) => {
+            // A variant may add its tag to a type. Generators of clients overlook fields beside a reference.
+            if fields.contains_key("properties")
+                && let Some(reference) = fields.remove("$ref")
+            {
+                fields.insert("allOf".into(), json!([{ "$ref": reference }]));
+            }
+            fields.values_mut().for_each(|field| refer(field, names));
+        }
+        Value::Array(items) => items.iter_mut().for_each(|item| refer(item, names)),
+        Value::String(text) => {
+            if let Some(name) = names.get(text) {
+                text.clone_from(name);
+            }
+        }
+        _ => {}
+    }
+}

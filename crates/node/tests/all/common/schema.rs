@@ -1,0 +1,75 @@
+//! A JSON schema as a set of facts, which are the same with references and without.
+
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// A type may contain itself. No other type has so long a path.
+const PATH_BYTES_MAX: usize = 200;
+
+/// One thing that a schema says of the value at a path.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Fact {
+    /// Like `.success[]<put>.put.key`. A variant is in angle brackets.
+    pub path: String,
+    /// A keyword of JSON Schema. A `const` is an `enum`.
+    pub keyword: String,
+    pub value: String,
+}
+
+/// The facts of `schema`, whose references point into `document`.
+pub fn facts(schema: &Value, document: &Value) -> BTreeSet<Fact> {
+    let mut found = BTreeSet::new();
+    collect(schema, document, "", &mut found);
+    found
+}
+
+fn collect(schema: &Value, document: &Value, path: &str, found: &mut BTreeSet<Fact>) {
+    if path.len() > PATH_BYTES_MAX {
+        return;
+    }
+    let fact = |keyword: &str, value: &Value| Fact {
+        path: path.into(),
+        keyword: keyword.into(),
+        value: value.to_string(),
+    };
+    if ["type", "$ref", "oneOf", "anyOf"].iter().all(|keyword| schema.get(keyword).is_none()) {
+        found.insert(fact("type", &"any".into()));
+    }
+    for (keyword, value) in schema.as_object().into_iter().flatten() {
+        let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+        let mut below = |step: &str, schema: &Value| {
+            collect(schema, document, &format!("{path}{step}"), found);
+        };
+        match keyword.as_str() {
+            "title" | "$defs" => {}
+            "$ref" => below("", document.pointer(&value.as_str().unwrap()[1..]).unwrap()),
+            "allOf" | "anyOf" => items.iter().for_each(|item| below("", item)),
+            "oneOf" => items.iter().for_each(|item| below(&variant(item), item)),
+            "items" => below("[]", value),
+            "prefixItems" => {
+                items.iter().enumerate().for_each(|(at, item)| below(&format!("[{at}]"), item));
+            }
+            "additionalProperties" if *value != false => below(".*", value),
+            "properties" => {
+                for (name, field) in value.as_object().unwrap() {
+                    below(&format!(".{name}"), field);
+                }
+            }
+            "type" | "required" => found.extend(items.iter().map(|item| fact(keyword, item))),
+            "const" | "enum" => {
+                let values = items.iter().filter(|item| !item.is_null());
+                found.extend(values.map(|item| fact("enum", item)));
+            }
+            _ => {
+                found.insert(fact(keyword, value));
+            }
+        }
+    }
+}
+
+/// A variant with fields has a tag, or it has only one field.
+fn variant(schema: &Value) -> String {
+    let Some(fields) = schema["properties"].as_object() else { return String::new() };
+    let tag = fields.values().find_map(|field| field["const"].as_str());
+    format!("<{}>", tag.or(schema["required"][0].as_str()).unwrap_or_default())
+}

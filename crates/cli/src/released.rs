@@ -5,7 +5,10 @@ use crate::cli::Cli;
 use clap::{Arg, Command, CommandFactory};
 use std::collections::BTreeSet;
 
-const RELEASED: &str = include_str!("../../../verify/corpus/releases/6f6f575/commands.txt");
+const RELEASED: &str = concat!(
+    include_str!("../../../verify/corpus/releases/6f6f575/commands.txt"),
+    include_str!("../../../verify/corpus/releases/34baeae/commands.txt"),
+);
 
 /// A line for each command, flag and argument, as the released lists have them.
 fn lines(command: &Command, path: &str, found: &mut BTreeSet<String>) {

@@ -1,6 +1,8 @@
 //! The test realm: the rules of a real one, in memory.
 #![allow(clippy::unwrap_used)]
 
+pub mod released;
+
 use althing_sdk::{
     Contract, Kind, Migrate, Reply, Result, bail, context, contract, crypto, db, ensure, events,
     methods, programs, reply, testing::Realm,

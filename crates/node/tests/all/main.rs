@@ -14,4 +14,5 @@ mod http;
 mod live;
 mod openapi;
 mod page;
+pub mod released;
 mod watch;

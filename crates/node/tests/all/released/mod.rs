@@ -1,0 +1,60 @@
+//! The public surface of a release stays. `verify/corpus/README.md` describes the lists.
+#![allow(clippy::unwrap_used)]
+
+pub mod names;
+mod operations;
+mod sources;
+
+use crate::common::TestNode;
+use std::{fs, path::Path};
+
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+
+fn read(file: &str) -> String {
+    fs::read_to_string(Path::new(ROOT).join(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
+}
+
+fn released(list: &str) -> String {
+    let text = read(&format!("verify/corpus/releases/34baeae/{list}"));
+    assert!(text.lines().count() > 20, "{list}: is nearly empty");
+    text
+}
+
+fn assert_none_lost(list: &str, mut is_there: impl FnMut(&str) -> bool) {
+    let list = released(list);
+    let lost = Vec::from_iter(list.lines().filter(|line| !is_there(line)));
+    assert!(lost.is_empty(), "{lost:#?}");
+}
+
+#[test]
+fn the_paths_that_users_name_stay() {
+    assert_none_lost("paths.txt", |path| Path::new(ROOT).join(path).exists());
+}
+
+/// Settings refuse a key that they do not know.
+#[test]
+fn configuration_keys_stay() {
+    toml::from_str::<althing_node::Settings>(&released("configuration.toml")).unwrap();
+}
+
+/// A test of the command line compares the page with the answer of a node.
+#[test]
+fn metrics_stay() {
+    let page = read("docs/metrics.md");
+    assert_none_lost("metrics.txt", |line| {
+        let (name, kind) = line.split_once(' ').unwrap();
+        page.contains(&format!("\n| `{name}` | {kind} |"))
+    });
+}
+
+#[tokio::test]
+async fn routes_stay() {
+    let test = TestNode::start().await;
+    for line in released("routes.txt").lines() {
+        let (path, methods) = line.split_once(' ').unwrap();
+        // No path takes PATCH, so nothing runs, and the answer names the methods of the path.
+        let reply = test.request("PATCH", path).send().await;
+        let allowed = reply.header("allow").unwrap_or_default().to_uppercase();
+        assert!(methods.split(',').all(|method| allowed.contains(method)), "{line}: {reply:?}");
+    }
+}

@@ -1,0 +1,85 @@
+//! An input that was valid stays valid, and an output keeps its fields.
+
+use super::released;
+use crate::common::{
+    TestNode,
+    schema::{Fact, facts},
+};
+use serde_json::{Value, json};
+
+/// The facts that `then` loses or gains as `now`, if they hurt a caller. `part` is `input` or `output`.
+fn breaks(part: &str, then: &Value, now: &Value) -> Vec<String> {
+    let (then, now) = (facts(then, then), facts(now, now));
+    let is_input = part == "input";
+    let lost = then.difference(&now).filter(|fact| match fact.keyword.as_str() {
+        "type" | "enum" => true,
+        "required" => !is_input,
+        _ => false,
+    });
+    let gained = now.difference(&then).filter(|fact| {
+        let before = Vec::from_iter(then.iter().filter(|old| old.path == fact.path));
+        // A new field may have any rules.
+        !before.is_empty() && if is_input { narrows(fact, &before) } else { fact.keyword == "type" }
+    });
+    let lost = lost.map(|fact| format!("{part} lost {fact:?}"));
+    lost.chain(gained.map(|fact| format!("{part} gained {fact:?}"))).collect()
+}
+
+/// Whether a new fact refuses a value that the facts `before` allowed.
+fn narrows(fact: &Fact, before: &[&Fact]) -> bool {
+    let old = before.iter().find(|old| old.keyword == fact.keyword);
+    let number = |fact: &Fact| fact.value.parse::<f64>().unwrap();
+    match fact.keyword.as_str() {
+        "type" | "description" | "default" => false,
+        "enum" => old.is_none(),
+        "format" => !fact.value.contains("64"),
+        "minimum" | "minItems" | "minLength" => old.is_none_or(|old| number(fact) > number(old)),
+        "maximum" | "maxItems" | "maxLength" => old.is_none_or(|old| number(fact) < number(old)),
+        _ => true,
+    }
+}
+
+#[tokio::test]
+async fn operations_take_and_give_what_they_did() {
+    let listed = TestNode::start().await.get("/v1/operations").await.json();
+    let listed = listed["operations"].as_array().unwrap();
+    let mut broken = Vec::new();
+    for line in released("operations.jsonl").lines() {
+        let then: Value = serde_json::from_str(line).unwrap();
+        let name = &then["name"];
+        let now = listed.iter().find(|now| now["name"] == *name);
+        let now = now.unwrap_or_else(|| panic!("{name}: is gone"));
+        for part in ["input", "output"] {
+            let found = breaks(part, &then[part], &now[part]);
+            broken.extend(found.iter().map(|found| format!("{name}: {found}")));
+        }
+    }
+    assert!(broken.is_empty(), "{broken:#?}");
+}
+
+#[test]
+fn only_a_change_that_hurts_a_caller_is_a_break() {
+    let list = |item: Value| json!({"type": "array", "items": item});
+    let with = |field: Value| json!({"type": "object", "properties": {"a": field}});
+    let needing = |field| json!({"type": "object", "properties": {"a": field}, "required": ["a"]});
+    let up_to = |maximum: u32| json!({"type": "integer", "maximum": maximum});
+    let one_of = |values: &[&str]| json!({"type": "string", "enum": values});
+    let text = || json!({"type": "string"});
+    // The first flag is for an input, the second one for an output.
+    for (then, now, expected) in [
+        (list(with(text())), list(json!({"type": "object"})), [true, true]),
+        (json!({"type": "object"}), with(up_to(1)), [false, false]),
+        (with(text()), with(up_to(1)), [true, true]),
+        (with(text()), needing(text()), [true, false]),
+        (needing(text()), with(text()), [false, true]),
+        (text(), json!({"type": ["string", "null"]}), [false, true]),
+        (up_to(2), up_to(1), [true, false]),
+        (up_to(1), up_to(2), [false, false]),
+        (text(), one_of(&["a"]), [true, false]),
+        (one_of(&["a"]), one_of(&["a", "b"]), [false, false]),
+        (one_of(&["a", "b"]), one_of(&["a"]), [true, true]),
+    ] {
+        let found = ["input", "output"].map(|part| !breaks(part, &then, &now).is_empty());
+        assert_eq!(found, expected, "{then} becomes {now}");
+    }
+}

@@ -1,0 +1,66 @@
+//! The parts of the surface that only the source text shows.
+
+use super::{ROOT, assert_none_lost, read};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::Path,
+};
+
+/// Each line of `list` is `PLACE: NAME`. `find` gives the names that a place has today.
+fn assert_each_found(list: &str, find: fn(&str) -> BTreeSet<String>) {
+    let mut places = BTreeMap::new();
+    assert_none_lost(list, |line| {
+        let (place, name) = line.split_once(": ").unwrap();
+        places.entry(place.to_owned()).or_insert_with(|| find(place)).contains(name)
+    });
+}
+
+#[test]
+fn wit_worlds_and_grpc_methods_stay() {
+    assert_each_found("interfaces.txt", declarations);
+}
+
+#[test]
+fn methods_fields_and_variants_in_rust_stay() {
+    assert_each_found("rust-members.txt", |folder| members(&Path::new(ROOT).join(folder)));
+}
+
+/// Each line of a `.wit` or `.proto` file, after the blocks around it: `world board > import i2c`.
+fn declarations(file: &str) -> BTreeSet<String> {
+    let (text, mut blocks, mut found) = (read(file), Vec::new(), BTreeSet::new());
+    for line in text.lines().map(|line| line.split("//").next().unwrap().trim()) {
+        if line.starts_with('}') {
+            blocks.pop();
+        } else if let Some(block) = line.strip_suffix('{') {
+            blocks.push(format!("{} > ", block.trim()));
+        } else {
+            found.insert(blocks.concat() + line.trim_end_matches([',', ';']));
+        }
+    }
+    found
+}
+
+/// `Type::member` for each public member below `path`. It relies on the layout that rustfmt gives.
+fn members(path: &Path) -> BTreeSet<String> {
+    if path.is_dir() {
+        let entries = fs::read_dir(path).unwrap();
+        return entries.flat_map(|entry| members(&entry.unwrap().path())).collect();
+    }
+    let (text, mut head, mut found) = (fs::read_to_string(path).unwrap(), "", BTreeSet::new());
+    for line in text.lines() {
+        if ["impl", "pub ", "}"].iter().any(|start| line.starts_with(start)) {
+            head = line;
+        }
+        let inner = line.strip_prefix("    ").filter(|it| it.starts_with(char::is_alphabetic));
+        let is_open = head.starts_with("pub enum") || head.starts_with("pub trait");
+        let Some(inner) = inner.filter(|it| is_open || it.starts_with("pub ")) else { continue };
+        let name = words(inner).find(|it| !["pub", "const", "async", "fn", "type"].contains(it));
+        found.extend(words(head).map(|owner| format!("{owner}::{}", name.unwrap_or_default())));
+    }
+    found
+}
+
+fn words(line: &str) -> impl Iterator<Item = &str> {
+    line.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
+}

@@ -13,7 +13,7 @@ use crate::{
     uploads::Uploads,
 };
 use althing_context::NodeContext;
-use althing_protocol::{Result, SecretKey};
+use althing_protocol::Result;
 use althing_realm::{Freshness, Realm, View};
 use std::{path::PathBuf, sync::Arc, time::Duration};
 

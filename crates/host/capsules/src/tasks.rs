@@ -33,11 +33,6 @@ impl Tasks {
         }
         .boxed()
     }
-
-    /// Starts work that reports by other means than its result.
-    pub(crate) fn detach(&self, work: impl Future<Output = ()> + Send + 'static) {
-        drop(self.spawn(work.map(Ok)));
-    }
 }
 
 /// Waits for a place in `room`. `work` names the work that fills the room.

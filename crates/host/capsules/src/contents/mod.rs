@@ -78,7 +78,8 @@ impl Supplier {
     /// From now on, the supplier also reaches the store, and works in the background until `capsules` stop.
     pub fn attach(self: &Arc<Self>, capsules: &Arc<Capsules>) {
         self.capsules.get_or_init(|| Arc::downgrade(capsules));
-        capsules.tasks.detach(sweep::run(Arc::clone(self), Arc::clone(&capsules.realm)));
+        let sweep = sweep::run(Arc::clone(self), Arc::clone(&capsules.realm));
+        capsules.tasks.0.spawn("deleting the capsules of old entries", sweep);
     }
 
     /// An observer has no store and no keyring.

@@ -29,6 +29,7 @@ pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
         }
         let has_more = sweep(&supplier, &realm, first_kept).await.unwrap_or_else(|error| {
             tracing::debug!(%error, "deleting the capsules of old entries");
+            althing_context::note_error(&error);
             true
         });
         (swept_to, due) = (Some(first_kept), has_more.then(|| Instant::now() + GRACE));

@@ -27,7 +27,7 @@ use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
 use althing_transforms::Trigger;
 use cache::Cache;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 use std::{ops::Range, sync::Arc};
 use tokio::sync::Semaphore;
 
@@ -136,7 +136,7 @@ impl Results {
         }
         let (entry, is_new) = self.cache.open(result);
         match is_new {
-            true => self.tasks.detach(entry.clone().fill(self.compute(found, WHOLE))),
+            true => drop(self.tasks.spawn(entry.clone().fill(self.compute(found, WHOLE)).map(Ok))),
             false => self.store.counters.cache_hits.add(1),
         }
         let (this, found) = (Arc::clone(self), found.clone());

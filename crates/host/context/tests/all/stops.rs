@@ -1,0 +1,57 @@
+//! The order in which a node stops its features.
+
+use althing_context::{Feature, Features};
+use althing_operations::Operation;
+use althing_protocol::{Error, Result};
+use althing_test_host::TestHost;
+use futures::future::BoxFuture;
+use parking_lot::Mutex;
+use std::sync::Arc;
+
+type Steps = Arc<Mutex<Vec<String>>>;
+
+struct Recorded {
+    name: &'static str,
+    fails: bool,
+    steps: Steps,
+}
+
+impl Feature for Recorded {
+    fn name(&self) -> &'static str {
+        self.name
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        Vec::new()
+    }
+
+    fn stop(&self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async {
+            self.steps.lock().push(format!("stop {}", self.name));
+            if self.fails { Err(Error::internal(self.name)) } else { Ok(()) }
+        })
+    }
+}
+
+/// The runtime has one thread, so a task takes its last step only when the list waits for it.
+#[tokio::test]
+async fn features_stop_in_reverse_and_go_on_after_an_error() {
+    let node = TestHost::new(Vec::new()).node().await;
+    let (mut features, steps) = (Features::new(&node.realm, node.key.clone()), Steps::default());
+    for (name, fails) in [("a", false), ("b", true), ("c", true), ("d", false)] {
+        features.add(|context| {
+            let (stopping, of_task) = (context.stopping().clone(), Arc::clone(&steps));
+            context.spawn_graceful("a last step", async move {
+                stopping.cancelled().await;
+                of_task.lock().push(format!("task {name}"));
+            });
+            Arc::new(Recorded { name, fails, steps: Arc::clone(&steps) })
+        });
+    }
+    assert_eq!(features.stop().await.unwrap_err().message, "c");
+    assert_eq!(
+        *steps.lock(),
+        ["stop d", "task d", "stop c", "task c", "stop b", "task b", "stop a", "task a"]
+    );
+    assert_eq!(features.tasks(), []);
+}

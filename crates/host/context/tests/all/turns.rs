@@ -1,0 +1,117 @@
+//! Work that one node of a cluster does at a time: the holder of a lease, or the leader.
+
+use crate::Bare;
+use althing_context::lease::{self, LeaseTerms};
+use althing_realm::Freshness;
+use althing_test_host::{TestHost, TestNode, until, until_some};
+use futures::future::ok;
+use parking_lot::Mutex;
+use std::{
+    future::pending,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
+
+const LEASE: &str = "althing/test";
+/// Longer than a test waits, so only a release frees the lease.
+const TTL: Duration = Duration::from_secs(600);
+
+/// The nodes whose work runs now, by their places in the cluster.
+#[derive(Clone, Default)]
+struct Workers(Arc<Mutex<Vec<usize>>>);
+
+impl Workers {
+    fn now(&self) -> Vec<usize> {
+        self.0.lock().clone()
+    }
+
+    /// Never ends by itself.
+    async fn work(self, place: usize) {
+        self.0.lock().push(place);
+        let _working = Working(self, place);
+        pending::<()>().await;
+    }
+
+    /// Waits until any node works. No second node may work.
+    async fn the_one(&self) -> usize {
+        let now = until_some("a node works", async || Some(self.now()).filter(|it| !it.is_empty()));
+        let now = now.await;
+        assert_eq!(now.len(), 1, "{now:?}");
+        now[0]
+    }
+}
+
+struct Working(Workers, usize);
+
+impl Drop for Working {
+    fn drop(&mut self) {
+        let Self(workers, place) = self;
+        workers.0.lock().retain(|other| other != place);
+    }
+}
+
+async fn holder(node: &TestNode) -> Option<Vec<u8>> {
+    let view = node.realm.view(Freshness::Linearizable).await.unwrap();
+    lease::find(&view, LEASE).unwrap().map(|lease| lease.holder)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_node_works_under_a_lease_and_another_takes_over_after_its_stop() {
+    let nodes = TestHost::new(lease::grants()).cluster(3).await;
+    let (workers, tries) = (Workers::default(), Arc::new(AtomicUsize::new(0)));
+    let features = Vec::from_iter(nodes.iter().map(|node| node.add(Bare::new)));
+    for (place, feature) in features.iter().enumerate() {
+        let (node, workers, tries) = (feature.0.clone(), workers.clone(), Arc::clone(&tries));
+        let ask = move || {
+            tries.fetch_add(1, Ordering::Relaxed);
+            ok(Some((LeaseTerms { name: LEASE.into(), note: "a test", ttl: TTL }, ())))
+        };
+        let work = move |_, ()| workers.clone().work(place);
+        feature.0.spawn_graceful("competing", async move {
+            node.while_leased(node.stopping(), ask, work).await;
+        });
+    }
+
+    let first = workers.the_one().await;
+    let before = tries.load(Ordering::Relaxed);
+    until("the others try again", async || tries.load(Ordering::Relaxed) >= before + 4).await;
+    assert_eq!(workers.now(), [first]);
+    assert_eq!(holder(&nodes[0]).await.unwrap(), nodes[first].key.public().0);
+
+    nodes[first].stop(&features[first]).await;
+    let second = workers.the_one().await;
+    assert_ne!(second, first);
+    assert_eq!(holder(&nodes[0]).await.unwrap(), nodes[second].key.public().0);
+
+    // The node that waits stops before the holder, so no node takes the lease again.
+    for place in [3 - first - second, second] {
+        nodes[place].stop(&features[place]).await;
+    }
+    assert!(workers.now().is_empty());
+    until("the lease is free", async || holder(&nodes[0]).await.is_none()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_leader_works_and_its_work_is_dropped_when_the_leadership_moves() {
+    let (nodes, workers) = (TestHost::new(Vec::new()).cluster(3).await, Workers::default());
+    for (place, node) in nodes.iter().enumerate() {
+        let (feature, workers) = (node.add(Bare::new), workers.clone());
+        let (node, work) = (feature.0.clone(), move || workers.clone().work(place));
+        feature.0.spawn("leading", async move { node.while_leader(work).await });
+    }
+    // The first node leads twice, so its work must begin anew.
+    for place in [0, 1, 0] {
+        let realm = &nodes[place].realm;
+        until("only the leader works", async || {
+            if !realm.leads() {
+                // A transfer fails during an election. The next look tries again.
+                realm.transfer_leader(Some(realm.me())).await.ok();
+            }
+            realm.leads() && workers.now() == [place]
+        })
+        .await;
+    }
+}

@@ -17,6 +17,8 @@ pub use caller::{OWNER, context, key};
 pub use founding::TestHost;
 pub use node::TestNode;
 
+use althing_protocol::{Kind, Result};
+use serde_json::Value;
 use std::time::{Duration, Instant};
 
 /// Generous, because other tests share the processor.
@@ -37,4 +39,11 @@ pub async fn until_some<T>(condition: &str, mut ask: impl AsyncFnMut() -> Option
 /// As [`until_some`], for a condition without a value.
 pub async fn until(condition: &str, mut holds: impl AsyncFnMut() -> bool) {
     until_some(condition, async || holds().await.then_some(())).await;
+}
+
+/// The call must have failed with this kind and with `words`.
+#[track_caller]
+pub fn refused(answer: Result<Value>, kind: Kind, words: &str) {
+    let error = answer.unwrap_err();
+    assert!(error.kind == kind && error.message.contains(words), "{error}");
 }

@@ -1,14 +1,14 @@
 //! One node of a test: its features, and calls of their operations.
 
-use crate::{OWNER, TestHost, context, key};
-use althing_capsules::Capsules;
+use crate::{OWNER, TestHost, context, key, until};
+use althing_capsules::{Capsules, KEEPS, LABEL};
 use althing_context::{Feature, Features, NeedReport, NodeContext, RunningNode};
 use althing_operations::{Context, Freshness, Operation, Registry};
 use althing_protocol::{Error, Result, SecretKey, v1};
 use althing_realm::{Realm, kv};
 use futures::future::{BoxFuture, err};
 use parking_lot::Mutex;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::{
     sync::{Arc, OnceLock, Weak},
     time::Duration,
@@ -113,6 +113,17 @@ impl TestNode {
         Arc::clone(self.capsules.get_or_init(start))
     }
 
+    /// As [`Self::capsules`], for a test that stores bytes. Only a member with the label stores them.
+    pub async fn storing_capsules(&self) -> Arc<Capsules> {
+        let capsules = self.capsules();
+        self.realm.set_label(LABEL, Some(KEEPS.into()));
+        let has_label = |member: &v1::Member| {
+            member.id == self.realm.me() && member.labels.iter().any(|label| label.name == LABEL)
+        };
+        until("the label", async || self.realm.members().unwrap().iter().any(has_label)).await;
+        capsules
+    }
+
     /// Runs an operation for the caller of this number.
     ///
     /// # Errors
@@ -137,6 +148,12 @@ impl TestNode {
     pub async fn submit(&self, instruction: v1::Instruction) {
         let mut outcomes = self.realm.submit_as(&key(OWNER), vec![instruction]).await.unwrap();
         outcomes.remove(0).into_output().unwrap();
+    }
+
+    /// The number of keys of `sys` on the first page of a list.
+    pub async fn keys(&self, prefix: &str) -> usize {
+        let page = self.call("query:kv.list.v1", json!({"prefix": prefix})).await;
+        page["items"].as_array().unwrap().len()
     }
 
     /// The newest value of a key of `sys`.

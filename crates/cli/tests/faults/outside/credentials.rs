@@ -1,4 +1,4 @@
-//! The credentials that an extension sees and stores. The tests of refreshes are in `crates/features/mqtt`, and the test
+//! The credentials that an extension sees and stores. The tests of refreshes are in `crates/host/outbound`, and the test
 //! with a browser is in `dashboard/tests`.
 
 use crate::{capsules::alone, extensions::ask};

@@ -1,16 +1,12 @@
-//! Credentials, webhooks and MQTT, with realms in this process and Debian's mosquitto on loopback.
+//! MQTT, with realms in this process and Debian's mosquitto on loopback.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
-mod accounts;
 mod credentials;
-mod http;
 mod inputs;
 mod lease;
 mod mosquitto;
 mod node;
 mod outputs;
-mod provider;
 mod troubles;
-mod webhooks;
 
 use althing_test_host::until_some as until;

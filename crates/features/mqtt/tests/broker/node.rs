@@ -10,8 +10,6 @@ use althing_test_host::{TestHost, TestNode};
 use serde_json::{Value, json};
 use std::{ops::Deref, sync::Arc};
 
-pub(crate) use althing_test_host::{OWNER, key};
-
 pub(crate) struct Node {
     node: TestNode,
     pub(crate) outbound: Arc<Outbound>,

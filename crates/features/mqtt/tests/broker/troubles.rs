@@ -1,6 +1,6 @@
 //! A broker that is down, slow or strict, and a realm that is too old.
 
-use crate::{credentials::STORE, mosquitto::Mosquitto, node::Node, until, webhooks};
+use crate::{credentials::STORE, mosquitto::Mosquitto, node::Node, until};
 use althing_protocol::{SEMANTICS, sys};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use rustix::process::Signal;
@@ -41,9 +41,12 @@ async fn neighbours_that_hang_are_given_up_and_no_value_queues() {
         node.measure("a/b/c", Some(value.into()), 3_600).await;
     }
     // A webhook that hangs takes as long, so both waits run at once.
-    let _silent = webhooks::server(&node).await;
-    let (posted, _) =
-        tokio::join!(webhooks::post(&node), node.troubled("has not answered within 10 s"));
+    let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let hook = format!("http://{}/", silent.local_addr().unwrap());
+    node.call(STORE, json!({"name": "hook", "secret": hook})).await;
+    let body = json!({"value": -3});
+    let post = node.outbound.post("hook", "freezer-7", &body);
+    let (posted, _) = tokio::join!(post, node.troubled("has not answered within 10 s"));
     assert!(posted.unwrap_err().message.contains("no answer within 10 s"));
     broker.signal(Signal::CONT);
     node.connected().await;

@@ -9,7 +9,7 @@ use tokio::{
 };
 
 /// A server, stored as the webhook `hook`.
-pub(crate) async fn server(node: &Node) -> TcpListener {
+async fn server(node: &Node) -> TcpListener {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://me:sesame@{}/sesame", listener.local_addr().unwrap());
     node.call(STORE, json!({"name": "hook", "secret": address})).await;
@@ -26,7 +26,7 @@ async fn answer(listener: &TcpListener, answer: &str) -> (String, TcpStream) {
     (String::from_utf8(request).unwrap(), stream)
 }
 
-pub(crate) async fn post(node: &Node) -> Result<(), Error> {
+async fn post(node: &Node) -> Result<(), Error> {
     node.outbound.post("hook", "freezer-7", &json!({"value": -3})).await
 }
 

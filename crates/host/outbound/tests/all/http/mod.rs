@@ -6,14 +6,11 @@ mod answers;
 mod places;
 mod server;
 
-use crate::{
-    node::{Node, key},
-    until,
-};
-use althing_capsules::{KEEPS, LABEL};
+use crate::node::Node;
 use althing_operations::Operation;
 use althing_outbound::http::{self, Guard};
 use althing_protocol::{Kind, Result, sys, v1};
+use althing_test_host::key;
 use serde_json::{Value, json};
 use server::Server;
 use std::{
@@ -50,13 +47,7 @@ struct World {
 impl World {
     async fn new() -> Self {
         let (node, names) = (Node::new().await, Arc::<Mutex<Names>>::default());
-        // Only a member with this label stores capsules.
-        node.realm.set_label(LABEL, Some(KEEPS.into()));
-        let has_label = |label: &v1::Label| label.name == LABEL;
-        until("the label", async || {
-            node.realm.members().unwrap()[0].labels.iter().any(has_label).then_some(())
-        })
-        .await;
+        node.storing_capsules().await;
         let shared = names.clone();
         let resolver: http::Resolver = Arc::new(move |_| {
             let mut names = shared.lock().unwrap();

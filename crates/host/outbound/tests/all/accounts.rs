@@ -2,13 +2,14 @@
 
 use crate::{
     credentials::{GET, LIST, lies_in},
-    node::{Node, OWNER},
+    node::Node,
     provider::{CONNECT, Provider, RECEIVER, answer},
     until,
 };
 use althing_outbound::{credentials::secret_for, events};
 use althing_protocol::{Kind, Result, SEMANTICS, sys};
 use althing_realm::{Freshness, kv};
+use althing_test_host::OWNER;
 use futures::future::join_all;
 use serde_json::{Value, json};
 

@@ -1,0 +1,40 @@
+//! A node with capsules, credentials and HTTP.
+
+use althing_outbound::Outbound;
+use althing_protocol::{SEMANTICS, v1};
+use althing_test_host::{TestHost, TestNode};
+use std::{ops::Deref, sync::Arc};
+
+pub(crate) struct Node {
+    node: TestNode,
+    pub(crate) outbound: Arc<Outbound>,
+}
+
+impl Deref for Node {
+    type Target = TestNode;
+
+    fn deref(&self) -> &TestNode {
+        &self.node
+    }
+}
+
+impl Node {
+    /// The only node of a realm whose nodes may hold leases.
+    pub(crate) async fn new() -> Self {
+        Self::found(althing_context::lease::grants(), SEMANTICS).await
+    }
+
+    pub(crate) async fn found(grants: Vec<v1::Grant>, semantics: u32) -> Self {
+        Self::of(TestHost { semantics, ..TestHost::new(grants) }.with_capsules().node().await)
+    }
+
+    /// Another voter.
+    pub(crate) async fn invite(&self, number: u8) -> Self {
+        Self::of(self.node.invite(number).await)
+    }
+
+    fn of(node: TestNode) -> Self {
+        let capsules = node.capsules();
+        Self { outbound: node.add(|context| Outbound::new(context, &capsules)), node }
+    }
+}

@@ -4,7 +4,7 @@ use crate::{
     Backups, Request, Taken, api,
     archive::{Place, RETRY_TIME, S3},
 };
-use althing_operations::{Context, GrantNeeded, Need, Operation};
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -32,16 +32,14 @@ pub struct TakeInput {
 
 /// `operator` is the name of the caller on the node's own machine. `to` and `s3` come from the node's settings.
 pub fn operation(backups: &Arc<Backups>, operator: &'static str, to: String, s3: S3) -> Operation {
-    let backups = Arc::clone(backups);
     Operation::local_action(
         api::BACKUP_TAKE,
         "Writes a backup of the realm to a file or folder of this node's machine, or to a bucket.",
         GrantNeeded::new(SYS, METHOD),
         |_: &TakeInput| Ok(Need::new(SYS, METHOD)),
-        move |context: Context, input: TakeInput| {
-            let request = input.request(context.caller.name == operator, &to, &s3);
-            take(Arc::clone(&backups), request)
-        },
+        with(backups, move |backups, context: Context, input: TakeInput| {
+            take(backups, input.request(context.caller.name == operator, &to, &s3))
+        }),
     )
 }
 

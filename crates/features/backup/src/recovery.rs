@@ -3,8 +3,7 @@
 //! A grant of `sys/recovery` marks the key. No such method exists, so the grant allows nothing. A grant makes
 //! a good mark: only a key that may grant can set it, a genesis can hold it, and every released node takes it.
 
-use althing_capsules::Capsules;
-use althing_capsules::path::RESERVED;
+use althing_capsules::{Capsules, path::RESERVED};
 use althing_protocol::{PublicKey, Result, SYS, v1};
 use althing_realm::{Freshness, GrantTable, Realm, View};
 use parking_lot::Mutex;
@@ -26,10 +25,7 @@ pub fn of(realm: &Realm, view: &View) -> Result<Option<PublicKey>> {
 pub(crate) struct Cache(Mutex<Option<(Arc<GrantTable>, Option<PublicKey>)>>);
 
 impl Cache {
-    pub(crate) async fn get(
-        &self,
-        capsules: &std::sync::Arc<Capsules>,
-    ) -> Result<Option<PublicKey>> {
+    pub(crate) async fn get(&self, capsules: &Arc<Capsules>) -> Result<Option<PublicKey>> {
         // The table comes before the view, so the key is never older than its table.
         let ((table, _), known) = (capsules.realm().grants()?, self.0.lock().clone());
         if let Some((_, key)) = known.filter(|(then, _)| Arc::ptr_eq(then, &table)) {

@@ -196,7 +196,6 @@ pub(super) fn list(medium: &dyn Medium) -> Result<Listing> {
     Ok(Listing { sizes: ending_in(""), damaged, indexes: ending_in(index::ENDING) })
 }
 
-/// The size of each pack on the medium.
 pub(super) fn sizes(medium: &dyn Medium) -> Result<BTreeMap<PackId, u64>> {
     Ok(list(medium)?.sizes)
 }

@@ -20,7 +20,7 @@ use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Result, SYS};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::{
     sync::{Arc, Weak},
     time::Duration,
@@ -67,17 +67,13 @@ impl Schedule {
         status.recovery_key =
             self.recovery_key.get(&self.backups.capsules).await?.map(|key| key.to_string());
         let last_us = status.schedule.as_ref().and_then(|written| written.last_us);
-        if let Some(mut own) = self.unwritten().clone().filter(|own| own.last_us >= last_us) {
+        if let Some(mut own) = self.unwritten.lock().clone().filter(|own| own.last_us >= last_us) {
             if let (None, Err(error)) = (&own.trouble, status::check_grants(&self.backups)) {
                 (own.trouble, own.may_pass) = (Some(error.message), false);
             }
             status.schedule = Some(own);
         }
         Ok(status)
-    }
-
-    fn unwritten(&self) -> MutexGuard<'_, Option<Scheduled>> {
-        self.unwritten.lock()
     }
 }
 

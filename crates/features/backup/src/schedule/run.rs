@@ -193,7 +193,7 @@ impl Member<'_> {
         if let Err(error) = &written {
             tracing::warn!(%error, "only this node knows the state of the backup schedule");
         }
-        *self.schedule.unwritten() = written.is_err().then_some(state);
+        *self.schedule.unwritten.lock() = written.is_err().then_some(state);
     }
 }
 

@@ -1,7 +1,7 @@
 //! The last good backup, a flaw, and the state of the schedule. They are keys of `sys`, so all nodes say the same.
 
-use crate::Backups;
 use crate::{
+    Backups,
     archive::{Backup, Place},
     recovery,
 };

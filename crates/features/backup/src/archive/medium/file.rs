@@ -3,7 +3,7 @@
 use super::{Group, Medium, Object, Reserve, failed, flush_folder, read_range};
 use crate::archive::{Place, Plan, manifest::MANIFEST_BYTES_MAX};
 use althing_protocol::{Error, Hash, Result};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use rustix::fs::OFlags;
 use std::{
     collections::BTreeMap,
@@ -97,14 +97,10 @@ impl OneFile {
         Self { place, path: path.into(), file, reserve, contents: Mutex::new(contents) }
     }
 
-    fn contents(&self) -> MutexGuard<'_, Contents> {
-        self.contents.lock()
-    }
-
     /// Gives the start of the bytes.
     fn append(&self, bytes: &[u8]) -> io::Result<u64> {
         self.reserve.allow(&self.file, bytes.len())?;
-        let mut contents = self.contents();
+        let mut contents = self.contents.lock();
         let start = contents.end;
         contents.end += bytes.len() as u64;
         drop(contents);
@@ -112,11 +108,11 @@ impl OneFile {
     }
 
     fn publish(&self) -> Result<()> {
-        let table = serde_json::to_vec(&self.contents().table).unwrap_or_default();
+        let table = serde_json::to_vec(&self.contents.lock().table).unwrap_or_default();
         let end = [&table[..], &(table.len() as u64).to_le_bytes(), &Hash::of(&table).0].concat();
         self.append(&end).and_then(|_| self.file.sync_data()).map_err(failed(&self.path))?;
         check_is_free(&self.path)?;
-        let mut contents = self.contents();
+        let mut contents = self.contents.lock();
         if let Some(partial) = &contents.partial {
             fs::rename(partial, &self.path).map_err(failed(&self.path))?;
         }
@@ -149,7 +145,7 @@ fn table_of(file: &File, file_bytes: u64) -> io::Result<Option<BTreeMap<String, 
 
 impl Drop for OneFile {
     fn drop(&mut self) {
-        if let Some(partial) = &self.contents().partial {
+        if let Some(partial) = &self.contents.lock().partial {
             let _ = fs::remove_file(partial);
         }
     }
@@ -161,7 +157,7 @@ impl Medium for OneFile {
     }
 
     fn list(&self, group: Group) -> Result<Vec<Object>> {
-        let contents = self.contents();
+        let contents = self.contents.lock();
         let objects = contents.table.iter().filter_map(|(path, (_, bytes))| {
             let name = path.strip_prefix(group.name())?.strip_prefix('/')?;
             Some(Object { name: name.into(), bytes: *bytes })
@@ -170,7 +166,7 @@ impl Medium for OneFile {
     }
 
     fn get(&self, group: Group, name: &str, range: Range<u64>) -> Result<Vec<u8>> {
-        let found = self.contents().table.get(&format!("{}/{name}", group.name())).copied();
+        let found = self.contents.lock().table.get(&format!("{}/{name}", group.name())).copied();
         let (start, bytes) =
             found.ok_or_else(|| failed(&self.path)(io::ErrorKind::NotFound.into()))?;
         let range = start.saturating_add(range.start)..start.saturating_add(range.end.min(bytes));
@@ -180,7 +176,7 @@ impl Medium for OneFile {
     fn put(&self, group: Group, name: &str, bytes: Vec<u8>) -> Result<()> {
         let start = self.append(&bytes).map_err(failed(&self.path))?;
         let path = format!("{}/{name}", group.name());
-        self.contents().table.insert(path, (start, bytes.len() as u64));
+        self.contents.lock().table.insert(path, (start, bytes.len() as u64));
         if group == Group::Backups { self.publish() } else { Ok(()) }
     }
 

@@ -47,7 +47,6 @@ pub(crate) struct Instance {
 }
 
 impl Instance {
-    /// Makes an instance, and runs its `init`.
     pub(crate) async fn start(
         extensions: &Arc<Extensions>,
         shared_state: &Arc<SharedState>,
@@ -135,7 +134,6 @@ impl Instance {
     }
 }
 
-/// The call of an export with `args`.
 fn typed<A, R>(export: ComponentExportIndex, args: A) -> impl Run<Gate, R>
 where
     A: ComponentNamedList + Lower + Send + 'static,

@@ -107,7 +107,7 @@ async fn publish(
     let (grants, _) = realm.grants()?;
     let extension = grants.roles(&key).find_map(|role| role.strip_prefix(EXTENSION_ROLE));
     let publisher = extension.map_or_else(|| format!("key:{key}"), signer::writer);
-    let put = sys::put(KEY, Announcement { topic, publisher, payload }.encode()?);
+    let put = sys::put(KEY, encode(&Announcement { topic, publisher, payload }));
     let outcome = realm.submit_as(&extensions.node.key, vec![put]).await?.pop().unwrap_or_default();
     let logged = EventLogged { index: outcome.index };
     outcome.into_output().map(|_| logged)

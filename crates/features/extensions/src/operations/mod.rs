@@ -21,7 +21,6 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::sync::Arc;
 
-/// All operations of this crate.
 pub(crate) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     let lists = [
         look::operations,

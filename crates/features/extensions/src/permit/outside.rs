@@ -133,7 +133,6 @@ fn owner(prefix: &str) -> Option<&str> {
     (credentials::own_prefix(name) == prefix).then_some(name)
 }
 
-/// Whether `permit` opens requests of HTTP.
 pub(super) fn is_request(permit: &Permit) -> bool {
     permit.program == NODE && permit.method.starts_with(place::METHODS) && permit.method != PRIVATE
 }

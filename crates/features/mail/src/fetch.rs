@@ -1,7 +1,7 @@
 //! One connection to a mailbox, and the passes over its folders.
 
-use crate::Mail;
 use crate::{
+    Mail,
     imap::{self, DOWNLOAD_BYTES_MAX, Download, LISTED_MAX, Listed, MESSAGE_BYTES_MAX, Session},
     source::Source,
     status::Fault,

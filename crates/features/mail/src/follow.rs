@@ -65,8 +65,8 @@ fn orders(view: &View) -> Result<Vec<Order>> {
     let mut orders = Vec::new();
     for name in status::names_below(view, ACCOUNTS)? {
         let Ok(Some((followed, revision))) = Followed::read(view, &name) else { continue };
-        let credential = kv::get(view, &credentials::key(&followed.source.credential)?)?;
-        let credential_revision = credential.map_or(0, |stored| stored.modify);
+        let credential = credentials::key(&followed.source.credential)?;
+        let credential_revision = kv::revision(view, &credential)?;
         orders.push(Order { name, followed, revision, credential_revision });
     }
     Ok(orders)

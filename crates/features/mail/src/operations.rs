@@ -28,7 +28,6 @@ const POLL_S: u32 = 60;
 /// The holder renews three times in this time: 864 entries a day.
 const LEASE_S: u32 = 300;
 
-/// All operations on mail.
 pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
     let example = json!({"account": "home", "source": {"address": "imaps://127.0.0.1", "credential": "home"}});
     let mut all = vec![

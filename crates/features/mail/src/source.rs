@@ -107,7 +107,7 @@ pub(crate) fn lease_name(account: &str) -> String {
 
 /// The revision of a followed account; 0 if no node follows it. Blocks.
 pub(crate) fn revision(view: &View, account: &str) -> Result<u64> {
-    Ok(kv::get(view, &format!("{ACCOUNTS}{account}"))?.map_or(0, |stored| stored.modify))
+    kv::revision(view, &format!("{ACCOUNTS}{account}"))
 }
 
 pub(crate) fn check_range(field: &str, value: u32, range: RangeInclusive<u32>) -> Result<()> {

@@ -1,7 +1,7 @@
 //! The state of each account. The fetching node writes a report into the realm, so all nodes say the same.
 
-use crate::Mail;
 use crate::{
+    Mail,
     source::{self, ACCOUNTS, ACCOUNTS_MAX, Followed, Source},
     writer::{self, Progress},
 };
@@ -108,7 +108,6 @@ impl Account {
         Self { name: name.into(), address, credential, folders, path, ..Self::default() }
     }
 
-    /// The same account, stopped by `fault`.
     pub(crate) fn failing(self, fault: &Fault) -> Self {
         let (error, needs_login) = (&fault.error, fault.needs_login);
         Self {

@@ -151,7 +151,6 @@ impl Session {
         Ok(all)
     }
 
-    /// Marks the messages with these UIDs as read.
     pub(crate) async fn mark_read(&mut self, uids: &[u32]) -> Result<()> {
         if uids.is_empty() {
             return Ok(());

@@ -136,7 +136,6 @@ fn config(ca: Option<&str>) -> Result<ClientConfig> {
     Ok(builder.with_no_client_auth())
 }
 
-/// The certificates in `pem`.
 pub(crate) fn issuers(pem: &str) -> Result<RootCertStore> {
     let fault = |fault: &str| {
         Error::invalid(format!("ca: {fault}; give only the issuer's certificate, in PEM"))

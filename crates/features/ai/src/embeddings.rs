@@ -81,8 +81,7 @@ impl Embeddings {
 
     async fn here(self: &Arc<Self>, question: Question) -> Result<Vec<Meaning>> {
         if !EMBEDDINGS.is_installed(&self.runner.capsules, question.read).await? {
-            let missing = EMBEDDINGS.missing();
-            return Err(Error { message: format!("text: {}", missing.message), ..missing });
+            return Err(EMBEDDINGS.missing().at("text"));
         }
         let mut meanings = Vec::new();
         for text in question.texts {

@@ -62,10 +62,7 @@ impl Chat<'_> {
             content(&response)
         };
         let replied = replied.await;
-        replied.map_err(|error| {
-            let message = format!("endpoint {}: {}", self.endpoint.origin(), error.message);
-            Error { message, ..error }
-        })
+        replied.map_err(|error| error.at(format!("endpoint {}", self.endpoint.origin())))
     }
 
     async fn post(&self, messages: &[Value]) -> Result<Response> {

@@ -17,8 +17,7 @@ use althing_ocr::{
 };
 use althing_outbound::Outbound;
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::Realm;
-use althing_realm::{PeerService, blocking};
+use althing_realm::{PeerService, Realm, blocking};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use schemars::JsonSchema;

@@ -56,8 +56,7 @@ impl Others {
                 Ok(Some(offer)) if is_preferred(&offer) => return Ok((id, offer)),
                 Ok(offer) => first = first.or(offer.map(|offer| (id, offer))),
                 Err(error) if error.kind == Kind::Conflict => {
-                    let message = format!("member {id}: {}", error.message);
-                    hindered = Some(Error { message, ..error });
+                    hindered = Some(error.at(format!("member {id}")));
                 }
                 Err(_) => silent = Some(id),
             }

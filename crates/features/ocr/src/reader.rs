@@ -69,15 +69,15 @@ impl Reader {
         with_model: bool,
     ) -> Result<OcrOutput> {
         let file = Arc::new(file);
-        let outline = self.ask(&file, Request::Open).await.map_err(about(name))?;
+        let outline = self.ask(&file, Request::Open).await.map_err(|error| error.at(name))?;
         let (mut output, mut size) = (OcrOutput::new(parse(&outline)?), outline.len());
-        for number in pages.among(output.page_count).map_err(about(name))? {
+        for number in pages.among(output.page_count).map_err(|error| error.at(name))? {
             let page = match output.page_count {
                 1 => name.to_owned(),
                 _ => format!("{name}, page {number}"),
             };
             let request = Request::Page { number, with_model };
-            let sheet = self.ask(&file, request).await.map_err(about(&page))?;
+            let sheet = self.ask(&file, request).await.map_err(|error| error.at(&page))?;
             size += sheet.len();
             if size > OUTPUT_BYTES_MAX {
                 return Err(Error::invalid(format!(
@@ -109,10 +109,6 @@ impl Reader {
         });
         task.await.map_err(interrupted)?
     }
-}
-
-pub(crate) fn about(name: &str) -> impl FnOnce(Error) -> Error {
-    move |error| Error { message: format!("{name}: {}", error.message), ..error }
 }
 
 fn parse<T: DeserializeOwned>(result: &[u8]) -> Result<T> {

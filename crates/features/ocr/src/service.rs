@@ -8,7 +8,7 @@ use crate::{
     limits::{FILE_BYTES_MAX, PAGE_WAIT_MAX, SENT_BYTES_MAX},
     model::OCR,
     queue::Place,
-    reader::{Reader, about, interrupted},
+    reader::{Reader, interrupted},
     worker::File,
 };
 use althing_capsules::{WHOLE, collect};
@@ -79,7 +79,8 @@ impl Ocr {
         bytes: Bytes,
     ) -> Result<OcrOutput> {
         let realm = self.runner.capsules.realm();
-        let member = self.runner.choose(&READERS).await.map_err(about(&question.name))?;
+        let member =
+            self.runner.choose(&READERS).await.map_err(|error| error.at(&question.name))?;
         if member == realm.me() {
             return self.read_here(question, place, bytes).await;
         }

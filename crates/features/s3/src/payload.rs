@@ -9,7 +9,7 @@ use althing_capsules::Body;
 use data_encoding::{BASE64, HEXLOWER};
 use futures::{StreamExt, TryStreamExt};
 use hyper::HeaderMap;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use s3s::{
     S3ErrorCode as Code, S3Request, TrailingHeaders,
     checksum::ChecksumHasher,
@@ -145,21 +145,20 @@ impl Payload {
         Ok((Self::new(&request.headers, request.trailing_headers.clone())?, backlog.drain(decoded)))
     }
 
-    /// The length that the client has named.
     pub(crate) fn claimed_length(&self) -> Option<u64> {
-        self.state().claimed_length
+        self.0.lock().claimed_length
     }
 
     /// Computes this checksum too.
     pub(crate) fn compute(&self, algorithm: Algorithm) {
-        algorithm.enable(&mut self.state().hasher);
+        algorithm.enable(&mut self.0.lock().hasher);
     }
 
     /// The same bytes, hashed as they pass.
     pub(crate) fn watch(&self, body: Body) -> Body {
         let payload = self.clone();
         let watched = body.inspect_ok(move |piece| {
-            let mut state = payload.state();
+            let mut state = payload.0.lock();
             state.length += piece.len() as u64;
             state.md5.update(piece);
             state.hasher.update(piece);
@@ -169,7 +168,7 @@ impl Payload {
 
     /// Checks all claims, after the last byte.
     pub(crate) fn verify(self) -> Answer<Digests> {
-        let state = std::mem::take(&mut *self.state());
+        let state = std::mem::take(&mut *self.0.lock());
         // s3s takes a body that is cut between two chunks for a whole one.
         if let Some(claimed) = state.claimed_length.filter(|claimed| *claimed != state.length) {
             let message = format!("body: has {} bytes, not {claimed}; send it again", state.length);
@@ -186,10 +185,6 @@ impl Payload {
             }
         }
         Ok(digests)
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock()
     }
 }
 

@@ -7,7 +7,7 @@ use crate::{
 };
 use althing_capsules::{Attributes, Content};
 use althing_protocol::PublicKey;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use s3s::S3ErrorCode as Code;
 use std::{
     collections::{BTreeMap, HashMap},
@@ -54,7 +54,7 @@ impl<P> Default for Uploads<P> {
 
 impl<P> Uploads<P> {
     pub(super) fn begin(&self, name: Name, plan: Plan) -> Answer<()> {
-        let mut all = self.all();
+        let mut all = self.0.lock();
         if all.len() >= UPLOADS_MAX {
             return Err(full("uploads", UPLOADS_MAX));
         }
@@ -67,12 +67,12 @@ impl<P> Uploads<P> {
     }
 
     pub(super) fn read<T>(&self, name: &Name, read: impl FnOnce(&Upload<P>) -> T) -> Answer<T> {
-        Ok(read(touch(&mut self.all(), name)?))
+        Ok(read(touch(&mut self.0.lock(), name)?))
     }
 
     /// A part replaces an earlier part of the same number.
     pub(super) fn add(&self, name: &Name, number: i32, part: P) -> Answer<()> {
-        let mut all = self.all();
+        let mut all = self.0.lock();
         let count: usize = all.values().map(|upload| upload.parts.len()).sum();
         let parts = &mut touch(&mut all, name)?.parts;
         if count >= PARTS_MAX && !parts.contains_key(&number) {
@@ -83,7 +83,7 @@ impl<P> Uploads<P> {
     }
 
     pub(super) fn forget(&self, name: &Name) {
-        self.all().remove(name);
+        self.0.lock().remove(name);
     }
 
     /// Key, id and beginning of each upload of `owner` into `bucket`, in order.
@@ -92,7 +92,7 @@ impl<P> Uploads<P> {
         owner: &PublicKey,
         bucket: &str,
     ) -> Vec<(String, String, SystemTime)> {
-        let all = self.all();
+        let all = self.0.lock();
         let own = all.iter().filter(|(name, _)| name.owner == *owner && name.bucket == bucket);
         let mut own: Vec<_> =
             own.map(|(name, upload)| (name.key.clone(), name.id.clone(), upload.begun)).collect();
@@ -101,11 +101,7 @@ impl<P> Uploads<P> {
     }
 
     pub(crate) fn expire(&self, now: Instant) {
-        self.all().retain(|_, upload| now.duration_since(upload.touched) < UPLOAD_IDLE_MAX);
-    }
-
-    fn all(&self) -> MutexGuard<'_, HashMap<Name, Upload<P>>> {
-        self.0.lock()
+        self.0.lock().retain(|_, upload| now.duration_since(upload.touched) < UPLOAD_IDLE_MAX);
     }
 }
 

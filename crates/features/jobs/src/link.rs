@@ -133,7 +133,6 @@ pub(crate) async fn within<T>(
     timeout(time, answer).await.map_err(silent)?
 }
 
-/// Runs an operation whose output has the type `T`.
 pub(crate) async fn ask<I: Serialize, O: DeserializeOwned>(
     client: Arc<Client>,
     op: Op<I, O>,

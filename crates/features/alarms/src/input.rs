@@ -3,11 +3,12 @@
 use crate::data::{Condition, Rule};
 use crate::receivers;
 use althing_operations::text::on_one_line;
+use althing_outbound::stored;
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub(crate) const NAME_BYTES_MAX: usize = 64;
+pub(crate) const NAME_BYTES_MAX: usize = stored::NAME_BYTES_MAX;
 pub(crate) const WEBHOOKS_MAX: usize = 4;
 /// The longest wait, and the longest calm: 31 days.
 pub(crate) const SECONDS_MAX: u64 = 31 * 86_400;
@@ -113,11 +114,7 @@ impl SetInput {
 
 /// A name becomes a part of an actor's id, of a header and of a topic.
 pub(crate) fn check_name(name: &str) -> Result<&str> {
-    let fits = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'_';
-    if (1..=NAME_BYTES_MAX).contains(&name.len())
-        && name.bytes().all(fits)
-        && !name.starts_with('-')
-    {
+    if stored::check_name("alarm", name).is_ok() && !name.starts_with('-') {
         return Ok(name);
     }
     Err(Error::invalid(format!(

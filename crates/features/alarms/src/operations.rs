@@ -36,7 +36,6 @@ pub struct NameInput {
     pub name: String,
 }
 
-/// Everything that can be done with alarms.
 pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
     let managing = || GrantNeeded::new(SYS, MANAGE).at("name");
     let manage = |name: &str| Ok(Need::new(SYS, MANAGE).at(check_name(name)?));

@@ -28,7 +28,6 @@ impl Store {
         Self { realm, secret, changing: Default::default(), unwritten: Mutex::default() }
     }
 
-    /// All records, by name.
     pub(crate) async fn all(&self, read: Freshness) -> Result<BTreeMap<String, Record>> {
         let view = self.realm.view(read).await?;
         let all = blocking(move || kv::below(&view, FOLDER)).await?;

@@ -1,7 +1,6 @@
 //! One connection to the broker, and its failures in words.
 
-use crate::Mqtt;
-use crate::{Address, Broker, Trouble, settings::Settings, topic::check_topic};
+use crate::{Address, Broker, Mqtt, Trouble, settings::Settings, topic::check_topic};
 use althing_outbound::credentials;
 use althing_protocol::{Error, Result};
 use althing_realm::blocking;

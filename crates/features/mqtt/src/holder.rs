@@ -1,8 +1,7 @@
 //! The life of a member towards the broker: it waits for the lease, talks, and gives the lease up.
 
-use crate::Mqtt;
 use crate::{
-    Trouble,
+    Mqtt, Trouble,
     inbox::Inbox,
     session,
     settings::Settings,

@@ -3,8 +3,8 @@
 //! A flood costs a copy of each message and no more: the inbox keeps the last few of each topic, and reads them once
 //! a cycle.
 
-use crate::Mqtt;
 use crate::{
+    Mqtt,
     input::{Input, Inputs, NODE},
     payload::{self, Fault, PAYLOAD_BYTES_MAX},
     settings::Settings,

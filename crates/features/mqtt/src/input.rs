@@ -80,7 +80,6 @@ pub(crate) fn read(view: &View) -> Result<Inputs> {
     Ok(stored::below(view, INPUTS, INPUTS_MAX)?.into_iter().filter_map(valid).collect())
 }
 
-/// Checks that `inputs` have room for the input `name`.
 pub(crate) fn check_room(inputs: &Inputs, name: &str) -> Result<()> {
     let others = || inputs.keys().filter(|other| *other != name);
     let of_device = others().filter(|other| other.split('/').next() == name.split('/').next());

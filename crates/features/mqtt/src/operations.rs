@@ -1,8 +1,7 @@
 //! Sets the broker and the inputs, and shows their state.
 
-use crate::Mqtt;
 use crate::{
-    Address, Broker, Input, Status, api, input,
+    Address, Broker, Input, Mqtt, Status, api, input,
     settings::{BROKER, Settings},
     status,
 };

@@ -1,8 +1,7 @@
 //! The work of the holder on one connection.
 
-use crate::Mqtt;
 use crate::{
-    Trouble,
+    Mqtt, Trouble,
     connection::{self, Message, Receiver, Sender},
     discovery::{OFFLINE, ONLINE, Topics},
     inbox::Inbox,
@@ -10,7 +9,7 @@ use crate::{
     settings::Settings,
 };
 use althing_outbound::stored::quoted;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use rumqttc::Publish;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -61,10 +60,6 @@ pub(crate) async fn run(
 }
 
 impl Session<'_> {
-    fn heard(&self) -> MutexGuard<'_, Heard> {
-        self.heard.lock()
-    }
-
     async fn receive(&self, mut receiver: Receiver, inbox: &Inbox) -> Result<Infallible, Trouble> {
         let (birth, status) = (self.topics.birth(), self.topics.status());
         loop {
@@ -73,12 +68,12 @@ impl Session<'_> {
             let says = |at: &str, word: &str| topic == at && payload == word;
             // The broker sets this flag only on a message from before the subscription. Its age is unknown.
             if retain {
-                let mut heard = self.heard();
+                let mut heard = self.heard.lock();
                 if heard.announced.len() < SERIES_MAX {
                     heard.announced.extend(self.topics.announced(&topic, &payload));
                 }
             } else if says(&birth, ONLINE) || says(&status, OFFLINE) {
-                self.heard().wants_all = true;
+                self.heard.lock().wants_all = true;
             } else if !payload.is_empty() && self.is_input(&topic) {
                 inbox.put(&topic, &payload);
             }
@@ -95,10 +90,10 @@ impl Session<'_> {
         well: impl Fn(Option<Trouble>),
     ) -> Result<Infallible, Trouble> {
         let (mut outbox, mut subscribed) = (Outbox::new(&self.mqtt.node.realm), BTreeMap::new());
-        self.heard().wants_all = true;
+        self.heard.lock().wants_all = true;
         loop {
             let refused = self.subscribe(sender, &mut subscribed).await?;
-            let Heard { wants_all, announced } = mem::take(&mut *self.heard());
+            let Heard { wants_all, announced } = mem::take(&mut *self.heard.lock());
             announced.into_iter().for_each(|series| outbox.inherit(series));
             if wants_all {
                 outbox.repeat();

@@ -1,8 +1,7 @@
 //! The settings of the broker, as they lie in the realm.
 
-use crate::Mqtt;
 use crate::{
-    Address,
+    Address, Mqtt,
     input::{self, Inputs},
     topic::check_topic,
 };
@@ -124,10 +123,10 @@ impl Settings {
             .map_err(|_| Error::invalid(format!("key {BROKER}: has no settings of a broker")))?;
         broker.check()?;
         let credential = match &broker.credential {
-            Some(name) => kv::get(view, &credentials::key(name)?)?,
-            None => None,
+            Some(name) => kv::revision(view, &credentials::key(name)?)?,
+            None => 0,
         };
-        let revision = [stored.modify, credential.map_or(0, |stored| stored.modify)];
+        let revision = [stored.modify, credential];
         let mut inputs = input::read(view)?;
         inputs.retain(|_, input| !broker.is_own(&input.topic));
         Ok(Some(Self { broker, revision, inputs }))

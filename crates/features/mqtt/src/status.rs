@@ -1,8 +1,7 @@
 //! The state of the connection in words. The holder writes a report into the realm, so all nodes say the same.
 
-use crate::Mqtt;
 use crate::{
-    Broker, Input,
+    Broker, Input, Mqtt,
     settings::{Revision, Settings},
 };
 use althing_context::lease;

@@ -1,7 +1,5 @@
 //! Published events, as the log holds them. Each event is a write of one key, so the state keeps only the last event.
 
-use crate::stored;
-use althing_protocol::Result;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -23,13 +21,5 @@ impl Announcement {
     /// An event of the node itself. The node publishes it in the transaction that makes it true.
     pub fn of_node(topic: &str, payload: Value) -> Self {
         Self { topic: topic.into(), publisher: "node".into(), payload }
-    }
-
-    /// The value to write at [`KEY`].
-    ///
-    /// # Errors
-    /// `internal` if the payload cannot be written as JSON.
-    pub fn encode(&self) -> Result<Vec<u8>> {
-        stored::encode(self)
     }
 }

@@ -131,7 +131,6 @@ async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Seal
     Err(Error::denied(format!("credential {name}: {fault}; run `{command}`")))
 }
 
-/// The address of a webhook.
 pub(crate) async fn webhook(capsules: &Arc<Capsules>, name: &str) -> Result<Url> {
     if http::address(name).is_some() {
         return Err(Error::invalid(

@@ -14,6 +14,7 @@ use super::{
 use crate::{
     Outbound,
     events::{self, Announcement},
+    stored,
 };
 use althing_context::lease::{self, LeaseTerms};
 use althing_protocol::{Error, Kind, Result};
@@ -236,7 +237,8 @@ async fn keep(
     let mut change = now.replace(&outbound.capsules, &tokens::key(name, grant), next).await?;
     if let Some(Failure { reason, retry_us: None, .. }) = &next.failure {
         let payload = json!({"name": name, "reason": reason, "command": connect_command(name)});
-        change = change.put(events::KEY, Announcement::of_node(RECONNECT_TOPIC, payload).encode()?);
+        let event = Announcement::of_node(RECONNECT_TOPIC, payload);
+        change = change.put(events::KEY, stored::encode(&event)?);
     }
     outbound.capsules.commit_as_node(change).await
 }

@@ -118,7 +118,7 @@ async fn request(http: Arc<Http>, context: Context, mut input: Input) -> Result<
         };
         // With a time to wait, clients take an action for not begun, and repeat it.
         let retry_after_ms = error.retry_after_ms.filter(|_| !journey.has_begun);
-        Error { message: format!("{place}: {}", error.message), retry_after_ms, ..error }
+        Error { retry_after_ms, ..error.at(place) }
     })
 }
 

@@ -214,10 +214,8 @@ impl Transform {
         serde_json::Value::from_iter(self.args.clone()).to_string()
     }
 
-    /// `error`, with the name of this transform before its text.
     pub(crate) fn named(&self, error: Error) -> Error {
-        let named = Error::new(error.kind, format!("transform {}: {}", self.name, error.message));
-        Error { retry_after_ms: error.retry_after_ms, ..named }
+        error.at(format!("transform {}", self.name))
     }
 
     pub(crate) fn check(&self) -> Result<()> {

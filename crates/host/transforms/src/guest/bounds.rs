@@ -28,7 +28,6 @@ pub(super) struct Bounds {
     _ticking: Ticking,
 }
 
-/// A store for one guest of `program`.
 pub(super) fn store(engine: &Engine, program: &Program, stop: Arc<Stop>) -> Result<Store> {
     let resources = program.transform.resources;
     let memory_bytes = resources.max_memory_pages as usize * PAGE_BYTES;

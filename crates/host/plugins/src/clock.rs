@@ -1,7 +1,7 @@
 //! The thread that makes running guests look at their deadlines. It runs only while a guest runs.
 
 use althing_protocol::{Error, Result};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::{sync::Arc, thread, time::Duration};
 
 /// A guest that has to end runs on for this long at most.
@@ -33,7 +33,7 @@ impl Clock {
     /// # Errors
     /// `unavailable` when the system gives no thread.
     pub fn start(self: &Arc<Self>) -> Result<Ticking> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if !state.has_thread {
             let clock = Arc::clone(self);
             let started =
@@ -53,21 +53,17 @@ impl Clock {
         loop {
             thread::sleep(TICK);
             self.tick();
-            let mut state = self.state();
+            let mut state = self.state.lock();
             if state.guests == 0 {
                 state.has_thread = false;
                 return;
             }
         }
     }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock()
-    }
 }
 
 impl Drop for Ticking {
     fn drop(&mut self) {
-        self.0.state().guests -= 1;
+        self.0.state.lock().guests -= 1;
     }
 }

@@ -15,7 +15,6 @@ use wasmtime::{
 /// Chance that a guest can ask for at once, in bytes.
 const RANDOM_BYTES_MAX: u64 = 1 << 20;
 
-/// Defines what `component` imports of WASI.
 pub(crate) fn define<T: Send + 'static>(
     linker: &mut Linker<State<T>>,
     component: &Component,

@@ -2,7 +2,7 @@
 
 use crate::api;
 use crate::tokens::PROGRAM;
-use althing_operations::{GrantNeeded, Need, Nothing, Operation, task::spawn};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, task::spawn, with};
 use althing_protocol::{Error, Result};
 use althing_realm::Realm;
 use schemars::JsonSchema;
@@ -20,18 +20,17 @@ pub struct Left {
 }
 
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let realm = Arc::clone(realm);
     vec![Operation::local_action(
         api::NODE_LEAVE,
         "Ends this node's membership, and its realm here with it.",
         GrantNeeded::new(PROGRAM, METHOD),
         |_: &Nothing| Ok(Need::new(PROGRAM, METHOD)),
-        move |_, _: Nothing| leave(Arc::clone(&realm)),
+        with(realm, leave),
     )]
 }
 
 /// A client that goes away must not leave it half done.
-async fn leave(realm: Arc<Realm>) -> Result<Left> {
+async fn leave(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Left> {
     let left = spawn(async move { realm.leave().await }).await;
     let index = left.map_err(|error| Error::internal(format!("leaving: {error}")))??;
     Ok(Left { index })

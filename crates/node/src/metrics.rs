@@ -173,9 +173,7 @@ pub(crate) fn render(host: &Host, facts: &Facts) -> Result<String> {
     }
     for (name, help) in COUNTED {
         if let Some(number) = numbers.get(&format!("realm_{name}")) {
-            let counter = Counter::<u64, AtomicU64>::default();
-            counter.inc_by(*number as u64);
-            registry.register(name, help, counter);
+            registry.register(name, help, ConstCounter::new(*number as u64));
         }
     }
     for (name, help, count) in host.features.capsules.counters() {

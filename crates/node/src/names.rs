@@ -41,6 +41,12 @@ pub struct Named {
     pub is: String,
 }
 
+impl Named {
+    fn new(key: impl ToString, name: impl Into<String>, is: &str) -> Self {
+        Self { key: key.to_string(), name: name.into(), is: is.into() }
+    }
+}
+
 pub(crate) fn operations(realm: &Arc<Realm>, callers: &Arc<Callers>) -> Vec<Operation> {
     let (realm, callers) = (Arc::clone(realm), Arc::clone(callers));
     vec![Operation::query(
@@ -55,36 +61,24 @@ pub(crate) fn operations(realm: &Arc<Realm>, callers: &Arc<Callers>) -> Vec<Oper
 async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
     let members = realm.members_now().await?.members;
     let called = of_machines(&members);
-    let tokens = callers.list().into_iter();
-    let tokens = tokens.map(|token| Named {
-        key: token.key.to_string(),
-        name: token.name,
-        is: "token".into(),
-    });
+    let own = callers.list();
     let (grants, _) = realm.grants()?;
-    let everywhere = visitors::named(&grants).into_iter();
-    let everywhere =
-        everywhere.map(|(name, key)| Named { key: key.to_string(), name, is: "token".into() });
-    let machines = members.iter().filter_map(|member| {
-        Some(Named {
-            key: member.key.clone(),
-            name: called.get(&member.id)?.clone(),
-            is: "member".into(),
-        })
-    });
-    let founders = founders(realm).await?;
-    let own: Vec<_> = callers.list().into_iter().map(|own| own.key.to_string()).collect();
-    let locals = callers_of_others(&members, &called, &own);
-    let extensions = grants.with_role(EXTENSION_ROLE).into_iter();
-    let extensions = extensions.map(|(role, key)| Named {
-        key: key.to_string(),
-        name: role.into(),
-        is: "extension".into(),
-    });
-    let tokens = tokens.chain(everywhere).chain(extensions);
-    let workers = members.iter().filter_map(|member| worker_of(member, &called));
-    let names = tokens.chain(machines).chain(founders).chain(locals).chain(workers);
-    Ok(Names { names: names.collect() })
+    let mut names = Vec::new();
+    names.extend(own.iter().map(|token| Named::new(token.key, &token.name, "token")));
+    for (name, key) in visitors::named(&grants) {
+        names.push(Named::new(key, name, "token"));
+    }
+    for (role, key) in grants.with_role(EXTENSION_ROLE) {
+        names.push(Named::new(key, role, "extension"));
+    }
+    for member in &members {
+        names.extend(called.get(&member.id).map(|name| Named::new(&member.key, name, "member")));
+    }
+    names.extend(founders(realm).await?);
+    let own: Vec<_> = own.iter().map(|token| token.key.to_string()).collect();
+    names.extend(callers_of_others(&members, &called, &own));
+    names.extend(members.iter().filter_map(|member| worker_of(member, &called)));
+    Ok(Names { names })
 }
 
 /// The founder of the genesis, and the recovery key.
@@ -92,10 +86,9 @@ async fn founders(realm: Arc<Realm>) -> Result<Vec<Named>> {
     // A realm that has stopped gives no view, but still has names.
     let view = realm.view(Freshness::Local).await.ok();
     blocking(move || {
-        let named = |key, name: &str| Named { key, name: name.into(), is: "founder".into() };
         let recovery = view.map_or(Ok(None), |view| althing_backup::recovery::of(&realm, &view))?;
-        let mut founders = vec![named(realm.status()?.founder, "founder")];
-        founders.extend(recovery.map(|key| named(key.to_string(), "recovery")));
+        let mut founders = vec![Named::new(realm.status()?.founder, "founder", "founder")];
+        founders.extend(recovery.map(|key| Named::new(key, "recovery", "founder")));
         Ok(founders)
     })
     .await
@@ -104,8 +97,7 @@ async fn founders(realm: Arc<Realm>) -> Result<Vec<Named>> {
 /// The worker of a node with `[worker]`, whose key the node tells in a label.
 fn worker_of(member: &MemberShown, called: &BTreeMap<u64, String>) -> Option<Named> {
     let key: PublicKey = member.labels.get(WORKER_KEY)?.parse().ok()?;
-    let name = format!("worker@{}", called.get(&member.id)?);
-    Some(Named { key: key.to_string(), name, is: "token".into() })
+    Some(Named::new(key, format!("worker@{}", called.get(&member.id)?), "token"))
 }
 
 /// The callers `local` of other machines, whose keys these machines tell in a label.
@@ -116,9 +108,8 @@ fn callers_of_others(
 ) -> Vec<Named> {
     let named = |member: &MemberShown| {
         let key: PublicKey = member.labels.get(LOCAL)?.parse().ok()?;
-        let key = key.to_string();
         let name = format!("{LOCAL} at {}", called.get(&member.id)?);
-        (!own.contains(&key)).then_some(Named { key, name, is: "token".into() })
+        (!own.contains(&key.to_string())).then(|| Named::new(key, name, "token"))
     };
     members.iter().filter_map(named).collect()
 }

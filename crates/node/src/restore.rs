@@ -3,14 +3,11 @@
 pub(crate) mod backup;
 mod settings;
 
-use crate::callers::LOCAL;
 use crate::config::{Config, Overrides};
 use crate::data_dir::{self, Lock};
 use crate::init::{build_machine, is_vacant, make_directory, sync};
-use althing_client::Keystore;
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result};
-use althing_realm::{FormerMember, Options, Owner, Realm, Restoration, RestoredSnapshot};
+use althing_realm::{FormerMember, Options, Owner, Realm, Restoration, RestoredSnapshot, blocking};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use rustix::io::Errno;
 use std::fs;
@@ -65,8 +62,7 @@ pub async fn restore(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restor
         }
         build(for_a_try(&dir)?.path())
     };
-    let made = spawn_blocking(make).await;
-    made.map_err(|error| Error::internal(format!("restoring: {error}")))?
+    blocking(make).await
 }
 
 /// A directory for a dry run. Keys are only kept where nobody else reads.
@@ -97,22 +93,15 @@ async fn replace(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> 
     // A realm that was used is not replaced by another one: that is a mistake of somebody.
     let is_unused = !realm.join("log").exists();
     let is_own = !is_unused || Realm::found_in(&realm)? == Some(Realm::of_snapshot(file)?);
-    let operator = Keystore::open(data_dir::callers(dir))?.show(LOCAL)?;
-    let node = Keystore::open(dir)?.show(data_dir::NODE_KEY)?;
     let replaced = is_own.then_some(realm.as_path());
-    let restore = Realm::restore(options, file, replaced, Some(Owner { node, operator }));
-    let restored = match with_capsules(dir, file, restore).await {
-        Ok(restored) => restored,
-        Err(error) => {
-            remove_leftover(&building)?;
-            return Err(error);
-        }
-    };
-    if is_dry_run {
+    let restore = Realm::restore(options, file, replaced, Some(backup::owner(dir)?));
+    let restored = with_capsules(dir, file, restore).await;
+    if is_dry_run || restored.is_err() {
         remove_leftover(&building)?;
-        return Ok(restored);
+        return restored;
     }
-    Ok(Restored { previous: Some(swap(dir, &building, "restore")?), ..restored })
+    let previous = Some(swap(dir, &building, "restore")?);
+    restored.map(|restored| Restored { previous, ..restored })
 }
 
 /// Puts the realm in `building` in the place of the one in `dir`, which becomes `realm.before-WHY-N`.

@@ -3,7 +3,7 @@
 use crate::api;
 use crate::callers::Callers;
 use crate::visitors;
-use althing_operations::{GrantNeeded, Need, Nothing, Operation};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::Result;
 use althing_realm::{Realm, blocking};
 use schemars::JsonSchema;
@@ -68,24 +68,25 @@ pub struct Listed {
 
 /// The operations on the tokens of `callers` and `realm`.
 pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Operation> {
-    let named = |method: &'static str| move |input: &TokenInput| Ok(need(method, &input.name));
+    let named = |method: &'static str| {
+        move |input: &TokenInput| Ok(Need::new(PROGRAM, method).at(input.name.as_str()))
+    };
     let grant = |method: &str| GrantNeeded::new(PROGRAM, method).at("name");
-    let [for_create, for_revoke, for_list] = [(); 3].map(|()| Arc::clone(callers));
-    let realm = Arc::clone(realm);
+    let (for_list, realm) = (Arc::clone(callers), Arc::clone(realm));
     vec![
         Operation::local_action(
             api::TOKEN_CREATE,
             "Makes a token that this node alone takes, and a key that the node keeps and signs with for it.",
             grant("token_create"),
             named("token_create"),
-            move |_, input: TokenInput| create(Arc::clone(&for_create), input.name),
+            with(callers, create),
         ).example(json!({"name": "phone"})),
         Operation::local_action(
             api::TOKEN_REVOKE,
             "Forgets a caller, its token and its key.",
             grant("token_revoke"),
             named("token_revoke"),
-            move |_, input: TokenInput| revoke(Arc::clone(&for_revoke), input.name),
+            with(callers, revoke),
         ).example(json!({"name": "phone"})),
         Operation::query(
             api::TOKEN_LIST,
@@ -103,12 +104,8 @@ pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Oper
     ]
 }
 
-fn need(method: &str, name: &str) -> Need {
-    Need::new(PROGRAM, method).at(name)
-}
-
-async fn create(callers: Arc<Callers>, name: String) -> Result<Shown> {
-    let created = blocking(move || callers.create(&name)).await?;
+async fn create(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<Shown> {
+    let created = blocking(move || callers.create(&input.name)).await?;
     Ok(Shown {
         name: created.caller.name,
         key: created.caller.key.to_string(),
@@ -116,8 +113,8 @@ async fn create(callers: Arc<Callers>, name: String) -> Result<Shown> {
     })
 }
 
-async fn revoke(callers: Arc<Callers>, name: String) -> Result<Revoked> {
-    blocking(move || callers.revoke(&name).map(|()| Revoked { name })).await
+async fn revoke(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<Revoked> {
+    blocking(move || callers.revoke(&input.name).map(|()| Revoked { name: input.name })).await
 }
 
 fn list(callers: &Callers, realm: &Realm) -> Result<List> {

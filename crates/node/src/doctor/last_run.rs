@@ -14,7 +14,7 @@ use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
-use tokio::task::AbortHandle;
+use tokio_util::task::AbortOnDropHandle;
 
 /// A wrong year is caught, and a house that is empty for a winter is not.
 pub(super) const REST_US_MAX: u64 = 270 * DAY_US;
@@ -22,7 +22,9 @@ pub(super) const REST_US_MAX: u64 = 270 * DAY_US;
 const NOTE_EVERY: Duration = Duration::from_hours(24);
 
 /// Notes the time of a running node in `DATA/last-run`, until it is dropped.
-pub(crate) struct LastRun(AbortHandle);
+pub(crate) struct LastRun {
+    _daily: AbortOnDropHandle<()>,
+}
 
 impl LastRun {
     /// # Errors
@@ -49,13 +51,7 @@ impl LastRun {
                 drop(spawn_blocking(move || note(&dir)).await);
             }
         });
-        Ok(Self(daily.abort_handle()))
-    }
-}
-
-impl Drop for LastRun {
-    fn drop(&mut self) {
-        self.0.abort();
+        Ok(Self { _daily: AbortOnDropHandle::new(daily) })
     }
 }
 

@@ -21,7 +21,7 @@ use crate::{
 use althing_backup::schedule::Status;
 use althing_capsules::Capsules;
 use althing_context::Features;
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{PublicKey, Result, SYS};
 use althing_realm::{Examined, Freshness, Realm, blocking, now_us};
 use schemars::JsonSchema;
@@ -74,30 +74,28 @@ pub(crate) fn operations(
         tls: reach.tls().cloned(),
         probed: Arc::default(),
     });
-    let realm = Arc::clone(realm);
     vec![
         Operation::query(
             api::DOCTOR_CHECK,
             "Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup.",
             GrantNeeded::new(SYS, names::METHOD),
             |_: &Nothing| Ok(house::need()),
-            move |context, _: Nothing| Arc::clone(&doctor).diagnose(context),
+            with(&doctor, Doctor::diagnose),
         ),
         Operation::local_action(
             api::NODE_ACCEPT_CLOCK,
             "Notes that this machine's clock is right, though the log's clock is ahead of it.",
             GrantNeeded::new(PROGRAM, ACCEPT),
             |_: &Nothing| Ok(Need::new(PROGRAM, ACCEPT)),
-            move |_, _: Nothing| {
-                let realm = Arc::clone(&realm);
+            with(realm, |realm: Arc<Realm>, _, _: Nothing| {
                 blocking(move || Ok(ClockAccepted { lead_us: realm.accept_clock()? }))
-            },
+            }),
         ),
     ]
 }
 
 impl Doctor {
-    async fn diagnose(self: Arc<Self>, context: Context) -> Result<Diagnosis> {
+    async fn diagnose(self: Arc<Self>, context: Context, _: Nothing) -> Result<Diagnosis> {
         let house = self.house.now().await?;
         let mut node = Notes::default();
         node.see("The node runs.");
@@ -140,8 +138,7 @@ impl Doctor {
                 Status::of(view, &capsules.realm().grant_list(view)?)
             });
             let (status, to) = (status.await, self.settings.backup.to.clone());
-            let backup =
-                althing_realm::blocking(move || Ok(backup::check(status, &to, true, now_us)));
+            let backup = blocking(move || Ok(backup::check(status, &to, true, now_us)));
             of_member = vec![
                 ("images", contents::images(&examined)),
                 ("capsules", contents::capsules(&self.capsules.report().await?)),

@@ -100,14 +100,11 @@ pub fn accept_disk(dir: &Path) -> Result<()> {
 }
 
 fn settings(notes: &mut Notes, dir: &Path, overrides: &Overrides) -> Option<Settings> {
-    let loaded = Config::load(dir, overrides);
-    let checked =
-        loaded.and_then(|config| config.settings.peers.address().map(|_| config.settings));
     let refused = |error: &Error| {
         let finding = format!("The node refuses its configuration: {}", told(error));
         notes.find("configuration", finding, "Correct the configuration, then check again.", None);
     };
-    checked.inspect_err(refused).ok()
+    Config::load(dir, overrides).map(|config| config.settings).inspect_err(refused).ok()
 }
 
 fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {

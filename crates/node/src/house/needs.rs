@@ -129,50 +129,28 @@ fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Need> {
     let is_here = id == facts.me;
     let why = member.unfit().or_else(|| (is_here && facts.is_disk_low).then_some("disk"))?;
     let since_us = member.unfit_since_us;
-    let need =
-        |kind: &str, title: String, reason: String, remedy: &str, command: Option<&str>| Need {
-            id: format!("member-{id}-{kind}"),
-            title,
-            reason,
-            since_us,
-            remedy: remedy.into(),
-            command: command.map(str::to_owned),
-        };
+    let lasts_us = since_us.map_or(0, |us| facts.now_us.saturating_sub(us));
+    let (mut reason, mut command) = (words::said(why), None);
     // A member says why in words only, and an older one may use others: the last case takes them all.
-    if why.contains("stopped") {
-        let title = format!("{name} has stopped");
-        return Some(need("stopped", title, words::said(why), "Look at the machine.", None));
-    }
-    if why.contains("disk") {
+    let (kind, title, remedy) = if why.contains("stopped") {
+        ("stopped", format!("{name} has stopped"), "Look at the machine.")
+    } else if why.contains("disk") {
         let free = facts.disk_free_bytes.filter(|_| is_here).map(words::size);
         let free = free.map(|free| format!("Only {free} are free. ")).unwrap_or_default();
-        let reason = format!("{free}It takes no writes until there is more room.");
+        reason = format!("{free}It takes no writes until there is more room.");
         let title = format!("The disk of {name} is nearly full");
-        return Some(need("disk", title, reason, "Delete or move what is not needed there.", None));
-    }
-    if why.contains("clock") {
+        ("disk", title, "Delete or move what is not needed there.")
+    } else if why.contains("clock") {
+        command = Some("timedatectl set-ntp true".to_owned());
         let title = format!("The clock of {name} is wrong");
-        let remedy = "Let the machine take its time from the network.";
-        return Some(need(
-            "clock",
-            title,
-            words::said(why),
-            remedy,
-            Some("timedatectl set-ntp true"),
-        ));
-    }
-    let since = since_us.unwrap_or(facts.now_us);
-    if why.contains("image") && facts.now_us.saturating_sub(since) < IMAGE_WAIT_US_MAX {
+        ("clock", title, "Let the machine take its time from the network.")
+    } else if why.contains("image") && lasts_us < IMAGE_WAIT_US_MAX {
         return None;
-    }
-    let title = format!("{name} cannot lead");
-    Some(need(
-        "unfit",
-        title,
-        words::said(why),
-        "Look at what its node says, then start it again.",
-        None,
-    ))
+    } else {
+        ("unfit", format!("{name} cannot lead"), "Look at what its node says, then start it again.")
+    };
+    let id = format!("member-{id}-{kind}");
+    Some(Need { id, title, reason, since_us, remedy: remedy.into(), command })
 }
 
 fn letters(facts: &Facts) -> Option<Need> {

@@ -6,10 +6,10 @@ use crate::features::NodeFeatures;
 use crate::names;
 use crate::observer::Observer;
 use althing_context::NeedReport;
-use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation, task::spawn_blocking};
+use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::{Silence, Silences};
-use althing_realm::{MemberList, Realm, Status, now_us};
+use althing_realm::{MemberList, Realm, Status, blocking, now_us};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -30,16 +30,12 @@ pub(crate) fn need() -> Need {
 }
 
 pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
-    let reader = Arc::clone(reader);
     vec![Operation::query(
         api::HOUSE_SHOW,
         "Says in words whether anything needs a person, and how the machines are.",
         GrantNeeded::new(SYS, names::METHOD),
         |_: &Nothing| Ok(need()),
-        move |_, _: Nothing| {
-            let reader = Arc::clone(&reader);
-            async move { reader.now().await }
-        },
+        with(reader, |reader: Arc<Reader>, _, _: Nothing| async move { reader.now().await }),
     )]
 }
 
@@ -122,10 +118,8 @@ impl Reader {
     async fn facts(&self, last: &mut Last, members: MemberList) -> Result<Facts> {
         let realm = Arc::clone(&self.realm);
         // A status may have to be read from the disk.
-        let read = spawn_blocking(move || (realm.status(), realm.newest_letter_us()));
-        let (status, newest_letter_us) =
-            read.await.map_err(|error| Error::internal(format!("status: {error}")))?;
-        let status = status?;
+        let read = blocking(move || Ok((realm.status()?, realm.newest_letter_us())));
+        let (status, newest_letter_us) = read.await?;
         let (mut unknown, local) = (Unknown::default(), Freshness::Local);
         let silences = last.sensors.now(&self.realm).await;
         let mut silences =

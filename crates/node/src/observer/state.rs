@@ -1,10 +1,10 @@
 //! The whole state, where the log does not reach back.
 
 use super::{Observer, head, json};
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Head, Result, limits, v1};
-use althing_realm::Realm;
-use althing_realm::transfer::Offer;
+use althing_realm::transfer::{Offer, Receiver};
+use althing_realm::{Realm, blocking};
+use axum::body::Bytes;
 use data_encoding::BASE64;
 use serde::Deserialize;
 
@@ -40,21 +40,18 @@ pub(super) async fn fetch(observer: &Observer, realm: &Realm, at: usize) -> Resu
     while let Some(piece) = body.next().await? {
         receiver = put(receiver, piece).await?;
     }
-    let file = spawn_blocking(move || receiver.finish()).await;
-    realm.take_state(file.map_err(|error| Error::internal(error.to_string()))??).await
+    let file = blocking(move || receiver.finish()).await?;
+    realm.take_state(file).await
 }
 
-async fn put(
-    mut receiver: althing_realm::transfer::Receiver,
-    piece: axum::body::Bytes,
-) -> Result<althing_realm::transfer::Receiver> {
+async fn put(mut receiver: Receiver, piece: Bytes) -> Result<Receiver> {
     let put = move || {
         for chunk in piece.chunks(limits::CHUNK_BYTES_MAX) {
             receiver.put(receiver.have(), chunk)?;
         }
         Ok(receiver)
     };
-    spawn_blocking(put).await.map_err(|error| Error::internal(error.to_string()))?
+    blocking(put).await
 }
 
 /// Asks the other voters whether they had the same chains there. Those that do not answer do not count: the

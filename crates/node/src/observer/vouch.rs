@@ -1,9 +1,8 @@
 //! Compares the chains that voters sign with those of this node.
 
 use super::{Observer, head};
-use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Head, PublicKey};
-use althing_realm::Realm;
+use althing_realm::{Realm, blocking};
 use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -66,9 +65,8 @@ async fn compare(observer: &Observer, realm: &Arc<Realm>, voter: PublicKey, head
     let applied = *realm.applied().borrow();
     let Some(head) = observer.told().vouchers.due(voter, head, applied) else { return };
     let realm = Arc::clone(realm);
-    match spawn_blocking(move || realm.head_at(head.index)).await {
-        Ok(Ok(own)) => observer.told().vouchers.add(voter, head, own),
-        Ok(Err(error)) => tracing::warn!(%error, "comparing with a voter"),
+    match blocking(move || realm.head_at(head.index)).await {
+        Ok(own) => observer.told().vouchers.add(voter, head, own),
         Err(error) => tracing::warn!(%error, "comparing with a voter"),
     }
 }

@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::sync::Arc;
-use tokio::task::AbortHandle;
+use tokio_util::task::AbortOnDropHandle;
 
 /// The addresses and names of this node for clients, and its certificate.
 pub(crate) struct Reach {
@@ -28,7 +28,7 @@ pub(crate) struct Reach {
     /// `HOST:PORT` for other machines; none when only this one reaches the node.
     address: Option<String>,
     tls: Option<Arc<Tls>>,
-    renewal: Option<AbortHandle>,
+    _renewal: Option<AbortOnDropHandle<()>>,
 }
 
 /// How a request came here.
@@ -70,8 +70,13 @@ impl Reach {
             Tls::open(http, file, certified.into_iter().collect(), node).map(Arc::new)
         });
         let tls = tls.transpose()?;
-        let renewal = tls.clone().map(|tls| spawn(tls.renew()).abort_handle());
-        Ok(Self { port: listening.port(), names, address, tls, renewal })
+        let _renewal = tls.clone().map(|tls| AbortOnDropHandle::new(spawn(tls.renew())));
+        Ok(Self { port: listening.port(), names, address, tls, _renewal })
+    }
+
+    /// The port on which the node listens for clients.
+    pub(crate) fn port(&self) -> u16 {
+        self.port
     }
 
     pub(crate) fn tls(&self) -> Option<&Arc<Tls>> {
@@ -101,14 +106,6 @@ impl Reach {
             return (is_here && port == self.port) || self.names.contains(&name);
         }
         (name == "localhost" && port == self.port) || self.names.contains(&name)
-    }
-}
-
-impl Drop for Reach {
-    fn drop(&mut self) {
-        if let Some(renewal) = &self.renewal {
-            renewal.abort();
-        }
     }
 }
 
@@ -189,7 +186,7 @@ pub(crate) mod tests {
     pub(crate) fn reach(port: u16) -> Reach {
         let given = [Name { host: "pi.example.org".into(), port: None }];
         let names = names(Some("pi.fritz.box"), &given);
-        Reach { port, names, address: None, tls: None, renewal: None }
+        Reach { port, names, address: None, tls: None, _renewal: None }
     }
 
     /// A connection to this address.

@@ -1,6 +1,6 @@
 //! The time in which the node's certificate is valid.
 
-use super::{Reach, Tls, own::Own};
+use super::{Tls, own::Own};
 use crate::{config::Http, data_dir};
 use althing_client::Keystore;
 use althing_protocol::{Error, Result};
@@ -58,13 +58,6 @@ impl Tls {
     /// Of the certificate in use.
     pub(crate) fn validity(&self) -> Result<Validity> {
         Validity::of(&self.current().certificate)
-    }
-}
-
-impl Reach {
-    /// The port on which the node listens for clients.
-    pub(crate) fn port(&self) -> u16 {
-        self.port
     }
 }
 

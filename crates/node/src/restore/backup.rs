@@ -104,7 +104,7 @@ fn replace(dir: &Path, source: Source) -> Result<RestoredBackup> {
     Ok(RestoredBackup { unpacked, previous, is_new: false, notes: Vec::new() })
 }
 
-fn owner(dir: &Path) -> Result<Owner> {
+pub(super) fn owner(dir: &Path) -> Result<Owner> {
     let operator = Keystore::open(data_dir::callers(dir))?.show(LOCAL)?;
     Ok(Owner { node: Keystore::open(dir)?.show(NODE_KEY)?, operator })
 }

@@ -7,11 +7,12 @@
 use super::refusal::Refusal;
 use crate::host::Host;
 use althing_drivers::Drivers;
-use althing_operations::{Authority, Caller, GrantNeeded, Need, Operation, task::spawn_blocking};
+use althing_operations::{Authority, Caller, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
+use althing_realm::blocking;
 use axum::Extension;
 use axum::extract::{Path, State};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use axum::http::{HeaderName, header};
 use axum::response::{IntoResponse, Response};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -91,10 +92,7 @@ pub(crate) fn operations(tickets: &Arc<Tickets>, drivers: Option<&Arc<Drivers>>)
                 let drivers = drivers.ok_or_else(|| {
                     Error::not_found(format!("plugin {}: this machine runs none", input.plugin))
                 })?;
-                let render = move || drivers.render(&input.plugin);
-                let html = spawn_blocking(render).await;
-                let html =
-                    html.map_err(|e| Error::internal(format!("page of a plugin: {e}")))??;
+                let html = blocking(move || drivers.render(&input.plugin)).await?;
                 Ok(PageOutput { path: format!("{PAGES}{}", tickets.give(html)) })
             }
         },
@@ -133,8 +131,6 @@ pub(super) async fn page(
         (header::REFERRER_POLICY, "no-referrer"),
         (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
     ];
-    let headers = headers.map(|(name, value)| (name, HeaderValue::from_static(value)));
-    let headers: HeaderMap = headers.into_iter().collect();
     Ok((headers, html).into_response())
 }
 

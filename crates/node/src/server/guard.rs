@@ -34,7 +34,9 @@ async fn watch(State(host): State<Arc<Host>>, mut request: Request, next: Next) 
         .is_some_and(|kind| kind.as_bytes().starts_with(GRPC.as_bytes()));
     let mut response = match admit(&host, &request) {
         Ok(caller) => {
-            request.extensions_mut().extend(caller.map(with_caller).unwrap_or_default());
+            if let Some(caller) = caller {
+                request.extensions_mut().insert(caller);
+            }
             next.run(request).await
         }
         Err(refusal) if is_grpc => althing_rpc::to_status(refusal.error()).into_http(),
@@ -44,12 +46,6 @@ async fn watch(State(host): State<Arc<Host>>, mut request: Request, next: Next) 
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     response
-}
-
-fn with_caller(caller: Caller) -> axum::http::Extensions {
-    let mut extensions = axum::http::Extensions::new();
-    extensions.insert(caller);
-    extensions
 }
 
 fn admit(host: &Host, request: &Request) -> Result<Option<Caller>, Refusal> {

@@ -8,11 +8,9 @@ use super::watch::watch;
 use super::{board, own_pages, page};
 use crate::host::{Host, head};
 use crate::metrics;
-use althing_operations::{
-    Caller, Descriptors, Freshness, task::spawn_blocking, text::decode_base64,
-};
+use althing_operations::{Caller, Descriptors, Freshness, text::decode_base64};
 use althing_protocol::{Batch, Error, Result, decode, json, v1};
-use althing_realm::show_outcome;
+use althing_realm::{blocking, show_outcome};
 use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, Query, Request, State};
@@ -35,11 +33,11 @@ const INDEX: HeaderName = HeaderName::from_static(althing_rpc::INDEX);
 type Reply<T> = Result<T, Refusal>;
 
 /// All that is served over HTTP.
-pub(crate) fn routes(host: Arc<Host>) -> Router {
+pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
     let resumable = Router::new()
         .route("/v1/events", get(events))
         .route("/v1/watch", get(watch))
-        .route_layer(from_fn_with_state(Arc::clone(&host), tell_index));
+        .route_layer(from_fn_with_state(host, tell_index));
     Router::new()
         .route("/", get(page::file))
         .route("/assets/{*file}", get(page::file))
@@ -58,7 +56,6 @@ pub(crate) fn routes(host: Arc<Host>) -> Router {
         .route("/readyz", get(readyz))
         .method_not_allowed_fallback(wrong_method)
         .fallback(no_such_path)
-        .with_state(host)
 }
 
 /// An operation, and its input.
@@ -80,7 +77,7 @@ async fn call(
     Extension(caller): Extension<Caller>,
     body: Body,
 ) -> Reply<Json<Value>> {
-    let request: CallRequest = from_json(&read_body(&host, body).await?)?;
+    let request: CallRequest = from_json("body", &read_body(&host, body).await?)?;
     let output = host.call(caller, &request.operation, request.input, request.read).await?;
     Ok(Json(Value::from_iter([("output", output)])))
 }
@@ -109,7 +106,7 @@ async fn call_operation(
     let CallParameters { read } = parameters(&uri)?;
     let read = read.as_deref().map_or(Ok(Freshness::default()), str::parse)?;
     let body = read_body(&host, body).await?;
-    let input = if body.is_empty() { Map::new() } else { from_json(&body)? };
+    let input = if body.is_empty() { Map::new() } else { from_json("body", &body)? };
     Ok(Json(host.call(caller, &operation, input.into(), read).await?))
 }
 
@@ -135,7 +132,7 @@ async fn submit(
     // An envelope begins with the tag of its first field, which is no brace.
     let is_json = says_so || body.trim_ascii_start().starts_with(b"{");
     let bytes = if is_json {
-        let request: SubmitRequest = from_json(&body)?;
+        let request: SubmitRequest = from_json("body", &body)?;
         decode_base64("envelope_base64", &request.envelope_base64)?
     } else {
         body.to_vec()
@@ -171,7 +168,7 @@ async fn metrics(
 ) -> Reply<Response> {
     let check = host.read_check(&caller, althing_readings::need(""))?;
     let facts = metrics::Facts::of(&host, check).await;
-    let text = off_reactor(move || metrics::render(&host, &facts)).await??;
+    let text = blocking(move || metrics::render(&host, &facts)).await?;
     Ok(([(header::CONTENT_TYPE, METRICS)], text).into_response())
 }
 
@@ -182,18 +179,10 @@ async fn healthz() -> Json<Value> {
 
 /// The node takes requests, or why not.
 async fn readyz(State(host): State<Arc<Host>>) -> Reply<Json<Value>> {
-    match off_reactor(move || host.not_ready()).await? {
+    match blocking(move || Ok(host.not_ready())).await? {
         None => Ok(Json(json!({ "ok": true }))),
         Some(error) => Err(error.into()),
     }
-}
-
-/// Reads something that may lie on the disk.
-pub(super) async fn off_reactor<T: Send + 'static>(
-    read: impl FnOnce() -> T + Send + 'static,
-) -> Result<T> {
-    let failed = |error| Error::internal(format!("reading: {error}"));
-    spawn_blocking(read).await.map_err(failed)
 }
 
 pub(super) async fn wrong_method(uri: Uri) -> Refusal {
@@ -230,11 +219,11 @@ pub(super) async fn read_body(host: &Host, body: Body) -> Reply<Bytes> {
     }
 }
 
-fn from_json<T: DeserializeOwned>(body: &[u8]) -> Result<T> {
-    let refused = |error: serde_json::Error| Error::invalid(format!("body: {error}"));
+pub(super) fn from_json<T: DeserializeOwned>(field: &str, text: &[u8]) -> Result<T> {
+    let refused = |error: serde_json::Error| Error::invalid(format!("{field}: {error}"));
     // Where the text is no JSON at all, this says; the other reader refuses what has two meanings.
-    serde_json::from_slice::<IgnoredAny>(body).map_err(refused)?;
-    serde_json::from_value(json::read("body", body)?).map_err(refused)
+    serde_json::from_slice::<IgnoredAny>(text).map_err(refused)?;
+    serde_json::from_value(json::read(field, text)?).map_err(refused)
 }
 
 pub(super) fn parameters<T: DeserializeOwned>(uri: &Uri) -> Result<T> {

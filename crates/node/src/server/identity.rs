@@ -40,11 +40,8 @@ pub struct Identity {
     pub is_self_made: Option<bool>,
 }
 
-pub(super) fn routes(host: Arc<Host>) -> Router {
-    Router::new()
-        .route(IDENTITY, get(identity))
-        .route(CERTIFICATE, get(certificate))
-        .with_state(host)
+pub(super) fn routes() -> Router<Arc<Host>> {
+    Router::new().route(IDENTITY, get(identity)).route(CERTIFICATE, get(certificate))
 }
 
 async fn identity(State(host): State<Arc<Host>>) -> Json<Value> {

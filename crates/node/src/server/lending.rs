@@ -10,11 +10,8 @@ use axum::routing::get;
 use axum::{Extension, Router};
 use std::sync::Arc;
 
-pub(super) fn routes(host: Arc<Host>) -> Router {
-    Router::new()
-        .route("/v1/keys/{node}", get(keys))
-        .route("/v1/contents/{id}/{chunk}", get(chunk))
-        .with_state(host)
+pub(super) fn routes() -> Router<Arc<Host>> {
+    Router::new().route("/v1/keys/{node}", get(keys)).route("/v1/contents/{id}/{chunk}", get(chunk))
 }
 
 /// Some chunks lie in the clear, and the keys open all others. So both need a grant that reaches every path.

@@ -14,8 +14,8 @@ use futures::future::BoxFuture;
 use serde_json::Value;
 use std::sync::Arc;
 
-pub(super) fn routes(host: Arc<Host>) -> Router {
-    Router::new().route("/mcp", any(serve)).with_state(host)
+pub(super) fn routes() -> Router<Arc<Host>> {
+    Router::new().route("/mcp", any(serve))
 }
 
 /// Each request gets a server of its own, so no request can act for the caller of another one.

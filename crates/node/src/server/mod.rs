@@ -24,7 +24,7 @@ pub(crate) mod waiting;
 mod watch;
 
 use crate::host::Host;
-use crate::reach::{Tls, Way};
+use crate::reach::Tls;
 use althing_operations::task::spawn;
 use axum::Router;
 use axum::http::Request;
@@ -35,14 +35,13 @@ use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use hyper_util::service::TowerToHyperService;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout_at};
-use tower::Service;
+use tower::util::MapRequest;
 
 /// Streams of one HTTP/2 connection at once.
 const HTTP2_STREAMS_MAX: u32 = 512;
@@ -111,12 +110,13 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
 
 fn router(host: &Arc<Host>) -> Router {
     let router = http::routes(Arc::clone(host))
-        .merge(identity::routes(Arc::clone(host)))
-        .merge(push::routes(Arc::clone(host)))
-        .merge(capsules::routes(Arc::clone(host)))
-        .merge(source::routes(Arc::clone(host)))
-        .merge(lending::routes(Arc::clone(host)))
-        .merge(mcp::routes(Arc::clone(host)))
+        .merge(identity::routes())
+        .merge(push::routes())
+        .merge(capsules::routes())
+        .merge(source::routes())
+        .merge(lending::routes())
+        .merge(mcp::routes())
+        .with_state(Arc::clone(host))
         .merge(openapi::routes(Arc::clone(host)))
         .merge(grpc::routes(Arc::clone(host)));
     guard::protect(router, Arc::clone(host))
@@ -139,10 +139,9 @@ fn builder(head_timeout: Duration) -> Builder<TokioExecutor> {
 }
 
 /// Says so and hangs up, without waiting for anything.
-fn refuse(stream: TcpStream) {
+fn refuse(mut stream: TcpStream) {
     let _ = stream.try_write(FULL);
     spawn(async move {
-        let mut stream = stream;
         let _ = tokio::time::timeout(Duration::from_secs(1), stream.shutdown()).await;
     });
 }
@@ -171,8 +170,14 @@ impl Server {
             Err(_) => return,
         };
         let asked = Arc::new(AtomicBool::new(false));
-        let service = Noting { router: self.router, way, asked: Arc::clone(&asked) };
-        let service = TowerToHyperService::new(service);
+        let noted = Arc::clone(&asked);
+        let note = move |mut request: Request<_>| {
+            noted.store(true, Ordering::Relaxed);
+            // The guard needs to know how the request came.
+            request.extensions_mut().insert(way);
+            request
+        };
+        let service = TowerToHyperService::new(MapRequest::new(self.router, note));
         let connection = self.builder.serve_connection(TokioIo::new(stream), service).into_owned();
         let mut connection = std::pin::pin!(watcher.watch(connection));
         let served = tokio::select! {
@@ -187,32 +192,5 @@ impl Server {
         if let Err(error) = served {
             tracing::debug!(%error, "connection ended");
         }
-    }
-}
-
-/// Notes that a request has come, and tells the guard how.
-#[derive(Clone)]
-struct Noting {
-    router: Router,
-    way: Way,
-    asked: Arc<AtomicBool>,
-}
-
-impl<B> Service<Request<B>> for Noting
-where
-    Router: Service<Request<B>>,
-{
-    type Response = <Router as Service<Request<B>>>::Response;
-    type Error = <Router as Service<Request<B>>>::Error;
-    type Future = <Router as Service<Request<B>>>::Future;
-
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
-        self.router.poll_ready(context)
-    }
-
-    fn call(&mut self, mut request: Request<B>) -> Self::Future {
-        self.asked.store(true, Ordering::Relaxed);
-        request.extensions_mut().insert(self.way);
-        self.router.call(request)
     }
 }

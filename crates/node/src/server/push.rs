@@ -13,8 +13,8 @@ use axum::{Json, Router};
 use std::sync::Arc;
 use std::time::Duration;
 
-pub(super) fn routes(host: Arc<Host>) -> Router {
-    Router::new().route(PUSH, get(greet).post(push)).with_state(host)
+pub(super) fn routes() -> Router<Arc<Host>> {
+    Router::new().route(PUSH, get(greet).post(push))
 }
 
 /// The hub of this node.

@@ -2,7 +2,7 @@
 
 use althing_protocol::{Error, Kind};
 use axum::Json;
-use axum::http::{HeaderName, StatusCode, header};
+use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value, json};
 
@@ -42,19 +42,14 @@ impl From<Error> for Refusal {
 
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
-        let mut headers: Vec<(HeaderName, String)> = Vec::new();
-        if let Some(ms) = self.error.retry_after_ms {
-            headers.push((header::RETRY_AFTER, ms.div_ceil(1_000).max(1).to_string()));
-        }
-        if self.status == StatusCode::UNAUTHORIZED {
-            headers.push((header::WWW_AUTHENTICATE, "Bearer".into()));
-        }
         let body = Json(json!({ "error": shown(&self.error) }));
         let mut response = (self.status, body).into_response();
-        for (name, value) in headers {
-            if let Ok(value) = value.parse() {
-                response.headers_mut().insert(name, value);
-            }
+        let headers = response.headers_mut();
+        if let Some(ms) = self.error.retry_after_ms {
+            headers.insert(header::RETRY_AFTER, HeaderValue::from(ms.div_ceil(1_000).max(1)));
+        }
+        if self.status == StatusCode::UNAUTHORIZED {
+            headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
         }
         response
     }

@@ -2,12 +2,13 @@
 //!
 //! All of it is `GET`, so anything that fetches files can keep a copy of a realm.
 
-use super::http::{off_reactor, parameters};
+use super::http::parameters;
 use super::refusal::Refusal;
 use crate::host::Host;
 use crate::records::RecordFeed;
 use althing_operations::{Authority, Caller, Freshness};
 use althing_protocol::{Error, Hash, Head, Need, Result, SYS};
+use althing_realm::blocking;
 use axum::body::{Body, Bytes};
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, Uri, header};
@@ -24,14 +25,13 @@ const BYTES: &str = "application/octet-stream";
 /// A piece of a body.
 const PIECE_BYTES_MAX: usize = 1 << 20;
 
-pub(super) fn routes(host: Arc<Host>) -> Router {
+pub(super) fn routes() -> Router<Arc<Host>> {
     Router::new()
         .route("/v1/genesis", get(genesis))
         .route("/v1/head", get(head))
         .route("/v1/state", get(offer))
         .route("/v1/state/{file}", get(state))
         .route("/v1/images/{hash}", get(image))
-        .with_state(host)
 }
 
 /// A caller that may read the log may read its results.
@@ -84,7 +84,7 @@ async fn head(
         None => host.realm.head(),
         Some(index) => {
             let realm = Arc::clone(&host.realm);
-            off_reactor(move || realm.head_at(index)).await??.ok_or_else(|| {
+            blocking(move || realm.head_at(index)).await?.ok_or_else(|| {
                 Error::not_found(format!("chains of entry {index}: are not here, or no longer"))
             })?
         }
@@ -135,7 +135,7 @@ async fn state(
     let pieces = stream::try_unfold(start, move |offset| {
         let outgoing = Arc::clone(&outgoing);
         async move {
-            let piece = off_reactor(move || outgoing.chunk(offset, PIECE_BYTES_MAX)).await??;
+            let piece = blocking(move || outgoing.chunk(offset, PIECE_BYTES_MAX)).await?;
             let next = offset + piece.len() as u64;
             Ok::<_, Error>((!piece.is_empty()).then_some((piece, next)))
         }
@@ -154,9 +154,9 @@ async fn image(
     let realm = Arc::clone(&host.realm);
     let read = move |offset| {
         let realm = Arc::clone(&realm);
-        off_reactor(move || realm.image_part(&hash, offset, PIECE_BYTES_MAX))
+        blocking(move || realm.image_part(&hash, offset, PIECE_BYTES_MAX))
     };
-    let found = read(start).await??;
+    let found = read(start).await?;
     let (size, first) =
         found.ok_or_else(|| Error::not_found(format!("image {hash}: is not on this node")))?;
     let pieces = stream::try_unfold((start, Some(first)), move |(offset, first)| {
@@ -164,7 +164,7 @@ async fn image(
         async move {
             let piece = match first {
                 Some(first) => first,
-                None => read(offset).await??.map(|(_, piece)| piece).unwrap_or_default(),
+                None => read(offset).await?.map(|(_, piece)| piece).unwrap_or_default(),
             };
             let next = offset + piece.len() as u64;
             Ok::<_, Error>((!piece.is_empty()).then_some((Bytes::from(piece), (next, None))))

@@ -20,8 +20,8 @@ use std::sync::Arc;
 
 const ROOT: &str = "/v1/capsules";
 
-pub(super) fn routes(host: Arc<Host>) -> Router {
-    Router::new().route("/v1/capsules/{*path}", any(serve)).with_state(host)
+pub(super) fn routes() -> Router<Arc<Host>> {
+    Router::new().route("/v1/capsules/{*path}", any(serve))
 }
 
 #[derive(Deserialize)]

@@ -170,15 +170,21 @@ pub(crate) fn venv(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathB
     Ok(dir.join("bin"))
 }
 
+/// Installs Node.js and npm if they are missing.
+pub(crate) fn provide_npm(tools: &Tools) -> Result<()> {
+    const ADVICE: &str =
+        "install Node.js 20 or newer with npm (on Debian: `apt-get install nodejs npm`)";
+    if works(Command::new("npm").arg("--version")) {
+        return Ok(());
+    }
+    debian_install(tools, &["nodejs", "npm"], ADVICE)
+}
+
 /// A directory of the tools with these packages of npm (`NAME@VERSION`) and their dependencies. Gives its
 /// `node_modules`.
 pub(crate) fn npm(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathBuf> {
     let dir = tools.provide(name, |dir| {
-        const ADVICE: &str = "install Node.js 20 or newer with npm (on Debian: `apt-get install \
-                              nodejs npm`)";
-        if !works(Command::new("npm").arg("--version")) {
-            debian_install(tools, &["nodejs", "npm"], ADVICE)?;
-        }
+        provide_npm(tools)?;
         tools.tell(&format!("installing {} with npm", packages.join(", ")));
         fs::create_dir_all(dir).map_err(|e| file_error(dir, &e))?;
         let manifest = dir.join("package.json");

@@ -3,9 +3,9 @@
 
 use crate::{
     Project, Tools,
-    command::{run, works},
+    command::run,
     description,
-    install::{debian_install, npm},
+    install::{npm, provide_npm},
     project::write_if_changed,
     world::{self, folder},
 };
@@ -41,11 +41,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
 
 /// The command that runs the unit tests of `project`, natively.
 pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
-    const ADVICE: &str =
-        "install Node.js 20 or newer with npm (on Debian: `apt-get install nodejs npm`)";
-    if !works(Command::new("npm").arg("--version")) {
-        debian_install(tools, &["nodejs", "npm"], ADVICE)?;
-    }
+    provide_npm(tools)?;
     if !project.dir().join("node_modules/althing").exists() {
         tools.tell(&format!("installing what package.json of {} names", project.name()));
         let mut npm = Command::new("npm");

@@ -74,20 +74,12 @@ impl Plugin {
             return Some(Self::transform(image, "component", names.imports.first().map(refusal)));
         }
         if names.are_of_extension() {
-            return Some(Self::hosted(
-                EXTENSION,
-                image,
-                &names.imports,
-                "call an operation instead",
-            ));
+            let remedy = "call an operation instead";
+            return Some(Self::hosted(EXTENSION, image, &names.imports, remedy));
         }
         if names.are_of_task() {
-            return Some(Self::hosted(
-                TASK,
-                image,
-                &names.imports,
-                "use the job's functions instead",
-            ));
+            let remedy = "use the job's functions instead";
+            return Some(Self::hosted(TASK, image, &names.imports, remedy));
         }
         let exported: Vec<_> = names.exports.iter().filter_map(|name| interface(name)).collect();
         if exported.is_empty() {

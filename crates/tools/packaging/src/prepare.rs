@@ -4,12 +4,13 @@
 //! the memory that each instance starts with. So work that is the same for every call is done at build time.
 //! Componentize-py does the same for guests in Python.
 
+use crate::transform::has_export;
 use althing_protocol::Error as Refusal;
 use std::{
     pin::pin,
     task::{Context, Poll, Waker},
 };
-use wasmparser::{Parser, Payload, ValType};
+use wasmparser::ValType;
 use wasmtime::{
     Caller, Config, Engine, Error, Extern, Instance, Linker, Module, OptLevel, Result, Store, Trap,
     UnknownImportError, Val, bail,
@@ -27,20 +28,10 @@ const FUEL_MAX: u64 = 5_000_000_000;
 /// # Errors
 /// `invalid`, with the last line that the guest logged before a trap, or why the module cannot be prepared.
 pub(crate) fn prepared(name: &str, module: Vec<u8>) -> Result<Vec<u8>, Refusal> {
-    if !wants_it(&module) {
+    if !has_export(&module, PREPARE) {
         return Ok(module);
     }
     run(&module).map_err(|why| Refusal::invalid(format!("{name}: cannot be prepared: {why}")))
-}
-
-/// Whether `module` exports `althing-prepare`. A later step refuses malformed modules.
-fn wants_it(module: &[u8]) -> bool {
-    Parser::new(0).parse_all(module).any(|part| match part {
-        Ok(Payload::ExportSection(exports)) => {
-            exports.into_iter().flatten().any(|export| export.name == PREPARE)
-        }
-        _ => false,
-    })
 }
 
 /// Runs `althing-prepare`, and returns a snapshot of the module without that export.

@@ -188,25 +188,16 @@ impl Project {
         // Compilers run in the directory of the project, where a relative path has another meaning.
         let out = out.canonicalize().map_err(|e| file_error(out, &e))?;
         let component = out.join(format!("{}.wasm", self.name()));
+        let tell = |text: &str| tools.tell(text);
         match self.language {
             Language::Rust => rust::build(self, tools, &component)?,
             Language::Python => {
-                fresh::unless_fresh(
-                    self,
-                    python::TOOLS,
-                    &component,
-                    |text| tools.tell(text),
-                    || python::build(self, tools, &component),
-                )?;
+                let build = || python::build(self, tools, &component);
+                fresh::unless_fresh(self, python::TOOLS, &component, tell, build)?;
             }
             Language::Js => {
-                fresh::unless_fresh(
-                    self,
-                    js::TOOLS,
-                    &component,
-                    |text| tools.tell(text),
-                    || js::build(self, tools, &component),
-                )?;
+                let build = || js::build(self, tools, &component);
+                fresh::unless_fresh(self, js::TOOLS, &component, tell, build)?;
             }
         }
         let manifest = component.with_extension("toml");

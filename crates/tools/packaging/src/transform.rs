@@ -13,16 +13,17 @@ const WORLDS: &str = "component-type";
 
 /// Whether `image` is the module of a transform.
 pub(crate) fn is_transform(image: &[u8]) -> bool {
-    if !Parser::is_core_wasm(image) {
-        return false;
-    }
-    let mut names = Vec::new();
-    for payload in Parser::new(0).parse_all(image) {
-        if let Ok(Payload::ExportSection(exports)) = payload {
-            names.extend(exports.into_iter().flatten().map(|export| export.name));
+    Parser::is_core_wasm(image) && EXPORTS.iter().all(|name| has_export(image, name))
+}
+
+/// Whether `module` exports `name`. A later step refuses malformed modules.
+pub(crate) fn has_export(module: &[u8], name: &str) -> bool {
+    Parser::new(0).parse_all(module).any(|part| match part {
+        Ok(Payload::ExportSection(exports)) => {
+            exports.into_iter().flatten().any(|export| export.name == name)
         }
-    }
-    EXPORTS.iter().all(|wanted| names.contains(wanted))
+        _ => false,
+    })
 }
 
 /// The reason to refuse `module` if it has imports. A transform may import nothing.

@@ -1,6 +1,8 @@
 //! The attributes of enums, variants and fields.
 
-use syn::{Attribute, Expr, Lit, LitStr, Meta, Token, meta::ParseNestedMeta, token::Paren};
+use syn::{
+    Attribute, Expr, ExprLit, Lit, LitStr, Meta, Token, meta::ParseNestedMeta, token::Paren,
+};
 
 /// The attributes of an item that matter to its description.
 #[derive(Default)]
@@ -58,10 +60,7 @@ fn value(meta: &ParseNestedMeta<'_>) -> syn::Result<Option<String>> {
 fn documentation(meta: &Meta) -> Option<String> {
     let Meta::NameValue(pair) = meta else { return None };
     match &pair.value {
-        Expr::Lit(text) => match &text.lit {
-            Lit::Str(text) => Some(text.value()),
-            _ => None,
-        },
+        Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),
         _ => None,
     }
 }

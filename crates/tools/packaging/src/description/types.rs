@@ -1,7 +1,7 @@
 //! Converts Rust types to JSON schemas, by their names alone.
 
 use serde_json::{Value, json};
-use syn::{Expr, GenericArgument, Lit, Path, PathArguments, PathSegment, Type};
+use syn::{Expr, ExprLit, GenericArgument, Lit, Path, PathArguments, PathSegment, Type};
 
 /// The crates whose types this module recognises.
 const STANDARD: [&str; 3] = ["std", "core", "alloc"];
@@ -119,10 +119,7 @@ fn optional(mut schema: Value) -> Value {
 
 fn literal(len: &Expr) -> Option<u64> {
     match len {
-        Expr::Lit(len) => match &len.lit {
-            Lit::Int(len) => len.base10_parse().ok(),
-            _ => None,
-        },
+        Expr::Lit(ExprLit { lit: Lit::Int(len), .. }) => len.base10_parse().ok(),
         _ => None,
     }
 }

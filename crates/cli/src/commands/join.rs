@@ -2,7 +2,7 @@
 
 use super::{settings::Settings, up};
 use crate::{context::Context, exit::Outcome, output::bar_style, output::fields, values::Source};
-use althing_node::{JoinOptions, Joined, Node, Overrides};
+use althing_node::{JoinOptions, Joined, Node};
 use althing_protocol::{Error, JoinToken, Result, limits};
 use serde_json::json;
 use std::{
@@ -52,10 +52,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         dir: data.clone(),
         token,
         settings: args.settings.pairs(),
-        overrides: Overrides {
-            file: context.globals.config.clone(),
-            ..Overrides::from_environment()
-        },
+        overrides: up::overrides(context),
     };
     let joined = tokio::select! {
         joined = althing_node::join(options) => joined?,

@@ -3,7 +3,7 @@
 use super::{page, settings::Settings, up};
 use crate::{context::Context, exit::Outcome, output::fields, values::Source};
 use althing_client::{Endpoint, Token};
-use althing_node::{Node, ObserveOptions, Overrides};
+use althing_node::{Node, ObserveOptions};
 use althing_protocol::limits;
 use serde_json::json;
 use std::path::Path;
@@ -63,10 +63,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         dir: data.clone(),
         token: Token::new(text.split_whitespace().next().unwrap_or_default()),
         settings: args.settings(),
-        overrides: Overrides {
-            file: context.globals.config.clone(),
-            ..Overrides::from_environment()
-        },
+        overrides: up::overrides(context),
     };
     let config = tokio::select! {
         config = althing_node::observe(options) => config?,

@@ -7,7 +7,7 @@ use crate::{
     output::{counted, fields, printable},
 };
 use althing_capsules::limits::PATHS_SHOWN_MAX;
-use althing_node::{Config, FormerMember, Overrides, Recovery, Stuck, Survived};
+use althing_node::{Config, FormerMember, Recovery, Stuck, Survived};
 use serde_json::json;
 use std::{
     path::Path,
@@ -44,9 +44,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let data = context.data()?;
-    let overrides =
-        Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() };
-    let recovery = Recovery::prepare(Config::load(&data, &overrides)?).await?;
+    let recovery = Recovery::prepare(Config::load(&data, &up::overrides(context))?).await?;
     let asks = !args.dry_run && !args.yes;
     if asks {
         let member = recovery.survived.recovered.member;

@@ -6,7 +6,7 @@ use crate::{
     exit::Outcome,
     output::{self, fields},
 };
-use althing_node::{Config, Overrides};
+use althing_node::Config;
 use althing_protocol::{Contact, Error, PublicKey, Result, check_address};
 use serde_json::json;
 
@@ -50,9 +50,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         let question = format!("Replace the state in {} by another member's?", data.display());
         confirm(&question, "--yes")?;
     }
-    let overrides =
-        Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() };
-    let config = Config::load(&data, &overrides)?;
+    let config = Config::load(&data, &up::overrides(context))?;
     let bar = context.out.bar("{bar:30} {bytes}/{total_bytes} of the state, {elapsed}");
     let progress = |have, all| {
         bar.set_length(all);

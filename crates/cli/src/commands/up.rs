@@ -177,10 +177,13 @@ pub(super) async fn serve(
     Ok(stopped?)
 }
 
+/// The environment, and the file that `--config` names.
+pub(super) fn overrides(context: &Context) -> Overrides {
+    Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() }
+}
+
 fn config(context: &Context, data: &Path, args: &Args) -> Result<Config> {
-    let mut overrides = Overrides::from_environment();
-    overrides.file = context.globals.config.clone();
-    overrides.flags = args.settings.pairs();
+    let overrides = Overrides { flags: args.settings.pairs(), ..overrides(context) };
     Ok(Config { meet: args.meet.clone(), ..Config::load(data, &overrides)? })
 }
 

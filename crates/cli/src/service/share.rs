@@ -13,7 +13,7 @@ use std::{
     path::Path,
     time::Duration,
 };
-use tokio::task::JoinHandle;
+use tokio_util::task::AbortOnDropHandle;
 use zeroize::Zeroizing;
 
 const FILES: [&str; 2] = ["address", "callers/local.token"];
@@ -26,7 +26,7 @@ const LOCK_RETRY: Duration = Duration::from_millis(20);
 
 /// Clients see a running node in the folder for as long as this value lives.
 pub(crate) struct Share {
-    refresher: JoinHandle<()>,
+    _refresher: AbortOnDropHandle<()>,
     _lock: File,
 }
 
@@ -56,13 +56,7 @@ impl Share {
                 }
             }
         });
-        Ok(Self { refresher, _lock: lock })
-    }
-}
-
-impl Drop for Share {
-    fn drop(&mut self) {
-        self.refresher.abort();
+        Ok(Self { _refresher: AbortOnDropHandle::new(refresher), _lock: lock })
     }
 }
 

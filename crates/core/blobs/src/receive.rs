@@ -47,9 +47,6 @@ struct Partial {
 
 impl Blobs {
     /// How far the upload of a blob is; nothing received if it is unknown.
-    ///
-    /// # Errors
-    /// When the file system fails.
     pub fn stat(&self, hash: &Hash) -> Result<Received, BlobError> {
         if let Some(size) = self.size(hash)? {
             return Ok(Received { received: size, complete: true });

@@ -37,9 +37,6 @@ impl Blobs {
     }
 
     /// Size of a blob in bytes, if it is here and whole.
-    ///
-    /// # Errors
-    /// When the file system fails.
     pub fn size(&self, hash: &Hash) -> Result<Option<u64>, BlobError> {
         let path = self.dir.whole(hash);
         match fs::metadata(&path) {
@@ -103,9 +100,6 @@ impl Blobs {
 
     /// The size of a blob and its bytes from `offset` on, at most `bytes_max`, if it is here. They
     /// are not verified: who receives all of them sees whether they have this hash.
-    ///
-    /// # Errors
-    /// When the file system fails.
     pub fn part(
         &self,
         hash: &Hash,
@@ -139,17 +133,11 @@ impl Blobs {
     }
 
     /// All whole blobs with their sizes in bytes, in order of their hashes.
-    ///
-    /// # Errors
-    /// When the file system fails.
     pub fn list(&self) -> Result<Vec<(Hash, u64)>, BlobError> {
         self.dir.list()
     }
 
     /// Makes a blob as young as one stored now, if it is there: it is about to be used.
-    ///
-    /// # Errors
-    /// When the file system fails.
     pub fn touch(&self, hash: &Hash) -> Result<bool, BlobError> {
         let _writing = self.writing();
         let path = self.dir.whole(hash);

@@ -27,9 +27,6 @@ pub struct Rest {
 
 impl Rest {
     /// Opens the log in `dir` behind the state at `at`.
-    ///
-    /// # Errors
-    /// As [`fit`](crate::fit).
     pub fn open(dir: &Path, at: &Position) -> Result<Self> {
         let (_, mut storage) = open(dir)?;
         if !at.is_start() {
@@ -53,9 +50,6 @@ impl Rest {
     }
 
     /// Closes the log, and returns the index of its last entry.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn close(self) -> Result<u64> {
         let last = self.storage.state().last.map_or(0, |id| id.index);
         self.storage.close().map(|()| last).map_err(|error| failed(&self.dir, &error))

@@ -55,9 +55,6 @@ pub fn check_genesis(bytes: &[u8]) -> Result<v1::Genesis> {
 
 /// The writes of index 0. They make the first node a member, set the semantics, and store the [`genesis_grants`]:
 /// everything for the founder, the membership methods for nodes, and the grants listed in the genesis.
-///
-/// # Errors
-/// As [`check_genesis`].
 pub fn genesis_writes(genesis: &[u8]) -> Result<Writes> {
     let genesis = check_genesis(genesis)?;
     let node = PublicKey::try_from(genesis.node.as_slice())?;

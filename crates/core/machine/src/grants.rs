@@ -164,9 +164,6 @@ impl GrantTable {
     }
 
     /// Checks that `subject` has a grant for `need` at time `now_us`.
-    ///
-    /// # Errors
-    /// As [`granting`](Self::granting).
     pub fn allow<'a>(
         &self,
         subject: impl Into<Subject<'a>>,

@@ -90,9 +90,6 @@ impl Machine {
     }
 
     /// The grant table of `view`.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn grants(&self, view: &View) -> Result<Arc<GrantTable>, Halt> {
         self.contracts.grants.get(view)
     }

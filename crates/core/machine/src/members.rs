@@ -61,17 +61,11 @@ pub(crate) fn next_id(all: &[v1::Member]) -> u64 {
 
 impl Machine {
     /// All current and former members, by id. [`v1::Member::is_current`] tells them apart.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn members(&self, view: &View) -> Result<Vec<v1::Member>, Halt> {
         list(view)
     }
 
     /// Invitations that were neither used nor taken back, by their keys. Some may have expired.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn invites(&self, view: &View) -> Result<Vec<(PublicKey, v1::Invite)>, Halt> {
         invites(view)
     }

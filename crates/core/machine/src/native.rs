@@ -72,9 +72,6 @@ pub trait Native: Send + Sync {
 
     /// When [`tick`](Self::tick) has work. While the answer is [`Due::Now`] the leader proposes ticks, so
     /// each tick must do some of the work.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     fn due(&self, _view: &View, _now_us: u64) -> Result<Due, Halt> {
         Ok(Due::Never)
     }

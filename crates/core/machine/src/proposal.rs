@@ -50,9 +50,6 @@ pub enum Prerequisite {
 impl Machine {
     /// Runs the checks of apply on `view`, before the door proposes a batch with a valid signature. The inner error
     /// refuses the whole batch.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn admit(
         &self,
         view: &View,
@@ -99,9 +96,6 @@ impl Machine {
     ///
     /// None if the instruction needs an entry of its own. That includes instructions that actors may be told
     /// of, because an entry has one budget for such messages.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn footprint(
         &self,
         view: &View,
@@ -119,9 +113,6 @@ impl Machine {
 
     /// The conditions that must hold before an admitted batch is proposed, in the order of its
     /// instructions. The inner error refuses the batch.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn prerequisites(
         &self,
         view: &View,

@@ -26,17 +26,11 @@ pub struct KvPage {
 
 impl Machine {
     /// The stored value of a key of `sys`; [`decode_pair`] reads it.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn kv_get(&self, view: &View, key: &[u8]) -> Result<Option<Value>, Halt> {
         Ok(view.get(&keyspace::kv(key))?)
     }
 
     /// Keys of `sys` under `prefix`, after `after`, in order.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn kv_list(
         &self,
         view: &View,
@@ -52,17 +46,11 @@ impl Machine {
     }
 
     /// All programs, by id.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn programs(&self, view: &View) -> Result<Vec<v1::ProgramInfo>, Halt> {
         programs::list(view)
     }
 
     /// All grants with their ids.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn grant_list(&self, view: &View) -> Result<Vec<(u64, v1::Grant)>, Halt> {
         let pairs = view.pairs(keyspace::GRANT, b"", limits::GRANTS_MAX + 1)?;
         pairs
@@ -72,18 +60,12 @@ impl Machine {
     }
 
     /// All roles with their member keys.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn role_list(&self, view: &View) -> Result<Vec<(String, PublicKey)>, Halt> {
         let pairs = view.pairs(keyspace::ROLE, b"", limits::GRANTS_MAX + 1)?;
         pairs.iter().map(|(key, _)| split_role(key)).collect()
     }
 
     /// The sequence number of the author's next `session_open` in session 0, and the author's open sessions.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn session_list(
         &self,
         view: &View,
@@ -122,17 +104,11 @@ impl Machine {
     }
 
     /// The record of a program, if the program exists.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn program(&self, view: &View, program: &str) -> Result<Option<v1::ProgramInfo>, Halt> {
         programs::find(view, program)
     }
 
     /// Counts a program's keys up to a limit. Also returns whether uncounted keys remain.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn program_keys(&self, view: &View, program: &str) -> Result<(u64, bool), Halt> {
         let (mut keys, mut bytes, mut last) = (0, 0, None::<Vec<u8>>);
         loop {
@@ -149,9 +125,6 @@ impl Machine {
     }
 
     /// The images that programs of `view` run, or are upgraded to: the next entry may call them.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn images_to_run(&self, view: &View) -> Result<Vec<Vec<u8>>, Halt> {
         let mut images = Vec::new();
         for info in programs::list(view)? {
@@ -163,9 +136,6 @@ impl Machine {
 
     /// The images that programs of `view` run, have staged, are upgraded to, or keep to be rolled back
     /// to.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn images_in_use(&self, view: &View) -> Result<Vec<Vec<u8>>, Halt> {
         let mut images = Vec::new();
         for info in programs::list(view)? {

@@ -57,9 +57,6 @@ impl std::fmt::Debug for Heir<'_> {
 
 impl Recovery {
     /// The last recovery of the state in `view`, if there was one.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn of(view: &View) -> Result<Option<Self>, Halt> {
         view.read(&key())?.map(|bytes| decode_stored("recovery", &bytes)).transpose()
     }

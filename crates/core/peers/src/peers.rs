@@ -200,9 +200,6 @@ async fn exchange(link: &Link, channel: &mut Channel) -> Result<Bytes, Error> {
 }
 
 /// Makes one call from a machine that is not a node yet. It does not listen, and keeps no connection.
-///
-/// # Errors
-/// As [`Peers::call`].
 pub async fn call_once(
     key: &SecretKey,
     to: &Peer,

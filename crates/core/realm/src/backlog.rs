@@ -8,9 +8,6 @@ impl Realm {
     /// stays the same for long means that the log or apply hangs.
     ///
     /// A node without a leader, an image or free disk knows its reason. A restart would not help that node.
-    ///
-    /// # Errors
-    /// As [`Self::status`].
     pub fn backlog_behind(&self) -> Result<Option<u64>> {
         let (status, log) = (self.status()?, self.log.metrics());
         // A leader is also responsible for the commit, so its last entry counts.

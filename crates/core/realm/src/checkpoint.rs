@@ -26,9 +26,6 @@ pub(crate) fn voter_keys(machine: &Machine, view: &View) -> Result<BTreeSet<Publ
 }
 
 /// Whether the values at `index` are another node's.
-///
-/// # Errors
-/// When the disk fails.
 pub(crate) fn is_copied(store: &Store, index: u64) -> Result<bool> {
     let copied = store.meta_get(COPIED).map_err(internal)?;
     Ok(copied.is_some_and(|copied| copied == index.to_le_bytes()))
@@ -36,9 +33,6 @@ pub(crate) fn is_copied(store: &Store, index: u64) -> Result<bool> {
 
 /// This node's values at `index`, signed with `node`. `None` if they are not computed yet, were pruned, or were
 /// copied from another node.
-///
-/// # Errors
-/// When the disk fails.
 pub(crate) fn vouch(
     store: &Store,
     id: &RealmId,
@@ -53,9 +47,6 @@ pub(crate) fn vouch(
 }
 
 /// A ballot on the checkpoint at `index` among the current voters.
-///
-/// # Errors
-/// When the disk fails.
 pub(crate) fn ballot(id: RealmId, machine: &Machine, store: &Store, index: u64) -> Result<Ballot> {
     let voters = voter_keys(machine, &store.view()).map_err(internal)?;
     Ok(Ballot { realm: id, index, voters, votes: BTreeMap::new() })

@@ -149,9 +149,6 @@ impl Divergence {
     }
 
     /// Reads the report in the realm directory `dir`, if there is one.
-    ///
-    /// # Errors
-    /// When it cannot be read.
     pub fn read(dir: &Path) -> Result<Option<Self>> {
         let path = Self::path(dir);
         let file = match File::open(&path) {
@@ -166,9 +163,6 @@ impl Divergence {
     }
 
     /// Saves the report durably in the realm directory `dir`, replacing any earlier one.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub fn keep(mut self, dir: &Path) -> Result<()> {
         let path = Self::path(dir);
         let mut bytes = self.encode(&path)?;
@@ -204,9 +198,6 @@ impl Divergence {
 
 impl Realm {
     /// The report on this node's divergence, if there is one.
-    ///
-    /// # Errors
-    /// When it cannot be read.
     pub fn divergence(&self) -> Result<Option<Divergence>> {
         Divergence::read(&self.core.options.dir)
     }

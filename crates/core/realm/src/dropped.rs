@@ -7,9 +7,6 @@ use prost::Message;
 
 impl Realm {
     /// The first entry from `index` on that dropped records when this node applied it, and these records. Blocks.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn dropped_from(&self, view: &View, index: u64) -> Result<Option<(u64, Dropped)>> {
         let Some((index, bytes)) = view.dropped_from(index).map_err(internal)? else {
             return Ok(None);

@@ -47,9 +47,6 @@ pub struct AtRest {
 
 impl Realm {
     /// Reads and hashes each active image. Blocks.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
     pub fn examine(&self) -> Result<Examined> {
         let core = &self.core;
         // A node that has just joined lacks images for a moment.
@@ -99,9 +96,6 @@ impl AtRest {
     }
 
     /// As [`Realm::grant_list`].
-    ///
-    /// # Errors
-    /// When the state cannot be read.
     pub fn grant_list(&self) -> Result<Vec<(u64, v1::Grant)>> {
         self.machine.grant_list(&self.view()).map_err(internal)
     }
@@ -117,17 +111,11 @@ impl AtRest {
     }
 
     /// The current members.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
     pub fn members(&self) -> Result<Vec<MemberShown>> {
         let members = self.machine.members(&self.view()).map_err(internal)?;
         Ok(members.into_iter().filter(v1::Member::is_current).map(member).collect())
     }
 
-    /// As [`Realm::accept_clock`].
-    ///
-    /// # Errors
     /// As [`Realm::accept_clock`].
     pub fn accept_clock(&self) -> Result<u64> {
         log_clock::accept(&self.store, log_clock::lead_at_rest(&self.store)?)

@@ -59,9 +59,6 @@ impl Realm {
     }
 
     /// Runs the entries `wanted` again, and finds the grants under which their instructions ran.
-    ///
-    /// # Errors
-    /// As [`explain`](Self::explain).
     pub(crate) async fn grants_by_replay(
         self: Arc<Self>,
         wanted: BTreeSet<u64>,

@@ -8,9 +8,6 @@ use std::sync::Arc;
 
 impl Realm {
     /// The images and the managers of `program`. None if the realm has no such program.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn program(&self, view: &View, program: &str) -> Result<Option<v1::ProgramInfo>> {
         self.core.machine.program(view, program).map_err(internal)
     }

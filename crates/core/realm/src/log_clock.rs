@@ -40,9 +40,6 @@ impl Lead {
 
 impl Realm {
     /// The lead of the log's clock. Reads the disk.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn clock_lead(&self) -> Result<Lead> {
         Ok(Lead { us: self.core.clock.ahead_us(), accepted_us: accepted_us(&self.core.store)? })
     }

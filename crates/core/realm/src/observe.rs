@@ -38,9 +38,6 @@ pub type FetchResults =
 
 impl Realm {
     /// Makes a directory to observe the realm that begins with `genesis`.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn observe(options: &Options, genesis: &[u8]) -> Result<RealmId> {
         cluster::begin(&options.dir, genesis, OBSERVER, Default::default())?;
         Ok(realm_id(genesis))
@@ -147,9 +144,6 @@ impl Realm {
     }
 
     /// Both chains after the entry at `index`; none when it is not here, or no longer.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn head_at(&self, index: u64) -> Result<Option<Head>> {
         let found = self.core.store.view().fingerprint(index).map_err(internal)?;
         let head = |chains: althing_state::Fingerprint| Head {
@@ -197,9 +191,6 @@ impl Realm {
     }
 
     /// Begins to receive a state, or goes on where an earlier try ended.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn receive_state(&self, offer: Offer) -> Result<Receiver> {
         let dir = &self.core.options.dir;
         let free = crate::disk::free_bytes(dir).unwrap_or(u64::MAX);
@@ -220,9 +211,6 @@ impl Realm {
     }
 
     /// A part of an image, and the image's size; none when it is not here.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn image_part(
         &self,
         hash: &Hash,

@@ -55,9 +55,6 @@ impl Realm {
     }
 
     /// The current grants, and the log's current time in microseconds.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn grants(&self) -> Result<(Arc<GrantTable>, u64)> {
         let view = self.core.store.view();
         let now_us = self.core.clock.now_us().max(view.applied().timestamp_us);
@@ -65,9 +62,6 @@ impl Realm {
     }
 
     /// All grants in `view`, with their ids. Reads the disk.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn grant_list(&self, view: &View) -> Result<Vec<(u64, v1::Grant)>> {
         self.core.machine.grant_list(view).map_err(internal)
     }

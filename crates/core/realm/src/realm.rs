@@ -230,9 +230,6 @@ impl Realm {
 
     /// Submits instructions in the name of a key that this node keeps for a caller. Calls that wait together may share
     /// an entry. If the future is dropped, the instructions are sent whole or not at all.
-    ///
-    /// # Errors
-    /// As [`submit`](Self::submit).
     pub async fn submit_as(
         &self,
         key: &SecretKey,

@@ -23,18 +23,12 @@ pub struct Compiler {
 
 impl Compiler {
     /// A compiler that keeps its files in `cache_dir`, which nothing else uses.
-    ///
-    /// # Errors
-    /// When the directory cannot be used.
     pub fn new(cache_dir: &Path) -> Result<Self, Halt> {
         Self::reserving(Reservation::Small, cache_dir)
     }
 
     /// As [`new`](Self::new), for guests that may need more memory than a replicated guest has. On a
     /// processor of 32 bits, the address space allows no more.
-    ///
-    /// # Errors
-    /// When the directory cannot be used.
     pub fn for_large_guests(cache_dir: &Path) -> Result<Self, Halt> {
         let is_wide = cfg!(target_pointer_width = "64");
         Self::reserving(if is_wide { Reservation::Full } else { Reservation::Small }, cache_dir)

@@ -85,9 +85,6 @@ impl Engine {
 
     /// Makes an image of the component `bytes`, whose hash is `hash`: from the cache, else by
     /// [compiling](Self::compile) it.
-    ///
-    /// # Errors
-    /// [`LoadError`].
     pub fn load(&self, hash: &Hash, bytes: &[u8]) -> Result<Image, LoadError> {
         match self.cached(hash) {
             Some(image) => Ok(image),
@@ -106,9 +103,6 @@ impl Engine {
     ///
     /// A function is at most [`FUNCTION_BYTES_MAX`](crate::limits::FUNCTION_BYTES_MAX) long, and their number is
     /// bounded, so compilation ends. It is still too slow for the apply thread.
-    ///
-    /// # Errors
-    /// [`LoadError`].
     pub fn compile(
         &self,
         hash: &Hash,

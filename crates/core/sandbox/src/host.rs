@@ -10,34 +10,22 @@ use wasmtime::component::{ComponentType, Lift, Lower};
 /// A host need not implement functions that its kind of guest cannot import.
 pub trait Host: Any + Send {
     /// The value of `key` in the program's keyspace.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn db_get(&mut self, _key: &[u8]) -> Result<Option<Arc<[u8]>>, HostError> {
         not_offered()
     }
 
     /// Writes `key`.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn db_put(&mut self, _key: &[u8], _value: Arc<[u8]>) -> Result<(), HostError> {
         not_offered()
     }
 
     /// Deletes `key`. Gives the length of the value that was there.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn db_delete(&mut self, _key: &[u8]) -> Result<Option<usize>, HostError> {
         not_offered()
     }
 
     /// Pairs of `range`, in order: at most `limit`, and at most
     /// [`SCAN_BYTES_MAX`](althing_protocol::limits::SCAN_BYTES_MAX) bytes.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn db_scan(
         &mut self,
         _range: Range<'_>,
@@ -49,9 +37,6 @@ pub trait Host: Any + Send {
 
     /// Deletes the first keys that start with `prefix`: at most `limit`, and no more than a page of a
     /// scan has. At least one, if there is one and `limit` is not 0.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn db_delete_prefix(&mut self, _prefix: &[u8], _limit: usize) -> Result<Deleted, HostError> {
         not_offered()
     }
@@ -70,9 +55,6 @@ pub trait Host: Any + Send {
     }
 
     /// Describes `capsule`, which is a path or the id of a capsule that the program holds.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_stat(
         &mut self,
         _capsule: &str,
@@ -82,9 +64,6 @@ pub trait Host: Any + Send {
     }
 
     /// Adds one hold of `capsule` by the program.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_hold(
         &mut self,
         _capsule: &str,
@@ -94,26 +73,17 @@ pub trait Host: Any + Send {
     }
 
     /// Ends one hold of the capsule `id`.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_release(&mut self, _id: &str, _effort: &mut Effort) -> Result<(), HostError> {
         not_offered()
     }
 
     /// Gives a reader at the first byte of `capsule`. The host limits the open readers and writers.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_open(&mut self, _capsule: &str, _effort: &mut Effort) -> Result<u32, HostError> {
         not_offered()
     }
 
     /// The next `length` bytes of a reader, or fewer at the end. `length` is at most
     /// [`CAPSULE_BLOCK_BYTES_MAX`](crate::limits::CAPSULE_BLOCK_BYTES_MAX).
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_read(
         &mut self,
         _reader: u32,
@@ -124,42 +94,27 @@ pub trait Host: Any + Send {
     }
 
     /// Moves a reader. Loads nothing.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_seek(&mut self, _reader: u32, _offset: u64) -> Result<(), HostError> {
         not_offered()
     }
 
     /// Ends a reader, or drops a writer.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_close(&mut self, _handle: u32) -> Result<(), HostError> {
         not_offered()
     }
 
     /// Gives a writer.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_create(&mut self) -> Result<u32, HostError> {
         not_offered()
     }
 
     /// Appends at most [`CAPSULE_BLOCK_BYTES_MAX`](crate::limits::CAPSULE_BLOCK_BYTES_MAX) bytes. The guest
     /// has paid for storing them.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_write(&mut self, _writer: u32, _bytes: &[u8]) -> Result<(), HostError> {
         not_offered()
     }
 
     /// Ends a writer. The program holds the new capsule once.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn capsule_finish(
         &mut self,
         _writer: u32,
@@ -172,9 +127,6 @@ pub trait Host: Any + Send {
     fn context(&self) -> &CallContext;
 
     /// Emits an event.
-    ///
-    /// # Errors
-    /// [`HostError`].
     fn emit(&mut self, _topic: &str, _data: &[u8]) -> Result<(), HostError> {
         not_offered()
     }

@@ -62,9 +62,6 @@ pub fn inspect(bytes: &[u8]) -> Result<Inspection, Error> {
 }
 
 /// As [`inspect`], with the worlds and the error messages of the number `semantics`.
-///
-/// # Errors
-/// As [`inspect`].
 pub fn inspect_under(semantics: u32, bytes: &[u8]) -> Result<Inspection, Error> {
     check_header(bytes)?;
     let mut survey = Survey::default();

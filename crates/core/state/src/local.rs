@@ -42,17 +42,11 @@ pub(crate) fn write_meta(
 /// Each of these writes is durable when it returns, and waits for a flush under way.
 impl Store {
     /// Keeps the values of a checkpoint.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn checkpoint_put(&self, values: &CheckpointValues) -> Result<(), StateError> {
         self.write_local(|txn| write_checkpoint(txn, values))
     }
 
     /// The values kept for the checkpoint at `index`.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn checkpoint_get(&self, index: u64) -> Result<Option<CheckpointValues>, StateError> {
         self.read_local(|txn| {
             let row = txn.open_table(CHECKPOINTS)?.get(index)?;
@@ -61,9 +55,6 @@ impl Store {
     }
 
     /// The indexes of the kept checkpoints, in order.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn checkpoints(&self) -> Result<Vec<u64>, StateError> {
         self.read_local(|txn| {
             let table = txn.open_table(CHECKPOINTS)?;
@@ -72,9 +63,6 @@ impl Store {
     }
 
     /// The newest checkpoint kept.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn checkpoint_last(&self) -> Result<Option<CheckpointValues>, StateError> {
         self.read_local(|txn| {
             let table = txn.open_table(CHECKPOINTS)?;
@@ -84,17 +72,11 @@ impl Store {
     }
 
     /// Drops checkpoints before `below`.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn checkpoints_prune(&self, below: u64) -> Result<(), StateError> {
         self.write_local(|txn| Ok(txn.open_table(CHECKPOINTS)?.retain_in(..below, |_, _| false)?))
     }
 
     /// The blob named `name`.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn meta_get(&self, name: &str) -> Result<Option<Vec<u8>>, StateError> {
         self.read_local(|txn| {
             let row = txn.open_table(META)?.get(name)?;
@@ -103,9 +85,6 @@ impl Store {
     }
 
     /// Keeps a blob under `name`.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn meta_put(&self, name: &str, bytes: &[u8]) -> Result<(), StateError> {
         self.write_local(|txn| write_meta(txn, name, bytes))
     }

@@ -21,9 +21,6 @@ pub struct Past {
 
 impl Store {
     /// Keeps results durably. Views show them once the store is opened again.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn past_put(&self, entries: &[Past]) -> Result<(), StateError> {
         guarded(|| {
             write(&self.shared.db, |txn| {

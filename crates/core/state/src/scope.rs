@@ -60,9 +60,6 @@ impl Scope {
     }
 
     /// The value of `key`.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn get(&self, key: &Key) -> Result<Option<Value>, StateError> {
         match self.writes.get(key) {
             Some(value) => Ok(value.cloned()),
@@ -71,9 +68,6 @@ impl Scope {
     }
 
     /// Like [`get`](Self::get), with a cache; see [`View::get_often`].
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn get_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
         match self.writes.get(key) {
             Some(value) => Ok(value.cloned()),
@@ -82,9 +76,6 @@ impl Scope {
     }
 
     /// Part of an ordered scan; see [`View::scan`].
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn scan(
         &self,
         keyspace: &str,
@@ -98,9 +89,6 @@ impl Scope {
     }
 
     /// The pairs of `keyspace` in `range`; see [`View::range`].
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn range(
         &self,
         keyspace: &str,
@@ -202,9 +190,6 @@ impl Scope {
     }
 
     /// The changes since the innermost savepoint, in key order.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn changes(&self) -> Result<Vec<Change>, StateError> {
         let since = self.undo.last().into_iter().flatten();
         since

@@ -71,9 +71,6 @@ impl Store {
     }
 
     /// [`create`](Self::create) with options.
-    ///
-    /// # Errors
-    /// As [`create`](Self::create).
     pub fn create_with(
         path: &Path,
         genesis: &[u8],
@@ -111,17 +108,11 @@ impl Store {
     }
 
     /// [`open`](Self::open) with options.
-    ///
-    /// # Errors
-    /// As [`open`](Self::open).
     pub fn open_with(path: &Path, options: &Options) -> Result<Self, StateError> {
         Self::start(guarded(|| open_file(path, options))?, options)
     }
 
     /// Opens the store in a storage of the caller's.
-    ///
-    /// # Errors
-    /// As [`open`](Self::open).
     pub fn open_with_backend(
         backend: impl StorageBackend,
         options: &Options,
@@ -215,9 +206,6 @@ impl Store {
     }
 
     /// The encoded result of the entry at `index`, if it is published and kept.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn result(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
         self.view().result(index)
     }

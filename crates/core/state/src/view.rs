@@ -86,9 +86,6 @@ impl View {
 
     /// Like [`get`](Self::get), for the few keys that nearly every entry reads and few entries write. Between two
     /// flushes, only the first read of such a key searches the file.
-    ///
-    /// # Errors
-    /// As [`get`](Self::get).
     pub fn get_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
         self.in_memory(key).map_or_else(|| self.0.base.disk.get_often(key), Ok)
     }

@@ -49,9 +49,6 @@ pub struct Ai {
 
 impl Ai {
     /// Opens the peer services at which other members ask this node.
-    ///
-    /// # Errors
-    /// The errors of [`Settings::check`].
     pub fn start(
         capsules: &Arc<Capsules>,
         outbound: &Arc<Outbound>,

@@ -13,9 +13,6 @@ use std::{collections::BTreeSet, sync::Arc};
 const MARK: &str = "recovery";
 
 /// The recovery key of the realm in `view`, if the realm has one. Reads the disk.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn of(realm: &Realm, view: &View) -> Result<Option<PublicKey>> {
     Ok(among(&realm.grant_list(view)?))
 }

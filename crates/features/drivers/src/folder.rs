@@ -49,9 +49,6 @@ pub(crate) struct Listing {
 }
 
 /// What is in `dir`. A folder that is not there has nothing.
-///
-/// # Errors
-/// Those of the file system.
 pub(crate) fn list(dir: &Path) -> io::Result<Listing> {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Listing::default()),
@@ -120,9 +117,6 @@ pub(crate) fn read_text(path: &Path, bytes_max: u64) -> Result<String, String> {
 }
 
 /// Writes a file whole or not at all: the machine may lose its power at any moment.
-///
-/// # Errors
-/// Those of the file system.
 pub(crate) fn write(path: &Path, text: &str) -> io::Result<()> {
     let dir = path.parent().unwrap_or(path);
     fs::create_dir_all(dir)?;

@@ -50,9 +50,6 @@ pub(crate) struct Plans {
 }
 
 /// Looks into the folder `dir`. `sections` are those of `host.toml`.
-///
-/// # Errors
-/// When the folder cannot be read.
 pub(crate) fn look(dir: &Path, sections: &BTreeMap<String, Settings>) -> io::Result<Plans> {
     let mut listing = folder::list(dir)?;
     let mut plans =

@@ -43,9 +43,6 @@ impl Runner {
     }
 
     /// The answer to a member that asks for an offer of `model`.
-    ///
-    /// # Errors
-    /// Those of [`Program::find`].
     pub async fn offer(&self, model: &Model) -> Result<Bytes> {
         if self.runs_models {
             self.program.find().await?;
@@ -54,9 +51,6 @@ impl Runner {
     }
 
     /// Checks that this node takes work of other members.
-    ///
-    /// # Errors
-    /// `unavailable`.
     pub fn check_offered(&self) -> Result<()> {
         let refusal = || Error::unavailable("the member runs no models any more; try again");
         self.runs_models.then_some(()).ok_or_else(refusal)

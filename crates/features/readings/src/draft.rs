@@ -12,8 +12,6 @@ pub(crate) const VALUE_BYTES_MAX: usize = 512 << 10;
 
 /// Reads a key as it is in the realm.
 pub(crate) trait Read {
-    /// # Errors
-    /// When the disk fails.
     fn read(&self, key: &str) -> Result<Option<Stored>>;
 }
 

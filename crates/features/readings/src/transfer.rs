@@ -35,9 +35,6 @@ pub struct Holder {
 }
 
 /// The members that have a board, and the spokes that are admitted, by name. Reads the disk.
-///
-/// # Errors
-/// When the disk fails.
 pub fn holders(realm: &Realm, view: &View) -> Result<Vec<Holder>> {
     let members = realm.members()?;
     let holders = names::claims(view)?.into_iter().filter_map(|(name, claim)| {
@@ -47,9 +44,6 @@ pub fn holders(realm: &Realm, view: &View) -> Result<Vec<Holder>> {
 }
 
 /// The names of all spokes that have a history, also of those that are admitted no more. Reads the disk.
-///
-/// # Errors
-/// When the disk fails.
 pub fn spoke_names(view: &View) -> Result<Vec<String>> {
     let claims = names::claims(view)?.into_iter();
     Ok(claims.filter(|(_, claim)| claim.note.is_some()).map(|(name, _)| name).collect())

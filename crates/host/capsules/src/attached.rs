@@ -24,9 +24,6 @@ pub fn key(path: &str, name: &str) -> String {
 }
 
 /// The names of the keys that were attached to `path` in the log entry `since`, or later. Blocks.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn names(view: &View, path: &str, since: u64) -> Result<Vec<String>> {
     let (prefix, mut names) = (key(path, ""), Vec::new());
     kv::each(view, &prefix, None, |key, stored| {
@@ -39,9 +36,6 @@ pub fn names(view: &View, path: &str, since: u64) -> Result<Vec<String>> {
 }
 
 /// The change that deletes the attached keys of `path`. Blocks.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn removal(view: &View, path: &str) -> Result<Change> {
     let names = names(view, path, 0)?;
     Ok(names.iter().fold(Change::default(), |change, name| change.delete(&key(path, name))))

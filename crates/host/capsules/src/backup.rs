@@ -60,9 +60,6 @@ impl Capsules {
 
     /// Holds the chunks of all capsules in the view of a [`Moment`](althing_realm::Moment). A collection waits for
     /// the moment, so it sees the hold. Blocks.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
     pub fn needed(&self, view: &View) -> Result<Needed> {
         let mut links = Vec::new();
         // As in a collection, seals are not checked: a key that is lost now may come back.
@@ -95,9 +92,6 @@ impl Capsules {
     }
 
     /// The paths of the capsules in `view` that have one of `roots`. Blocks.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
     pub fn paths_with(&self, view: &View, roots: &BTreeSet<Root>) -> Result<Vec<String>> {
         let (mut paths, keys) = (Vec::new(), self.keyring.get(view).ok().flatten());
         each_record(view, |path, value, links| {

@@ -198,17 +198,11 @@ impl Capsules {
     }
 
     /// Makes a change in the name of this node, which may write below [`NODES`](crate::path::NODES).
-    ///
-    /// # Errors
-    /// As [`commit`](Self::commit).
     pub async fn commit_as_node(&self, change: Change) -> Result<()> {
         self.records.commit(change).await
     }
 
     /// Commits a change, or hands it to a client that signs with its own key.
-    ///
-    /// # Errors
-    /// As [`commit`](Self::commit).
     pub async fn conclude(
         self: &Arc<Self>,
         context: &Context,

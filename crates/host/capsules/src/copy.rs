@@ -58,9 +58,6 @@ impl Capsules {
     }
 
     /// The change that copies a capsule and removes its old path. The attached keys go along.
-    ///
-    /// # Errors
-    /// As [`copy`](Self::copy).
     pub async fn rename(
         self: &Arc<Self>,
         context: &Context,

@@ -162,9 +162,6 @@ impl Capsules {
     }
 
     /// Stores a part of a later put at `path`. No transform runs.
-    ///
-    /// # Errors
-    /// As [`receive`](Self::receive).
     pub async fn receive_part(
         self: &Arc<Self>,
         context: &Context,

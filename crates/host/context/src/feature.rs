@@ -75,9 +75,6 @@ impl Features {
     }
 
     /// As [`Self::add`], for a constructor that can fail.
-    ///
-    /// # Errors
-    /// The errors of `make`.
     pub fn try_add<F: Feature>(
         &mut self,
         make: impl FnOnce(NodeContext) -> Result<Arc<F>>,

@@ -14,9 +14,6 @@ pub struct Engine {
 
 impl Engine {
     /// An engine that keeps compiled components in `cache_dir`, which nothing else uses.
-    ///
-    /// # Errors
-    /// When the directory cannot be used.
     pub fn new(cache_dir: &Path) -> Result<Self> {
         Compiler::new(cache_dir)
             .map(Self::with)
@@ -24,9 +21,6 @@ impl Engine {
     }
 
     /// As [`new`](Self::new), for guests whose [`Bounds`](crate::Bounds) allow up to 4 GiB of memory.
-    ///
-    /// # Errors
-    /// When the directory cannot be used.
     pub fn for_large_guests(cache_dir: &Path) -> Result<Self> {
         Compiler::for_large_guests(cache_dir)
             .map(Self::with)

@@ -27,9 +27,6 @@ pub struct Engine(althing_plugins::Engine);
 
 impl Engine {
     /// An engine that keeps compiled tasks in `cache_dir`, which nothing else uses.
-    ///
-    /// # Errors
-    /// When the directory cannot be used.
     pub fn new(cache_dir: &Path) -> Result<Self> {
         althing_plugins::Engine::for_large_guests(cache_dir).map(Self)
     }

@@ -125,9 +125,6 @@ impl TestNode {
     }
 
     /// Runs an operation for the caller of this number.
-    ///
-    /// # Errors
-    /// The operation's.
     pub async fn call_as(&self, caller: u8, operation: &str, input: Value) -> Result<Value> {
         let operations = Arc::clone(&self.operations.lock());
         operations.0.dispatch(context(&self.realm, caller), operation, input).await

@@ -20,9 +20,6 @@ pub struct Transforms {
 
 impl Transforms {
     /// A compiler that keeps its files in `cache_dir`, which nothing else uses.
-    ///
-    /// # Errors
-    /// When the directory cannot be used.
     pub fn new(cache_dir: &Path) -> Result<Self> {
         let engine = Engine::new(cache_dir)?;
         let places = Arc::new(Semaphore::new(RUNNING_MAX));

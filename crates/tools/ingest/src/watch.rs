@@ -180,9 +180,6 @@ impl Watch {
     }
 
     /// Waits for the next change. If events may have been missed, watches anew, and reports everything.
-    ///
-    /// # Errors
-    /// As [`start`](Self::start).
     pub async fn next(&mut self) -> Result<Touched> {
         loop {
             let touched = timeout(LOOK, self.touched()).await.unwrap_or_default();

@@ -129,9 +129,6 @@ impl ManifestFile {
 }
 
 /// Reads the manifest at `path` as a type of the caller.
-///
-/// # Errors
-/// As [`ManifestFile::read`].
 pub fn read_manifest<T: DeserializeOwned>(path: &Path) -> Result<T> {
     read_with(path, from_toml)
 }

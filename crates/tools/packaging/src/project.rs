@@ -297,9 +297,6 @@ fn support(dir: &Path, language: Language) -> Result<PathBuf> {
 }
 
 /// Writes `path` atomically, unless the file already holds `bytes`.
-///
-/// # Errors
-/// When the file cannot be written.
 pub fn write_if_changed(path: &Path, bytes: &[u8]) -> Result<()> {
     if fs::read(path).is_ok_and(|old| old == bytes) {
         return Ok(());

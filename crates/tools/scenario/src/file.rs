@@ -89,9 +89,6 @@ struct WrittenStep {
 
 impl Scenario {
     /// The scenarios in the folder `tests` of a project, by name.
-    ///
-    /// # Errors
-    /// As [`Scenario::read`].
     pub fn read_all(project: &Path) -> Result<Vec<Self>> {
         let files = super::files(&project.join("tests"), &["toml"])?;
         files.iter().map(|file| Self::read(file)).collect()

@@ -137,9 +137,6 @@ impl Machine {
     }
 
     /// Dead letters with numbers above `after`: of one actor, or of all.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn actor_letters(
         &self,
         view: &View,
@@ -166,9 +163,6 @@ impl Machine {
     }
 
     /// The dead letter with the highest number.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn newest_actor_letter(&self, view: &View) -> Result<Option<v1::ActorLetter>, Halt> {
         let range = Range { order: Order::Descending, ..Range::of_prefix(b"") };
         let page = view.range(books::LETTER, range, 1, limits::SCAN_BYTES_MAX)?;
@@ -176,9 +170,6 @@ impl Machine {
     }
 
     /// The timers of an actor, by name.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn actor_timers(
         &self,
         view: &View,
@@ -204,9 +195,6 @@ impl Machine {
     }
 
     /// The subscriptions of an actor, by program, topic and prefix.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn actor_subscriptions(
         &self,
         view: &View,
@@ -227,9 +215,6 @@ impl Machine {
     }
 
     /// The actor count and the upgrade status of a program.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn actor_program(&self, view: &View, program: &str) -> Result<v1::ActorProgram, Halt> {
         books::program(view, program)
     }
@@ -253,9 +238,6 @@ impl Machine {
     }
 
     /// The realm's counts of actors, waiting mail, timers, subscriptions and dead letters.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn actor_queue(&self, view: &View) -> Result<v1::ActorQueue, Halt> {
         books::queue(view)
     }

@@ -34,25 +34,16 @@ const META: &str = "capsules.meta";
 const CHANGES: &[u8] = b"changes";
 
 /// The capsule `id`, if any program holds it.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn find(view: &View, id: &Hash) -> Result<Option<Capsule>, Halt> {
     capsule(view, id)
 }
 
 /// The capsule `id`, if `program` holds it.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn held_by(view: &View, program: &str, id: &Hash) -> Result<Option<Capsule>, Halt> {
     if count(view, program, id)? == 0 { Ok(None) } else { capsule(view, id) }
 }
 
 /// A page of the held capsules whose numbers are above `after`, with these numbers. An empty page is the end.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn list(view: &View, after: u64) -> Result<Vec<(u64, Capsule)>, Halt> {
     let after = after.to_be_bytes();
     let (pairs, bytes) = (limits::SCAN_PAIRS_MAX, limits::SCAN_BYTES_MAX);
@@ -70,18 +61,12 @@ pub fn list(view: &View, after: u64) -> Result<Vec<(u64, Capsule)>, Halt> {
 
 /// Counts how often a capsule got its first hold or lost its last one. A capsule gets the new count as its
 /// number.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn changes(view: &View) -> Result<u64, Halt> {
     Ok(rows::get(view, META, CHANGES)?.unwrap_or(0))
 }
 
 /// The ids of the capsules that came or went since [`changes`] was `seen`; [`find`] tells which of the two.
 /// None if the journal does not reach back so far.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn changed_since(view: &View, seen: u64) -> Result<Option<Vec<Hash>>, Halt> {
     let now = changes(view)?;
     if now.checked_sub(seen).is_none_or(|behind| behind > JOURNAL_CHANGES_MAX) {
@@ -100,9 +85,6 @@ pub fn held_in_row(keyspace: &str, value: &[u8]) -> Option<v1::HeldCapsule> {
 }
 
 /// The capsules that `program` holds, and their bytes.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn holdings(view: &View, program: &str) -> Result<v1::Holdings, Halt> {
     Ok(rows::get(view, PROGRAM, program.as_bytes())?.unwrap_or_default())
 }

@@ -48,17 +48,11 @@ fn as_id(bytes: &[u8]) -> Option<&str> {
 }
 
 /// The mount that `path` lies below. An attached key lies in no mount.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn mount_of(view: &View, path: &str) -> Result<Option<Mount>, Halt> {
     Ok(above(view, path.as_bytes())?.map(|(mount, _)| mount))
 }
 
 /// The mounts, by path.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn mounts(view: &View) -> Result<Vec<Mount>, Halt> {
     let range = Range::of_prefix(MOUNTS.as_bytes());
     let mut mounts = Vec::new();

@@ -23,17 +23,11 @@ const COUNT: &[u8] = b"count";
 const DEADLINES: Deadlines = Deadlines { space: "leases.alarm", meta: META };
 
 /// The lease on `name`. Its time may be over.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn get(view: &View, name: &str) -> Result<Option<v1::NamedLease>, Halt> {
     rows::get(view, LEASE, name.as_bytes())
 }
 
 /// The leases whose names begin with `prefix` and come after `after`. Their time may be over.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn list(
     view: &View,
     prefix: &str,

@@ -132,9 +132,6 @@ pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Memb
 impl Machine {
     /// Checks a join with a valid signature before a node proposes it, so an uninvited machine causes no entry. The
     /// inner error refuses the join. An invitation that expired after the last entry still passes.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn check_join(&self, view: &View, join: &v1::MemberJoin) -> Result<Result<()>, Halt> {
         let all = members::list(view)?;
         match ask(view, &all, join, view.applied().timestamp_us) {

@@ -42,25 +42,16 @@ pub struct ReadCheck {
 
 impl ReadCheck {
     /// For a list of the keys that begin with `prefix`.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn of_list(realm: &Realm, context: &Context, prefix: impl Into<Vec<u8>>) -> Result<Self> {
         Self::of(realm, context, Need::new(SYS, "list").at(prefix))
     }
 
     /// For an operation whose items each take the method of `asked`.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn of(realm: &Realm, context: &Context, asked: Need) -> Result<Self> {
         Self::of_caller(realm, &*context.authority, &context.caller, asked)
     }
 
     /// The same for a stream.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn of_caller(
         realm: &Realm,
         authority: &dyn Authority,
@@ -75,9 +66,6 @@ impl ReadCheck {
     }
 
     /// Prepares the check for items from the entry `from` on. Without this, no role shows anything of the past.
-    ///
-    /// # Errors
-    /// When the log cannot be read.
     pub async fn with_past(mut self, realm: &Realm, from: u64) -> Result<Self> {
         let has_role = (self.table.live_grants(Subject::Key(&self.key), self.now_us))
             .any(|(_, grant)| grant.subject.starts_with("role:"));

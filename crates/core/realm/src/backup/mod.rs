@@ -107,9 +107,6 @@ impl Moment<'_> {
     }
 
     /// The images on this node, and the images that programs need. Asks the other members for missing ones.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub fn images(&self) -> Result<(BTreeSet<Hash>, BTreeSet<Hash>)> {
         let core = &self.realm.core;
         let needed = images_in_use(&core.machine, self.view())?;

@@ -109,9 +109,6 @@ impl Rebuild {
     }
 
     /// Makes the node of `owner` the only member.
-    ///
-    /// # Errors
-    /// As for [`Realm::recover`].
     pub fn finish(self, owner: Owner) -> Result<Recovered> {
         // Any entry of the log may have run any of the images, so they stay as long as these entries.
         let images = self.blobs.list()?.into_iter().map(|(image, _)| image).collect();

@@ -96,9 +96,6 @@ pub(crate) fn judge(
 }
 
 /// Checks a snapshot's chains with the other voters, except the sender.
-///
-/// # Errors
-/// As [`judge`].
 pub(super) async fn confirm(core: &Core, sender: u64, applied: &Applied) -> Result<()> {
     let others: Vec<u64> = {
         let directory = core.cluster.links.directory();

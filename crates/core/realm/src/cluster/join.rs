@@ -47,9 +47,6 @@ impl Realm {
 
 /// Makes the directory of a node that begins with the realm's first state. `id` is its number, and it was told
 /// of these `members`.
-///
-/// # Errors
-/// When the disk fails.
 pub(crate) fn begin(dir: &Path, genesis: &[u8], id: u64, members: Members) -> Result<()> {
     let writes = genesis_writes(genesis)?;
     let at = |e: std::io::Error| Error::unavailable(format!("realm in {}: {e}", dir.display()));

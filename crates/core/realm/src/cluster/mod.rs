@@ -283,9 +283,6 @@ impl Realm {
     }
 
     /// The current members, as this node knows them.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
     pub fn members(&self) -> Result<Vec<v1::Member>> {
         let members = self.core.members()?;
         Ok(members.into_iter().filter(v1::Member::is_current).collect())

@@ -122,9 +122,6 @@ impl KeptImages {
     }
 
     /// Writes the table to disk if it has changed.
-    ///
-    /// # Errors
-    /// When the disk fails.
     pub(crate) fn save(&self, store: &Store) -> std::result::Result<(), StateError> {
         let _one_at_a_time = lock(&self.saving);
         let table = {

@@ -37,9 +37,6 @@ pub fn changed_keys(item: &LogEntry) -> Result<Vec<ChangedKey>> {
 }
 
 /// As [`changed_keys`], but in the order of the writes. A key that was written twice comes twice.
-///
-/// # Errors
-/// As [`changed_keys`].
 pub fn all_changes(item: &LogEntry) -> Result<Vec<ChangedKey>> {
     let Some(bytes) = &item.entry else { return Ok(Vec::new()) };
     let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;

@@ -68,9 +68,6 @@ pub struct Sent {
 /// cannot run them, or when the image is of another kind.
 impl Image {
     /// Computes the initial state of an actor.
-    ///
-    /// # Errors
-    /// A [`Halt`].
     pub fn actor_init(&self, actor: &str, limits: &ActorLimits) -> Result<Turn, Halt> {
         self.turn(actor, limits, |run| {
             let state = run.fresh(|instance| instance.init())?;
@@ -80,9 +77,6 @@ impl Image {
     }
 
     /// Delivers `message` to an actor in `state`. Both are canonical JSON.
-    ///
-    /// # Errors
-    /// A [`Halt`].
     pub fn actor_turn(
         &self,
         actor: &str,
@@ -103,9 +97,6 @@ impl Image {
     }
 
     /// Migrates an actor's `state` from the version `from_version` to this image.
-    ///
-    /// # Errors
-    /// A [`Halt`].
     pub fn actor_migrate(
         &self,
         actor: &str,
@@ -128,9 +119,6 @@ impl Image {
     }
 
     /// Runs only the state contract. The state does not change.
-    ///
-    /// # Errors
-    /// A [`Halt`].
     pub fn actor_check(
         &self,
         actor: &str,
@@ -145,9 +133,6 @@ impl Image {
 
     /// The actor's description of its messages and state, as canonical JSON. `None` without the export `describe`. The
     /// inner error is the guest's fault.
-    ///
-    /// # Errors
-    /// A [`Halt`].
     pub fn actor_describe(
         &self,
         limits: &ActorLimits,

@@ -136,9 +136,6 @@ impl Archive {
     }
 
     /// Whether a pack of the backup `id` is missing, or is known to be damaged. Reads no pack.
-    ///
-    /// # Errors
-    /// As [`find`](Self::find).
     pub fn is_damaged(&self, id: &str) -> Result<bool> {
         let medium = self.medium()?;
         Ok(!manifest::find(&*medium, Some(id))?.has_packs(&pack::sound(&*medium)?))
@@ -153,9 +150,6 @@ impl Archive {
     }
 
     /// Opens `backup` for reads of single streams.
-    ///
-    /// # Errors
-    /// As [`read`](Self::read).
     pub fn pick(&self, backup: &Backup, key: Option<&SecretKey>) -> Result<Picker> {
         let medium = self.medium()?;
         let manifest = manifest::find(&*medium, Some(&backup.id))?;

@@ -37,9 +37,6 @@ impl Picker {
     }
 
     /// The wanted streams, by their names. Reads the catalog alone, and leaves out the streams of its damaged blocks.
-    ///
-    /// # Errors
-    /// When the place fails.
     pub fn locate(&self, is_wanted: impl Fn(&str) -> bool) -> Result<HashMap<String, Located>> {
         let (mut found, mut open) = (HashMap::new(), None);
         for block in self.blocks() {

@@ -52,9 +52,6 @@ impl Reader {
     }
 
     /// Skips the rest of the present stream, even if it is damaged.
-    ///
-    /// # Errors
-    /// When the place fails.
     pub fn skip(&mut self) -> Result<()> {
         while self.next.is_none() {
             if let Err(error) = self.piece()

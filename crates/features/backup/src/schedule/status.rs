@@ -106,9 +106,6 @@ pub struct Scheduled {
 
 impl Status {
     /// The status in `view`, which has these `grants`. Blocks.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
     pub fn of(view: &View, grants: &[(u64, v1::Grant)]) -> Result<Self> {
         let recovery_key = recovery::among(grants).map(|key| key.to_string());
         Ok(Self { recovery_key, ..Self::noted(view)? })

@@ -33,9 +33,6 @@ pub(crate) fn of(view: &View, path: &str) -> Result<Option<Mount>> {
 }
 
 /// Whether `path` lies below a mount. Blocks.
-///
-/// # Errors
-/// When this node's disk fails.
 pub fn is_mounted(view: &View, path: &str) -> Result<bool> {
     Ok(of(view, path)?.is_some())
 }

@@ -136,9 +136,6 @@ impl Scenario {
     }
 
     /// The scenarios in the folder `tests` of a project, by name.
-    ///
-    /// # Errors
-    /// As [`Scenario::read`].
     pub fn read_all(project: &Path) -> Result<Vec<Self>> {
         let files = super::super::files(&project.join("tests"), &["yaml", "yml"])?;
         let read = |file: &PathBuf| {

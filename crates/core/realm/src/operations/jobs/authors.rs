@@ -24,9 +24,6 @@ impl Realm {
     }
 
     /// The ids of the open jobs of `author`.
-    ///
-    /// # Errors
-    /// As [`open_job_counts`](Self::open_job_counts).
     pub async fn open_jobs_of(&self, author: PublicKey) -> Result<Vec<u64>> {
         let queue = Queue::of(self, self.view(Freshness::Linearizable).await?)?;
         queue.read(move |queue| ids(queue, &author)).await

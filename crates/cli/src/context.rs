@@ -8,12 +8,15 @@ use crate::{
     service::machine,
     values,
 };
-use althing_capsules::{Concluded, Unsigned};
+use althing_capsules::{
+    Concluded, Unsigned,
+    api::{CAPSULE_CONFIRM, ConfirmInput},
+};
 use althing_client::{
     Client, Endpoint, Keystore, Options, Token,
     outbox::{Destination, Outbox},
 };
-use althing_operations::{Freshness, Nothing, Op, sys::TxnOutput};
+use althing_operations::{Freshness, Nothing, Op, api::KV_TXN};
 use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey};
 use clap::Args;
 use etcetera::BaseStrategy as _;
@@ -165,8 +168,11 @@ impl Context {
     }
 
     /// With `--later`, signs a replicated action into the outbox and ends the command.
-    pub(crate) fn defer(&self, operation: &str, input: &Value) -> Outcome {
-        if self.globals.later { outbox::later::keep(self, operation, input) } else { Ok(()) }
+    pub(crate) fn defer<I: Serialize + JsonSchema, O>(&self, op: Op<I, O>, input: &I) -> Outcome {
+        if !self.globals.later {
+            return Ok(());
+        }
+        outbox::later::keep(self, op.name(), &op.encode(input)?)
     }
 
     /// Runs the one replicated action of a command, unless [`Self::defer`] takes the action.
@@ -175,7 +181,9 @@ impl Context {
         operation: &str,
         input: Value,
     ) -> Result<T, Stop> {
-        self.defer(operation, &input)?;
+        if self.globals.later {
+            outbox::later::keep(self, operation, &input)?;
+        }
         Ok(self.remote().await?.ask(operation, input).await?)
     }
 
@@ -185,7 +193,7 @@ impl Context {
         op: Op<I, O>,
         input: &I,
     ) -> Result<Answer<O>, Stop> {
-        self.defer(op.name(), &op.encode(input)?)?;
+        self.defer(op, input)?;
         Ok(self.remote().await?.answer(op, input).await?)
     }
 
@@ -362,8 +370,17 @@ impl Remote {
         op: Op<I, O>,
         input: &I,
     ) -> Result<Answer<O>> {
-        let json = self.call(op.name(), op.encode(input)?).await?;
+        let json = self.send_undecoded(op, input).await?;
         Ok(Answer { output: op.decode(&json)?, json })
+    }
+
+    /// As [`Self::send`], for a caller that tells the operation's errors from an answer of an unknown shape.
+    pub(crate) async fn send_undecoded<I: Serialize + JsonSchema, O>(
+        &self,
+        op: Op<I, O>,
+        input: &I,
+    ) -> Result<Value> {
+        self.call(op.name(), op.encode(input)?).await
     }
 
     /// Runs a query without input that the command can do without. If the query fails, gives none.
@@ -374,7 +391,8 @@ impl Remote {
         &self,
         query: Op<Nothing, O>,
     ) -> Result<Option<O>> {
-        self.call(query.name(), json!({})).await.ok().map(|json| query.decode(&json)).transpose()
+        let answer = self.send_undecoded(query, &Nothing {}).await;
+        answer.ok().map(|json| query.decode(&json)).transpose()
     }
 
     /// Runs an operation whose output has the type `T`.
@@ -432,15 +450,15 @@ impl Remote {
         Concluded { index, unsigned }: Concluded,
     ) -> Result<Option<u64>> {
         let Some(Unsigned { txn, action, ticket }) = unsigned else { return Ok(index) };
-        let action = action.as_deref().unwrap_or("action:kv.txn.v1");
-        let done = match self.ask::<TxnOutput>(action, txn).await {
+        let action = action.as_deref().unwrap_or(KV_TXN.name());
+        let done = match self.call(action, txn).await.and_then(|json| KV_TXN.decode(&json)) {
             // The entry may be committed yet, so the node must go on holding the chunks.
             Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Internal) => {
                 return Err(error);
             }
             decided => decided,
         };
-        let confirmed = self.call("action:capsule.confirm.v1", json!({ "ticket": ticket })).await;
+        let confirmed = self.send(CAPSULE_CONFIRM, &ConfirmInput { ticket }).await;
         let done = done?;
         if !done.succeeded {
             return Err(Error::conflict(

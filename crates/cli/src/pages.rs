@@ -1,9 +1,12 @@
 //! `query:kv.list.v1`, page by page.
 
-use crate::{context::Remote, values};
-use althing_node::outputs::kv::{Item, Page};
+use crate::context::Remote;
+use althing_node::{
+    api::realm::{KV_LIST, KvListInput},
+    outputs::kv::{Item, Page},
+};
+use althing_operations::text::text_or_base64;
 use althing_protocol::{Result, limits};
-use serde_json::{Map, Value};
 
 /// Items of one page: as many as the node gives.
 const PAGE_ITEMS: u64 = limits::SCAN_PAIRS_MAX as u64;
@@ -11,7 +14,7 @@ const PAGE_ITEMS: u64 = limits::SCAN_PAIRS_MAX as u64;
 /// The keys that begin with a prefix, in order.
 pub(crate) struct Pages<'a> {
     remote: &'a Remote,
-    input: Map<String, Value>,
+    input: KvListInput,
     left: u64,
     more: bool,
 }
@@ -19,14 +22,14 @@ pub(crate) struct Pages<'a> {
 impl<'a> Pages<'a> {
     /// All of them.
     pub(crate) fn new(remote: &'a Remote, prefix: &[u8]) -> Self {
-        let mut input = Map::new();
-        values::insert(&mut input, "prefix", prefix.to_vec());
+        let (prefix, prefix_base64) = text_or_base64(prefix.to_vec());
+        let input = KvListInput { prefix, prefix_base64, ..Default::default() };
         Self { remote, input, left: u64::MAX, more: true }
     }
 
     /// Without their values.
     pub(crate) fn keys_only(mut self) -> Self {
-        self.input.insert("keys_only".into(), true.into());
+        self.input.keys_only = true;
         self
     }
 
@@ -38,9 +41,7 @@ impl<'a> Pages<'a> {
 
     /// Those after `key`.
     pub(crate) fn after(mut self, key: Option<String>) -> Self {
-        if let Some(key) = key {
-            self.input.insert("after".into(), key.into());
-        }
+        self.input.after = key;
         self
     }
 
@@ -54,18 +55,12 @@ impl<'a> Pages<'a> {
         if !self.more || self.left == 0 {
             return Ok(None);
         }
-        self.input.insert("limit".into(), self.left.min(PAGE_ITEMS).into());
-        let Page { items, more, .. } =
-            self.remote.ask("query:kv.list.v1", self.input.clone().into()).await?;
+        self.input.limit = Some(self.left.min(PAGE_ITEMS));
+        let Page { items, more, .. } = self.remote.send(KV_LIST, &self.input).await?;
         self.more = more;
         self.left = self.left.saturating_sub(items.len() as u64);
         match items.last().map(Item::key_bytes).transpose()? {
-            Some(key) => {
-                for name in ["after", "after_base64"] {
-                    self.input.remove(name);
-                }
-                values::insert(&mut self.input, "after", key);
-            }
+            Some(key) => (self.input.after, self.input.after_base64) = text_or_base64(key),
             None => self.more = false,
         }
         Ok(Some(items.into()))

@@ -1,7 +1,6 @@
 //! Values and args: from the command line, a file, or stdin.
 
-use althing_node::outputs::admin::Status;
-pub(crate) use althing_operations::text::insert;
+use althing_node::api::realm::{Nothing, REALM_STATUS};
 use althing_protocol::{Error, Result, text_of};
 pub(crate) use althing_protocol::{file_error, read_text};
 use serde_json::Value;
@@ -117,7 +116,7 @@ pub(crate) async fn from_now_us(
     remote: &crate::context::Remote,
     lifetime: std::time::Duration,
 ) -> Result<Option<u64>> {
-    let status: Status = remote.ask("query:realm.status.v1", serde_json::json!({})).await?;
+    let status = remote.send(REALM_STATUS, &Nothing {}).await?;
     // A node of an older version says only what time its last entry has.
     let clock_us = if status.clock_us > 0 {
         status.clock_us

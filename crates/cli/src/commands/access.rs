@@ -2,16 +2,15 @@
 
 use super::{grant, names::Names, private::slips};
 use crate::{
-    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{printable, table, time},
 };
-use althing_node::outputs::access::{KeyAccess, PathAccess, PathRight};
+use althing_node::{
+    api::realm::{ACCESS_KEY, ACCESS_PATH, KeyInput, PathInput},
+    outputs::access::{PathAccess, PathRight},
+};
 use althing_protocol::is_prefix;
-use serde_json::json;
-
-const OF_PATH: &str = "query:access.path.v1";
 
 /// Show who can read or change a path and by which grant, or all that one person can do
 #[derive(Debug, clap::Args)]
@@ -39,12 +38,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             ));
         }
         let path = althing_capsules::path::rooted(path);
-        let access: Answer<PathAccess> = remote.ask(OF_PATH, json!({ "path": path })).await?;
+        let access = remote.answer(ACCESS_PATH, &PathInput { path: path.clone() }).await?;
         return context.out.show(&access, || of_path(&access, &names, &path));
     }
     let key = args.of.map(|name| names.key(&name)).transpose()?;
-    let access: Answer<KeyAccess> =
-        remote.ask("query:access.key.v1", json!({ "key": key.map(|key| key.to_string()) })).await?;
+    let access =
+        remote.answer(ACCESS_KEY, &KeyInput { key: key.map(|key| key.to_string()) }).await?;
     let mut lines = vec![grant::listed(&access.grants, &names)?];
     lines.extend(access.except.iter().map(|it| format!("reserved for others: {}", printable(it))));
     if let Some(key) = key {
@@ -58,7 +57,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 
 /// Everybody who can read `path`, for the person who has just changed that.
 pub(super) async fn readers(remote: &Remote, names: &Names, path: &str) -> String {
-    match remote.ask::<PathAccess>(OF_PATH, json!({ "path": path })).await {
+    match remote.send(ACCESS_PATH, &PathInput { path: path.into() }).await {
         Ok(access) => format!("\n{}", of_path(&access, names, path)),
         Err(error) => format!(
             "holders of sys/log_read still see all names and values; the node does not name them: {}",

@@ -4,10 +4,11 @@
 
 use super::inline;
 use crate::{context::Remote, output::printable, schema::list as listed};
-use althing_node::outputs::programs::Description;
+use althing_node::api::realm::{DescribeInput, PROGRAM_DESCRIBE};
+use althing_operations::{api::PROGRAM_CALL, sys::CallInput};
 use althing_protocol::{Error, Result};
 use althing_sdk::schema;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use std::time::Duration;
 
 /// How long a node may take to describe a program, which it does from memory.
@@ -41,12 +42,14 @@ impl By {
 ///
 /// # Errors
 /// `invalid`, naming the method or the argument that the program does not take.
-pub(super) async fn check(remote: &Remote, by: By, input: &Value) -> Result<()> {
-    let wanted = json!({ "program": input.get("program") });
-    let asked = remote.ask::<Description>("query:program.describe.v1", wanted);
+pub(super) async fn check(remote: &Remote, by: By, call: &CallInput) -> Result<()> {
+    let wanted = DescribeInput { program: call.program.clone() };
+    let asked = remote.send(PROGRAM_DESCRIBE, &wanted);
     // An old node does not know the operation, and not everybody may see programs.
     match tokio::time::timeout(DESCRIPTION_WAIT, asked).await {
-        Ok(Ok(program)) => compare(&program.description.unwrap_or_default(), by, input),
+        Ok(Ok(program)) => {
+            compare(&program.description.unwrap_or_default(), by, &PROGRAM_CALL.encode(call)?)
+        }
         Ok(Err(_)) | Err(_) => Ok(()),
     }
 }
@@ -104,6 +107,7 @@ pub(super) fn compare_args(schema: &Value, input: &Value) -> Result<(), String> 
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use serde_json::json;
 
     fn refusal(by: By, method: &str, more: Value) -> Option<String> {
         let number = json!({"type": "integer", "minimum": 0});

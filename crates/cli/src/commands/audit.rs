@@ -7,20 +7,19 @@ use crate::{
     output::{self, counted, printable},
     values,
 };
-use althing_node::outputs::{
-    audit::{AuditGrant, AuditPage, AuditRecord},
-    log::Page,
+use althing_node::{
+    api::realm::{AUDIT_LIST, AuditInput, LOG_LIST, LogListInput},
+    outputs::audit::{AuditGrant, AuditRecord},
 };
 use althing_protocol::{PublicKey, Result, SYS};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::{
     collections::BTreeMap,
     str::FromStr,
     time::{Duration, UNIX_EPOCH},
 };
 
-const LIST: &str = "query:audit.list.v1";
 /// Records that one question asks for.
 const PAGE_RECORDS: usize = 1_000;
 /// A [`Listing`] ends after the page that brings it to so many records.
@@ -87,18 +86,18 @@ impl FromStr for When {
 }
 
 impl When {
-    /// Sets the filter `name`, or its twin for times.
-    async fn set(self, remote: &Remote, input: &mut Value, name: &str) -> Result<()> {
+    /// The index of an entry, or else a time in microseconds.
+    async fn resolve(when: Option<Self>, remote: &Remote) -> Result<(Option<u64>, Option<u64>)> {
         let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
-        match self {
-            Self::Entry(index) => input[name] = index.into(),
-            Self::At(at) => input[format!("{name}_us")] = us(at).into(),
-            Self::Ago(ago) => {
+        Ok(match when {
+            None => (None, None),
+            Some(Self::Entry(index)) => (Some(index), None),
+            Some(Self::At(at)) => (None, Some(us(at))),
+            Some(Self::Ago(ago)) => {
                 let now_us = values::from_now_us(remote, Duration::ZERO).await?.unwrap_or(0);
-                input[format!("{name}_us")] = now_us.saturating_sub(us(ago)).into();
+                (None, Some(now_us.saturating_sub(us(ago))))
             }
-        }
-        Ok(())
+        })
     }
 }
 
@@ -110,15 +109,16 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         Some(name) => Some(names.printed_key(&remote, name).await?),
         None => None,
     };
-    let mut input = json!({
-        "key": key.map(|key| key.to_string()), "path": args.path, "grant": args.grant,
-        "upkeep": args.upkeep, "replay": args.replay,
-    });
-    for (name, when) in [("since", args.since), ("before", args.before)] {
-        if let Some(when) = when {
-            when.set(&remote, &mut input, name).await?;
-        }
-    }
+    let mut input = AuditInput {
+        key: key.map(|key| key.to_string()),
+        path: args.path,
+        grant: args.grant,
+        upkeep: Some(args.upkeep),
+        replay: Some(args.replay),
+        ..Default::default()
+    };
+    (input.since, input.since_us) = When::resolve(args.since, &remote).await?;
+    (input.before, input.before_us) = When::resolve(args.before, &remote).await?;
     let mut printer = Printer { context, names: &names, printed: 0, unknown: 0 };
     let pages = match args.since {
         Some(_) => all(&remote, input, &mut printer).await?,
@@ -142,7 +142,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 /// Prints all records, page by page.
-async fn all(remote: &Remote, input: Value, printer: &mut Printer<'_>) -> Result<Pages, Stop> {
+async fn all(remote: &Remote, input: AuditInput, printer: &mut Printer<'_>) -> Result<Pages, Stop> {
     let mut pages = Pages::new(input, false);
     while let Some(records) = pages.next(remote, PAGE_RECORDS).await? {
         printer.print(&records, &pages.grants)?;
@@ -153,7 +153,7 @@ async fn all(remote: &Remote, input: Value, printer: &mut Printer<'_>) -> Result
 /// Prints the last `count` records, oldest first.
 async fn last(
     remote: &Remote,
-    input: Value,
+    input: AuditInput,
     count: usize,
     printer: &mut Printer<'_>,
 ) -> Result<Pages, Stop> {
@@ -173,7 +173,7 @@ async fn last(
 /// A search, as a row of questions.
 struct Pages {
     /// None after the last page.
-    input: Option<Value>,
+    input: Option<AuditInput>,
     /// The first entry that the user asked for.
     since: u64,
     first_kept: u64,
@@ -182,24 +182,25 @@ struct Pages {
 }
 
 impl Pages {
-    fn new(mut input: Value, is_backwards: bool) -> Self {
-        input["backwards"] = is_backwards.into();
-        let since = input["since"].as_u64().unwrap_or(0);
+    fn new(mut input: AuditInput, is_backwards: bool) -> Self {
+        input.backwards = Some(is_backwards);
+        let since = input.since.unwrap_or(0);
         Self { input: Some(input), since, first_kept: 0, grants: BTreeMap::new() }
     }
 
     async fn next(&mut self, remote: &Remote, limit: usize) -> Result<Option<Vec<AuditRecord>>> {
         let Some(mut input) = self.input.take() else { return Ok(None) };
-        input["limit"] = limit.into();
-        let mut page: AuditPage = remote.ask(LIST, input.clone()).await?;
+        input.limit = Some(limit as u64);
+        let mut page = remote.send(AUDIT_LIST, &input).await?;
         name_receivers(remote, &mut page.records).await?;
         self.first_kept = page.first_kept;
         self.grants.extend(page.grants.into_iter().map(|named| (named.grant.id, named)));
         if let Some(next) = page.next {
             // A busy log must not keep the search going.
-            input["before"] = input["before"].as_u64().unwrap_or(page.last + 1).into();
-            let end = if input["backwards"] == true { "before" } else { "since" };
-            input[end] = next.into();
+            input.before.get_or_insert(page.last + 1);
+            let end =
+                if input.backwards == Some(true) { &mut input.before } else { &mut input.since };
+            *end = Some(next);
             self.input = Some(input);
         }
         Ok(Some(page.records))
@@ -219,8 +220,8 @@ fn changes_rights(record: &AuditRecord) -> bool {
 async fn name_receivers(remote: &Remote, records: &mut [AuditRecord]) -> Result<()> {
     for of_entry in records.chunk_by_mut(|a, b| a.index == b.index) {
         let Some(first) = of_entry.iter().find(|record| changes_rights(record)) else { continue };
-        let input = json!({ "from": first.index, "limit": 1 });
-        let page: Page = remote.ask("query:log.list.v1", input).await?;
+        let input = LogListInput { from: Some(first.index), limit: Some(1), ..Default::default() };
+        let page = remote.send(LOG_LIST, &input).await?;
         for record in of_entry.iter_mut().filter(|record| changes_rights(record)) {
             let key = || {
                 let instruction =
@@ -282,7 +283,12 @@ pub(super) struct Listing {
 
 /// The instructions of `key` that succeeded, from entry `since` on. Readings count, sessions do not.
 pub(super) async fn changes_of(remote: &Remote, key: &PublicKey, since: u64) -> Result<Listing> {
-    let input = json!({ "key": key.to_string(), "since": since, "upkeep": true });
+    let input = AuditInput {
+        key: Some(key.to_string()),
+        since: Some(since),
+        upkeep: Some(true),
+        ..Default::default()
+    };
     let (mut pages, mut records) = (Pages::new(input, false), Vec::new());
     let is_change = |record: &AuditRecord| {
         let is_session = record.program == SYS && record.method.starts_with("session_");
@@ -294,7 +300,7 @@ pub(super) async fn changes_of(remote: &Remote, key: &PublicKey, since: u64) -> 
         records.extend(page.into_iter().filter(is_change));
     }
     pages.keep_grants_of(&records);
-    let next = pages.input.and_then(|input| input["since"].as_u64());
+    let next = pages.input.and_then(|input| input.since);
     let grants = pages.grants.into_values().collect();
     Ok(Listing { records, grants, since, first_kept: pages.first_kept, next, key: *key })
 }

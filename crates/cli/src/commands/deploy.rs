@@ -10,8 +10,15 @@ use crate::{
     output::{self, short},
     package::Package,
 };
-use althing_node::outputs::programs::{Image, Program, Programs};
-use althing_operations::sys::Done;
+use althing_node::{
+    api::realm::PROGRAM_LIST,
+    outputs::programs::{Image, Program},
+};
+use althing_operations::{
+    Nothing,
+    api::{PROGRAM_ACTIVATE, PROGRAM_STAGE},
+    sys::{ActivateInput, Done, Signature, StageInput},
+};
 use althing_protocol::{Error, Result};
 use althing_sandbox::Kind;
 use serde::Serialize;
@@ -226,7 +233,7 @@ async fn find(
         true => Ok(()),
         false => upload(context, remote, package).await,
     };
-    let programs: Programs = remote.ask("query:program.list.v1", json!({})).await?;
+    let programs = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let program = package.program.as_str();
     let own = programs.programs.iter().find(|row| row.program == program);
     // A caller that may not upload may still be told that all is as it should be.
@@ -264,8 +271,8 @@ async fn bring(
     }
     prepare(context, remote, package).await?;
     stage(remote, package, own.and_then(|own| own.staged.as_ref())).await?;
-    let input = json!({ "program": program, "image": hash });
-    let Done { index } = remote.ask("action:program.activate.v1", input).await?;
+    let input = ActivateInput { program: program.into(), image: hash.clone() };
+    let Done { index } = remote.send(PROGRAM_ACTIVATE, &input).await?;
     let is_same = active.is_some_and(|before| before.manifest.version == *version);
     let note = (is_same && !version.is_empty()).then(|| {
         format!(
@@ -287,12 +294,17 @@ async fn stage(remote: &Remote, package: &Package, staged: Option<&Image>) -> Re
     if staged.is_some_and(|info| is_of(info, package) && info.publisher.as_ref() == signer) {
         return Ok(());
     }
-    let (program, hash) = (package.program.as_str(), package.hash.to_string());
-    let mut input = json!({ "program": program, "image": hash, "manifest": package.manifest });
-    if let Some(signature) = &package.signature {
-        input["signature"] = json!(signature);
-    }
-    remote.call("action:program.stage.v1", input).await.map(drop)
+    let signature = package
+        .signature
+        .clone()
+        .map(|it| Signature { publisher: it.publisher, signature: it.signature });
+    let input = StageInput {
+        program: package.program.to_string(),
+        image: package.hash.to_string(),
+        manifest: package.manifest.clone(),
+        signature,
+    };
+    remote.send(PROGRAM_STAGE, &input).await.map(drop)
 }
 
 /// Whether the realm has this component with this manifest.

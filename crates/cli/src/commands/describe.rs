@@ -2,13 +2,15 @@
 
 use super::inspect;
 use crate::{
-    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{fields, printable},
     schema,
 };
-use althing_node::outputs::programs::Description;
+use althing_node::{
+    api::realm::{DescribeInput, PROGRAM_DESCRIBE},
+    outputs::programs::Description,
+};
 use althing_protocol::{Error, Result};
 use althing_sandbox::Kind;
 use serde_json::{Value, json};
@@ -35,9 +37,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         // A file has no program yet.
         return context.out.show(&document, || shown(&args.of, "PROGRAM", &kind, description));
     }
-    let input = json!({ "program": args.of });
-    let answer: Answer<Description> =
-        context.remote().await?.ask("query:program.describe.v1", input).await?;
+    let input = DescribeInput { program: args.of.clone() };
+    let answer = context.remote().await?.answer(PROGRAM_DESCRIBE, &input).await?;
     let Description { program, kind, description, .. } = answer.output;
     context.out.show(&answer.json, || shown(&args.of, &program, &kind, description))
 }

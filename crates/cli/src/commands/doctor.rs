@@ -8,8 +8,10 @@ use crate::{
 };
 use althing_node::{
     Overrides,
-    outputs::doctor::{Checked, ClockAccepted, Diagnosis, Finding, TaskError, TaskStatus},
+    api::{DOCTOR_CHECK, NODE_ACCEPT_CLOCK},
+    outputs::doctor::{Checked, Diagnosis, Finding, TaskError, TaskStatus},
 };
+use althing_operations::Nothing;
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::{
@@ -18,8 +20,6 @@ use std::{
     path::{Path, PathBuf},
     time::{Duration, UNIX_EPOCH},
 };
-
-const CHECK: &str = "query:doctor.check.v1";
 
 /// Check a running or stopped node, and name the remedy of each problem
 #[derive(Debug, clap::Args)]
@@ -94,13 +94,13 @@ fn check_owner(data: &Path) -> Result<()> {
 }
 
 async fn ask(context: &Context) -> Result<Diagnosis> {
-    context.unflushed_remote().await?.ask(CHECK, json!({})).await
+    context.unflushed_remote().await?.send(DOCTOR_CHECK, &Nothing {}).await
 }
 
 /// A node that cannot examine itself is a finding. A caller without the right to ask is none.
 fn unanswered(error: Error) -> Result<Diagnosis> {
     let (id, finding, remedy) = match error.kind {
-        Kind::NotFound if error.message.contains(CHECK) => (
+        Kind::NotFound if error.message.contains(DOCTOR_CHECK.name()) => (
             "binary-too-old",
             "The node runs an older binary, which has no checks.".to_owned(),
             "Start the node again with this binary.",
@@ -126,7 +126,7 @@ async fn accept_clock(context: &Context, stopped: Option<PathBuf>) -> Outcome {
         Some(data) => althing_node::accept_clock(&data)?,
         None => {
             let remote = context.unflushed_remote().await?;
-            remote.ask::<ClockAccepted>("action:node.accept_clock.v1", json!({})).await?
+            remote.send(NODE_ACCEPT_CLOCK, &Nothing {}).await?
         }
     };
     context.out.show(&accepted, || match Duration::from_micros(accepted.lead_us).as_secs() {

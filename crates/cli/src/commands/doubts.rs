@@ -2,9 +2,8 @@
 
 use super::{names::Names, presets};
 use crate::context::Remote;
-use althing_operations::Descriptors;
+use althing_operations::{Nothing, api::OPERATION_LIST};
 use althing_protocol::SYS;
-use serde_json::json;
 
 /// Methods of `sys` whose grants hold at keys.
 pub(super) const ON_KEYS: [&str; 6] = ["get", "put", "list", "delete", "get_raw", "put_raw"];
@@ -58,7 +57,7 @@ pub(super) async fn of_methods(remote: &Remote, program: &str, methods: &str) ->
     if ![SYS, "node"].contains(&program) || methods.split('|').all(is_usual) {
         return None;
     }
-    let all: Descriptors = remote.ask("query:operation.list.v1", json!({})).await.ok()?;
+    let all = remote.send(OPERATION_LIST, &Nothing {}).await.ok()?;
     let grants = all.operations.iter().map(|it| &it.grant).filter(|it| it.program == program);
     let known = Vec::from_iter(grants.flat_map(|grant| grant.methods()));
     let mut unknown = methods.split('|').filter(|it| !is_usual(it) && !known.contains(it));

@@ -2,17 +2,19 @@
 
 use super::inline;
 use crate::{
-    answer::Answer,
     context::Context,
     exit::{Outcome, Stop},
     output::{self, preview, printable},
 };
-use althing_node::outputs::log::{
-    BytesShown, CallShown, ChangeShown, DeliveryShown, InstructionShown, ShownEvent,
-    ShownExplanation, ShownInstruction, ShownOutcome,
+use althing_node::{
+    api::realm::{ExplainInput, LOG_EXPLAIN},
+    outputs::log::{
+        BytesShown, CallShown, ChangeShown, DeliveryShown, InstructionShown, ShownEvent,
+        ShownExplanation, ShownInstruction, ShownOutcome,
+    },
 };
 use althing_operations::actor::{ShownFailure, ShownStepKind};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Characters of an argument, a result or a value on a line.
 const WIDTH: usize = 72;
@@ -38,8 +40,8 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.patient_remote().await?;
-    let input = json!({ "index": args.index, "snapshot": args.snapshot });
-    let told: Answer<ShownExplanation> = remote.ask("query:log.explain.v1", input).await?;
+    let input = ExplainInput { index: args.index, snapshot: args.snapshot };
+    let told = remote.answer(LOG_EXPLAIN, &input).await?;
     context.out.show(&told, || page(&told))?;
     match told.agrees {
         Some(false) => Err(Stop::Refuted),
@@ -250,6 +252,7 @@ fn verdict(lines: &mut Vec<String>, told: &ShownExplanation) {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use serde_json::json;
 
     fn told(agrees: bool) -> ShownExplanation {
         let step = json!({

@@ -2,19 +2,24 @@
 
 use super::{doubts, names::Names, private, rights::Rights, token::lifetime};
 use crate::{
-    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{self, table},
     values,
 };
-use althing_node::outputs::admin;
-use althing_operations::{sys::AddOutput, text::optional_bytes};
+use althing_node::{
+    api::realm::{GRANT_LIST, PROGRAM_SHOW, ProgramShowInput},
+    outputs::admin,
+};
+use althing_operations::{
+    Nothing,
+    api::{GRANT_ADD, GRANT_REVOKE},
+    sys::{AddInput, RevokeInput},
+    text::optional_bytes,
+};
 use althing_protocol::{ACTOR, Error, Kind, Result, SYS, grant::NOBODY, v1};
-use serde_json::{Map, json};
+use serde_json::json;
 use std::time::Duration;
-
-const LIST: &str = "query:grant.list.v1";
 
 /// Let a key, a role or a program use a method of a program
 #[derive(Debug, clap::Args)]
@@ -59,7 +64,6 @@ pub(crate) struct Grants {}
 pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     let (program, method) = split(&args.method)?;
     let remote = context.remote().await?;
-    let mut input = Map::new();
     let names = Names::of(context, &remote).await;
     let subject = subject(&names, &args.subject)?;
     let doubts = [
@@ -67,13 +71,6 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         doubts::of_methods(&remote, program, method).await,
         args.prefix.as_deref().and_then(|prefix| doubts::of_prefix(program, method, prefix)),
     ];
-    input.insert("subject".into(), subject.as_str().into());
-    input.insert("program".into(), program.into());
-    input.insert("method".into(), method.into());
-    input.insert("exclusive".into(), args.exclusive.into());
-    if let Some(prefix) = &args.prefix {
-        input.insert("prefix".into(), prefix.as_str().into());
-    }
     let mut notes = Vec::new();
     let expires_us = match args.expires {
         Some(span) => {
@@ -86,10 +83,16 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
             notes.push(format!("it ends with the token: {}", output::time(*ends_us)));
         }),
     };
-    if let Some(expires_us) = expires_us {
-        input.insert("expires_us".into(), expires_us.into());
-    }
-    let mut output: Answer<AddOutput> = remote.ask("action:grant.add.v1", input.into()).await?;
+    let input = AddInput {
+        subject: subject.clone(),
+        program: program.into(),
+        method: method.into(),
+        prefix: args.prefix.clone(),
+        prefix_base64: None,
+        exclusive: args.exclusive,
+        expires_us: expires_us.unwrap_or(0),
+    };
+    let mut output = remote.answer(GRANT_ADD, &input).await?;
     doubts.iter().flatten().for_each(|doubt| context.out.note(doubt));
     if !has_program(&remote, program).await {
         notes.push(format!(
@@ -130,11 +133,11 @@ pub(super) fn draft(subject: &str, program: &str, method: &str) -> admin::Grant 
 
 /// Adds a copy of `grant` to the realm, which chooses the id.
 pub(super) async fn add(remote: &Remote, grant: &admin::Grant) -> Result<()> {
-    let mut input = json!(grant);
-    if let Some(fields) = input.as_object_mut() {
-        fields.remove("id");
-    }
-    remote.call("action:grant.add.v1", input).await.map(drop)
+    let admin::Grant { subject, program, method, prefix, prefix_base64, exclusive, .. } =
+        grant.clone();
+    let expires_us = grant.expires_us.unwrap_or(0);
+    let input = AddInput { subject, program, method, prefix, prefix_base64, exclusive, expires_us };
+    remote.send(GRANT_ADD, &input).await.map(drop)
 }
 
 /// The path of `grant`; empty if the grant holds everywhere.
@@ -172,10 +175,10 @@ pub(super) fn named(names: &Names, subject: &str) -> String {
 /// Whether the realm has that program. Who may not see the programs is not told that one is missing.
 async fn has_program(remote: &Remote, program: &str) -> bool {
     let is_built_in = ["*", SYS, ACTOR, "node"].contains(&program);
-    let input = json!({ "program": program });
+    let input = ProgramShowInput { program: program.into(), count_keys: false };
     is_built_in
         || !matches!(
-            remote.call("query:program.show.v1", input).await,
+            remote.send(PROGRAM_SHOW, &input).await,
             Err(error) if error.kind == Kind::NotFound
         )
 }
@@ -183,7 +186,7 @@ async fn has_program(remote: &Remote, program: &str) -> bool {
 pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
     let remote = context.remote().await?;
     if args.dry_run {
-        let list: admin::Grants = remote.ask(LIST, json!({})).await?;
+        let list = remote.send(GRANT_LIST, &Nothing {}).await?;
         let grant = list.grants.iter().find(|grant| grant.id == args.id);
         let grant = grant.ok_or_else(|| {
             Error::not_found(format!("grant {}: not there; `althing grants` lists them", args.id))
@@ -198,9 +201,9 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
         lifetime::keep_ended(&remote, &rights, &grant.subject).await?;
     }
     let notes = private::keep(&remote, &rights, &[args.id]).await;
-    let mut output = remote.call("action:grant.revoke.v1", json!({ "id": args.id })).await?;
+    let mut output = remote.answer(GRANT_REVOKE, &RevokeInput { id: args.id }).await?;
     if !notes.is_empty() {
-        output["note"] = notes.join("\n").into();
+        output.json["note"] = notes.join("\n").into();
     }
     context
         .out
@@ -214,8 +217,8 @@ pub(super) async fn revoke_all(
     ids: &[u64],
 ) -> Result<Vec<String>> {
     let notes = private::keep(remote, rights, ids).await;
-    for id in ids {
-        remote.call("action:grant.revoke.v1", json!({ "id": id })).await?;
+    for &id in ids {
+        remote.send(GRANT_REVOKE, &RevokeInput { id }).await?;
     }
     Ok(notes)
 }
@@ -255,7 +258,7 @@ pub(super) async fn left(
 
 pub(crate) async fn grants(context: &Context, _: Grants) -> Outcome {
     let remote = context.remote().await?;
-    let output: Answer<admin::Grants> = remote.ask(LIST, json!({})).await?;
+    let output = remote.answer(GRANT_LIST, &Nothing {}).await?;
     let names = Names::of(context, &remote).await;
     let table = listed(&output.grants, &names)?;
     context.out.show(&output, || table)

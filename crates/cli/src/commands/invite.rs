@@ -8,7 +8,10 @@ use crate::{
     values,
 };
 use althing_node::outputs::members::{InviteShown, MemberShown};
-use althing_operations::sys::Done;
+use althing_operations::{
+    api::{MEMBER_INVITE, MEMBER_UNINVITE},
+    sys::{self, InviteInput, UninviteInput},
+};
 use althing_protocol::{Contact, Error, JoinToken, Result, limits, v1};
 use serde_json::json;
 use std::{str::FromStr, time::Duration};
@@ -45,7 +48,7 @@ const TTL: Duration = Duration::from_secs(3_600);
 /// The role of a machine that is invited.
 #[derive(Clone, Copy, Debug)]
 enum Role {
-    Member(v1::MemberRole),
+    Member(sys::Role),
     Observer,
 }
 
@@ -53,12 +56,12 @@ impl FromStr for Role {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        if text == "observer" {
-            return Ok(Self::Observer);
+        match text {
+            "voter" => Ok(Self::Member(sys::Role::Voter)),
+            "learner" => Ok(Self::Member(sys::Role::Learner)),
+            "observer" => Ok(Self::Observer),
+            _ => Err(Error::invalid(format!("role {text:?}: wants voter, learner or observer"))),
         }
-        text.parse()
-            .map(Self::Member)
-            .map_err(|_| Error::invalid(format!("role {text:?}: wants voter, learner or observer")))
     }
 }
 
@@ -73,7 +76,7 @@ pub(crate) struct Uninvite {
 pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     let remote = context.remote().await?;
     let role = match args.role {
-        Role::Member(role) => role.to_string(),
+        Role::Member(role) => role,
         Role::Observer => return token::invite_observer(context, &remote, args.ttl).await,
     };
     let expires_us = values::from_now_us(&remote, args.ttl.unwrap_or(TTL))
@@ -86,8 +89,8 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
         contacts: contacts(&list.members)?,
     };
     let invite = token.invite().to_string();
-    let input = json!({ "invite": invite, "role": role, "expires_us": expires_us });
-    let output: Done = remote.ask("action:member.invite.v1", input).await?;
+    let input = InviteInput { invite: invite.clone(), role, expires_us };
+    let output = remote.send(MEMBER_INVITE, &input).await?;
     let token = token.text();
     let document = json!({
         "token": *token, "invite": invite, "role": role, "expires_us": expires_us,
@@ -95,9 +98,10 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     });
     context.out.show(&document, || {
         format!(
-            "althing join {}\n\nOne machine can join with it, as a {role}, until {}. Until then it \
+            "althing join {}\n\nOne machine can join with it, as a {}, until {}. Until then it \
              is a secret.\nTo take it back: althing uninvite {}",
             *token,
+            v1::MemberRole::from(role),
             time(expires_us),
             short(&invite)
         )
@@ -126,7 +130,7 @@ pub(crate) async fn uninvite(context: &Context, args: Uninvite) -> Outcome {
     let remote = context.remote().await?;
     let list = members::list(&remote, false).await?;
     let invite = find(&list.invites, &args.invite)?;
-    let output: Done = remote.ask("action:member.uninvite.v1", json!({ "invite": invite })).await?;
+    let output = remote.send(MEMBER_UNINVITE, &UninviteInput { invite: invite.clone() }).await?;
     let document = json!({ "invite": invite, "index": output.index });
     context.out.show(&document, || format!("took invitation {} back", short(&invite)))
 }

@@ -5,7 +5,6 @@ mod watch;
 
 use super::confirm;
 use crate::{
-    answer::Answer,
     commands::private::slips,
     context::Context,
     exit::Outcome,
@@ -15,14 +14,19 @@ use crate::{
 };
 use althing_capsules::{attached, path::RESERVED};
 use althing_client::shell_word;
-use althing_node::outputs::kv::Item;
+use althing_node::api::realm::{Item, KV_GET, KvGetInput};
 use althing_operations::{
-    sys::{DeleteOutput, OpOutput, PutOutput, TxnOutput},
-    text,
+    Op,
+    api::{KV_CAS, KV_DELETE, KV_PUT, KV_TXN},
+    sys::{
+        CasInput, DeleteInput, Expected, KeyInput, OpOutput, PutInput, PutOutput, PutStep, Step,
+        TxnInput, TxnOutput,
+    },
+    text::{self, text_or_base64},
 };
 use althing_protocol::{Error, Result, is_prefix, limits};
 use lease::Lease;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 /// Read and write keys
 #[derive(Debug, clap::Subcommand)]
@@ -151,29 +155,28 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 async fn put(context: &Context, args: Put) -> Outcome {
-    let mut input = named(&args.key, args.base64);
-    values::insert(&mut input, "value", args.value.read(limits::VALUE_BYTES_MAX)?);
-    let mut expected = Map::new();
-    if args.if_absent {
-        expected.insert("absent".into(), true.into());
+    let (key, key_base64) = named(&args.key, args.base64);
+    let (value, value_base64) = text_or_base64(args.value.read(limits::VALUE_BYTES_MAX)?);
+    let mut expected = Expected {
+        absent: args.if_absent.then_some(true),
+        modify: args.if_modify,
+        ..Expected::default()
+    };
+    if let Some(old) = &args.if_value {
+        (expected.value, expected.value_base64) =
+            text_or_base64(old.read(limits::VALUE_BYTES_MAX)?);
     }
-    if let Some(value) = args.if_value {
-        values::insert(&mut expected, "value", value.read(limits::VALUE_BYTES_MAX)?);
-    }
-    if let Some(index) = args.if_modify {
-        expected.insert("modify".into(), index.into());
-    }
-    let output: Answer<PutOutput> = if expected.is_empty() {
-        if args.keep {
-            input.insert("bind".into(), false.into());
-        }
-        context.act("action:kv.put.v1", args.lease.add_to(input.into())?).await?
+    let output = if expected == Expected::default() {
+        let ((lease, fence), bind) = (args.lease.required()?, args.keep.then_some(false));
+        let input = PutInput { key, key_base64, value, value_base64, lease, fence, bind };
+        context.perform(KV_PUT, &input).await?
     } else if args.lease.is_named() {
-        expected.extend(named(&args.key, args.base64));
-        args.lease.put_if(context, input, expected, !args.keep).await?
+        let put = PutStep { key, key_base64, value, value_base64 };
+        args.lease.put_if(context, put, expected, !args.keep).await?
     } else {
-        input.insert("expected".into(), expected.into());
-        context.act("action:kv.cas.v1", input.into()).await?
+        context
+            .perform(KV_CAS, &CasInput { key, key_base64, expected, value, value_base64 })
+            .await?
     };
     if let Some(meant) = slips::tidied(&args.key).filter(|_| !args.base64 && !context.out.json())
         && let Ok(remote) = context.remote().await
@@ -188,15 +191,14 @@ async fn put(context: &Context, args: Put) -> Outcome {
     })
 }
 
-/// The fields that name a key which a user gave.
-fn named(key: &str, is_base64: bool) -> Map<String, Value> {
-    let field = if is_base64 { "key_base64" } else { "key" };
-    Map::from_iter([(field.to_owned(), key.into())])
+/// The fields `key` and `key_base64` of an input.
+fn named(key: &str, is_base64: bool) -> (Option<String>, Option<String>) {
+    if is_base64 { (None, Some(key.into())) } else { (Some(key.into()), None) }
 }
 
 async fn get(context: &Context, args: Get) -> Outcome {
-    let input = named(&args.key, args.base64).into();
-    let output: Answer<Item> = context.remote().await?.ask("query:kv.get.v1", input).await?;
+    let (key, key_base64) = named(&args.key, args.base64);
+    let output = context.remote().await?.answer(KV_GET, &KvGetInput { key, key_base64 }).await?;
     if context.out.json() {
         return context.out.show(&output, String::new);
     }
@@ -213,9 +215,10 @@ async fn get(context: &Context, args: Get) -> Outcome {
 }
 
 async fn delete(context: &Context, args: Del) -> Outcome {
-    let input = Value::Object(named(&args.key, args.base64));
+    let (key, key_base64) = named(&args.key, args.base64);
     if args.dry_run {
-        let existed = match context.remote().await?.call("query:kv.get.v1", input).await {
+        let input = KvGetInput { key, key_base64 };
+        let existed = match context.remote().await?.send(KV_GET, &input).await {
             Ok(_) => true,
             Err(e) if e.kind == althing_protocol::Kind::NotFound => false,
             Err(e) => return Err(e.into()),
@@ -225,8 +228,8 @@ async fn delete(context: &Context, args: Del) -> Outcome {
             if existed { format!("would delete {}", args.key) } else { "nothing to delete".into() }
         });
     }
-    let output: Answer<DeleteOutput> =
-        context.act("action:kv.delete.v1", args.lease.add_to(input)?).await?;
+    let (lease, fence) = args.lease.required()?;
+    let output = context.perform(KV_DELETE, &DeleteInput { key, key_base64, lease, fence }).await?;
     context
         .out
         .show(&output, || if output.existed { "deleted".into() } else { "was not there".into() })
@@ -260,9 +263,10 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
     while let Some(page) = pages.next().await? {
         let page = deletable(&page, &start)?;
         for some in page.chunks(limits::TXN_OPS_MAX) {
-            let ops: Vec<Value> = some.iter().map(|key| deletion(key)).collect();
-            let txn = args.lease.add_to(json!({ "success": ops }))?;
-            let output: TxnOutput = remote.ask("action:kv.txn.v1", txn).await?;
+            let success = some.iter().map(|key| deletion(key)).collect();
+            let (lease, fence) = args.lease.required()?;
+            let txn = TxnInput { success, lease, fence, ..Default::default() };
+            let output = remote.send(KV_TXN, &txn).await?;
             let there = |result: &&OpOutput| matches!(result, OpOutput::Delete { existed: true });
             deleted += output.results.iter().filter(there).count() as u64;
         }
@@ -291,10 +295,9 @@ fn counted(keys: u64) -> String {
 }
 
 /// The step of a transaction that deletes `key`.
-fn deletion(key: &[u8]) -> Value {
-    let mut named = Map::new();
-    values::insert(&mut named, "key", key.to_vec());
-    json!({ "delete": named })
+fn deletion(key: &[u8]) -> Step {
+    let (key, key_base64) = text_or_base64(key.to_vec());
+    Step::Delete(KeyInput { key, key_base64 })
 }
 
 fn row(item: &Item) -> Result<Vec<String>> {
@@ -337,8 +340,9 @@ async fn list(context: &Context, args: List) -> Outcome {
 
 async fn txn(context: &Context, args: Txn) -> Outcome {
     let document = args.document.read_json(4 * limits::INSTRUCTION_BYTES_MAX)?;
-    let output: Answer<TxnOutput> =
-        context.act("action:kv.txn.v1", args.lease.add_to(document)?).await?;
+    // The operation checks the user's document, and names the faults in it.
+    let op = Op::<Value, TxnOutput>::new(KV_TXN.name());
+    let output = context.perform(op, &args.lease.add_to(document)?).await?;
     context.out.show(&output, || {
         let branch = if output.succeeded {
             "conditions held: success"

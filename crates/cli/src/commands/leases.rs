@@ -2,12 +2,11 @@
 
 use super::names::Names;
 use crate::{context::Context, exit::Outcome, output::table};
-use althing_node::outputs::leases::Page;
+use althing_node::api::realm::{LEASES_LIST, LeasesListInput};
 use althing_operations::sys::ShownLease;
 use serde_json::json;
 use std::time::Duration;
 
-const LIST: &str = "query:leases.list.v1";
 const PAGE_LEASES: u64 = 500;
 
 /// List the names that are held, with their holders and fences
@@ -22,9 +21,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
     let mut leases: Vec<ShownLease> = Vec::new();
     let now_us = loop {
-        let after = leases.last().map(|lease| &lease.name);
-        let input = json!({ "prefix": args.prefix, "after": after, "limit": PAGE_LEASES });
-        let page: Page = remote.ask(LIST, input).await?;
+        let after = leases.last().map(|lease| lease.name.clone());
+        let input =
+            LeasesListInput { prefix: args.prefix.clone(), after, limit: Some(PAGE_LEASES) };
+        let page = remote.send(LEASES_LIST, &input).await?;
         leases.extend(page.leases);
         if !page.more {
             break page.now_us;

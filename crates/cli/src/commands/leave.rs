@@ -1,9 +1,16 @@
 //! `althing leave` and `transfer-leader`: what a node does about its own place.
 
 use super::{capsule::hand_over, confirm, members::consequence};
-use crate::{answer::Answer, context::Context, exit::Outcome, output::fields};
-use althing_node::outputs::{admin::Status, members::Transferred, node::Left};
-use serde_json::{Map, json};
+use crate::{context::Context, exit::Outcome, output::fields};
+use althing_node::{
+    api::{
+        NODE_LEAVE,
+        realm::{LEADER_TRANSFER, REALM_STATUS, TransferInput},
+    },
+    outputs::node::Left,
+};
+use althing_operations::Nothing;
+use serde_json::json;
 
 /// End this node's membership in its realm
 #[derive(Debug, clap::Args)]
@@ -46,7 +53,7 @@ pub(crate) struct TransferLeader {
 
 pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
     let remote = context.remote().await?;
-    let status: Status = remote.ask("query:realm.status.v1", json!({})).await?;
+    let status = remote.send(REALM_STATUS, &Nothing {}).await?;
     let (id, role) = (status.member, &status.role);
     let voters = status.voters - u64::from(role == "voter");
     let then = consequence(usize::try_from(voters).unwrap_or(usize::MAX));
@@ -73,7 +80,7 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
     if voters > 0 {
         hand_over(context, &remote, None).await?;
     }
-    let Left { index } = remote.ask("action:node.leave.v1", json!({})).await?;
+    let Left { index } = remote.send(NODE_LEAVE, &Nothing {}).await?;
     let document = json!({ "member": id, "index": index });
     context.out.show(&document, || match &index {
         Some(index) => format!("member {id}: left, by entry {index}; the node stops"),
@@ -85,10 +92,8 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
 }
 
 pub(crate) async fn transfer_leader(context: &Context, args: TransferLeader) -> Outcome {
-    let mut input = Map::new();
-    input.extend(args.member.map(|id| ("to".to_owned(), id.into())));
-    let remote = context.remote().await?;
-    let output: Answer<Transferred> = remote.ask("action:leader.transfer.v1", input.into()).await?;
+    let input = TransferInput { to: args.member };
+    let output = context.remote().await?.answer(LEADER_TRANSFER, &input).await?;
     context.out.show(&output, || {
         let leads = format!("member {} leads", output.leader);
         match output.returns_to {

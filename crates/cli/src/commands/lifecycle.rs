@@ -9,13 +9,16 @@ use super::{
     programs::{find, find_counted, keys, state, upgrades},
 };
 use crate::{
-    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{self, short},
 };
 use althing_node::outputs::programs::{Image, Program, Shown};
-use althing_operations::sys::{Done, RemoveOutput};
+use althing_operations::{
+    Op,
+    api::{PROGRAM_DISABLE, PROGRAM_ENABLE, PROGRAM_REMOVE, PROGRAM_ROLLBACK},
+    sys::{Done, ProgramInput, RollbackInput},
+};
 use althing_protocol::{Error, Result};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -125,8 +128,8 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let name = args.program.as_str();
     let mut activation = None;
     if !args.dry_run {
-        let input = json!({ "program": name, "image": target.image });
-        let Done { index } = remote.ask("action:program.rollback.v1", input).await?;
+        let input = RollbackInput { program: name.into(), image: Some(target.image.clone()) };
+        let Done { index } = remote.send(PROGRAM_ROLLBACK, &input).await?;
         activation = Some(match target.kind.as_str() {
             "actor" => {
                 follow(context, &remote, (name, &target.image, index), !args.no_wait).await?
@@ -182,16 +185,21 @@ fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
 }
 
 pub(crate) async fn disable(context: &Context, args: Disable) -> Outcome {
-    switch(context, &args.program, "action:program.disable.v1", "refuses calls and queries").await
+    switch(context, &args.program, PROGRAM_DISABLE, "refuses calls and queries").await
 }
 
 pub(crate) async fn enable(context: &Context, args: Enable) -> Outcome {
-    switch(context, &args.program, "action:program.enable.v1", "runs").await
+    switch(context, &args.program, PROGRAM_ENABLE, "runs").await
 }
 
-async fn switch(context: &Context, program: &str, operation: &str, does: &str) -> Outcome {
-    let output: Answer<Done> =
-        context.remote().await?.ask(operation, json!({ "program": program })).await?;
+async fn switch(
+    context: &Context,
+    program: &str,
+    op: Op<ProgramInput, Done>,
+    does: &str,
+) -> Outcome {
+    let input = ProgramInput { program: program.into() };
+    let output = context.remote().await?.answer(op, &input).await?;
     context.out.show(&output, || format!("{program}: {does} from entry {}", output.index))
 }
 
@@ -266,8 +274,8 @@ async fn remove_all(
     bar.set_message(format!("removing {program}"));
     let (mut keys, mut grants) = (0, 0);
     loop {
-        let removed: RemoveOutput =
-            remote.ask("action:program.remove.v1", json!({ "program": program })).await?;
+        let removed =
+            remote.send(PROGRAM_REMOVE, &ProgramInput { program: program.into() }).await?;
         keys += removed.keys;
         grants += removed.grants;
         bar.set_position(keys);

@@ -2,15 +2,16 @@
 
 use super::{inline, names::Names};
 use crate::{
-    answer::{self, Answer},
+    answer::Answer,
     context::{Context, Remote},
     exit::{Outcome, Stop},
     output::{self, fields, or_blank, preview},
 };
-use althing_node::outputs::{
-    admin::Status,
-    log::{Page, ShownEntry, ShownEvent, ShownInstruction, Verified, VerifyRange},
+use althing_node::{
+    api::realm::{LOG_LIST, LOG_VERIFY, LogListInput, REALM_STATUS},
+    outputs::log::{Page, ShownEntry, ShownEvent, ShownInstruction, Verified, VerifyRange},
 };
+use althing_operations::{Nothing, Op};
 use althing_protocol::{Error, Kind, Result};
 use futures::StreamExt as _;
 use serde_json::{Value, json};
@@ -63,7 +64,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 
 async fn tail(context: &Context, args: Tail) -> Outcome {
     let remote = context.remote().await?;
-    let status: Status = remote.ask("query:realm.status.v1", json!({})).await?;
+    let status = remote.send(REALM_STATUS, &Nothing {}).await?;
     let (last, first) = (status.index, status.first_kept);
     let from = args.from.unwrap_or_else(|| (last + 1).saturating_sub(args.lines)).max(first);
     let names = Names::of(context, &remote).await;
@@ -105,9 +106,10 @@ async fn print(
 }
 
 async fn entries(remote: &Remote, from: u64, limit: u64) -> Result<Vec<Answer<ShownEntry>>> {
-    let page: Page<_> =
-        remote.ask("query:log.list.v1", json!({ "from": from, "limit": limit })).await?;
-    Ok(page.entries)
+    // With `--json`, each entry is printed as the node sent it.
+    let op = Op::<_, Page<_>>::new(LOG_LIST.name());
+    let input = LogListInput { from: Some(from), limit: Some(limit), ..Default::default() };
+    Ok(remote.send(op, &input).await?.entries)
 }
 
 async fn show(context: &Context, args: Show) -> Outcome {
@@ -237,11 +239,10 @@ fn called(instruction: &ShownInstruction) -> String {
 
 async fn verify(context: &Context) -> Outcome {
     let remote = context.patient_remote().await?;
-    let operation = "query:log.verify.v1";
-    // Not `ask`: an answer of an unknown shape is no verdict on the log.
-    match remote.call(operation, json!({})).await {
+    // Not `answer`: an answer of an unknown shape is no verdict on the log.
+    match remote.send_undecoded(LOG_VERIFY, &Nothing {}).await {
         Ok(json) => {
-            let mut verdict: Answer<Verified> = answer::read(operation, json)?;
+            let mut verdict = Answer { output: LOG_VERIFY.decode(&json)?, json };
             verdict.json["agrees"] = true.into();
             context.out.show(&verdict, || verified(&verdict))
         }

@@ -7,10 +7,16 @@ use crate::{
     exit::Outcome,
     output::{fields, or_blank, short, table, time},
 };
-use althing_node::outputs::members::{InviteShown, MemberList, MemberNow, MemberShown};
-use althing_operations::sys::Done;
+use althing_node::{
+    api::realm::{MEMBER_LIST, MemberListInput},
+    outputs::members::{InviteShown, MemberList, MemberNow, MemberShown},
+};
+use althing_operations::{
+    api::{MEMBER_REMOVE, MEMBER_SET},
+    sys::{RemoveInput, Role, SetInput},
+};
 use althing_protocol::{Error, Result, v1};
-use serde_json::{Map, Value, json};
+use serde_json::json;
 
 /// List the members of the realm and the invitations that are open
 #[derive(Debug, clap::Args)]
@@ -75,7 +81,7 @@ pub(crate) struct Demote {
 
 /// Members and open invitations, as the realm has them.
 pub(super) async fn list(remote: &Remote, removed: bool) -> Result<Answer<MemberList>> {
-    remote.ask("query:member.list.v1", json!({ "removed": removed })).await
+    remote.answer(MEMBER_LIST, &MemberListInput { removed }).await
 }
 
 pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
@@ -169,27 +175,20 @@ fn invited(invites: &[InviteShown], names: &Names) -> String {
 }
 
 pub(crate) async fn promote(context: &Context, args: Promote) -> Outcome {
-    change(context, args.member, v1::MemberRole::Voter, args.priority).await
+    change(context, args.member, Role::Voter, args.priority).await
 }
 
 pub(crate) async fn demote(context: &Context, args: Demote) -> Outcome {
-    change(context, args.member, v1::MemberRole::Learner, None).await
+    change(context, args.member, Role::Learner, None).await
 }
 
-async fn change(
-    context: &Context,
-    id: u64,
-    role: v1::MemberRole,
-    priority: Option<u32>,
-) -> Outcome {
-    let mut input = Map::new();
-    input.insert("id".into(), id.into());
-    input.insert("role".into(), role.to_string().into());
-    input.extend(priority.map(|priority| ("priority".to_owned(), priority.into())));
-    let mut document = Value::Object(input.clone());
-    let output: Done = context.remote().await?.ask("action:member.set.v1", input.into()).await?;
+async fn change(context: &Context, id: u64, role: Role, priority: Option<u32>) -> Outcome {
+    let input = SetInput { id, role: Some(role), priority, ..Default::default() };
+    let output = context.remote().await?.send(MEMBER_SET, &input).await?;
+    let mut document = MEMBER_SET.encode(&input)?;
     document["index"] = output.index.into();
     context.out.show(&document, || {
+        let role = v1::MemberRole::from(role);
         let with = priority.map(|priority| format!(" with priority {priority}"));
         format!(
             "member {id}: is to be a {role}{}, by entry {}; the node that leads sees to it",
@@ -241,7 +240,7 @@ async fn end_membership(
     with_grants: bool,
 ) -> Outcome {
     let id = member.id;
-    let output: Done = remote.ask("action:member.remove.v1", json!({ "id": id })).await?;
+    let output = remote.send(MEMBER_REMOVE, &RemoveInput { id }).await?;
     // Callers on that machine sign with a key of their own.
     let local = member.labels.get("local").cloned();
     let keys: Vec<String> = [Some(member.key.clone()), local].into_iter().flatten().collect();
@@ -313,7 +312,7 @@ pub(super) mod tests {
 
     #[test]
     fn members_and_labels_in_a_table() {
-        let voter = |id, priority, live: Value| MemberShown {
+        let voter = |id, priority, live: serde_json::Value| MemberShown {
             priority,
             live: serde_json::from_value(live).ok(),
             ..member(id, "voter")

@@ -4,12 +4,12 @@ use crate::{
     context::{Context, Remote},
     output::short,
 };
-use althing_node::outputs::{
-    admin::Grants,
-    node::{self, Named},
+use althing_node::{
+    api::{NAME_LIST, realm::GRANT_LIST},
+    outputs::node::Named,
 };
+use althing_operations::Nothing;
 use althing_protocol::{Error, Kind, PublicKey, Result};
-use serde_json::json;
 
 /// Names of keys, those of the keystore first. For these, `is` says `key`.
 #[derive(Debug, Default)]
@@ -20,7 +20,7 @@ impl Names {
     pub(super) async fn of(context: &Context, remote: &Remote) -> Self {
         let mut names = keystore(context);
         // A node of an older version does not know the operation, and a caller may lack the grant.
-        if let Ok(told) = remote.ask::<node::Names>("query:name.list.v1", json!({})).await {
+        if let Ok(told) = remote.send(NAME_LIST, &Nothing {}).await {
             names.extend(told.names);
         }
         Self(names)
@@ -96,7 +96,7 @@ impl Names {
             Err(error) if error.kind == Kind::NotFound => error,
             found => return found,
         };
-        let listed = remote.ask::<Grants>("query:grant.list.v1", json!({})).await;
+        let listed = remote.send(GRANT_LIST, &Nothing {}).await;
         let grants = listed.map(|listed| listed.grants).unwrap_or_default();
         let granted = grants.iter().filter_map(|grant| grant.subject.strip_prefix("key:"));
         let named = self.0.iter().map(|named| named.key.as_str());

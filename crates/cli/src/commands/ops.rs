@@ -1,6 +1,6 @@
 //! `althing ops`: everything that the node can do.
 
-use super::shown;
+use super::{outbox, shown};
 use crate::{
     context::Context,
     exit::Outcome,
@@ -60,7 +60,10 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         }
         Command::Call { name, input } => {
             let input = input.read_json(2 * limits::ENVELOPE_BYTES_MAX)?;
-            let output: Value = context.act(&name, input).await?;
+            if context.globals.later {
+                return outbox::later::keep(context, &name, &input);
+            }
+            let output = context.remote().await?.call(&name, input).await?;
             context.out.show(&output, || shown(&output))
         }
     }

@@ -13,7 +13,8 @@ use crate::{
     shipped::{self, Shipped},
     values::file_error,
 };
-use althing_node::outputs::programs::{Program, Programs};
+use althing_node::{api::realm::PROGRAM_LIST, outputs::programs::Program};
+use althing_operations::Nothing;
 use althing_packaging::write_if_changed;
 use althing_protocol::{Error, Result};
 use serde_json::{Value, json};
@@ -271,7 +272,7 @@ async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<
 
 /// The programs of the realm that run something, with the versions that they run.
 async fn active(remote: &Remote) -> Result<BTreeMap<String, String>> {
-    let programs: Programs = remote.ask("query:program.list.v1", json!({})).await?;
+    let programs = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let named = |row: Program| {
         (row.program, row.active.map(|info| info.manifest.version).unwrap_or_default())
     };

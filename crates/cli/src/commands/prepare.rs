@@ -4,11 +4,13 @@ use crate::{
     context::{Context, Remote},
     package::Package,
 };
-use althing_node::outputs::programs::{ImageState, ImageStatus};
+use althing_node::{
+    api::realm::{IMAGE_PREPARE, IMAGE_STATUS, ImageInput},
+    outputs::programs::{ImageState, ImageStatus},
+};
 use althing_packaging::Patience;
 use althing_protocol::{Error, Result};
 use indicatif::ProgressBar;
-use serde_json::json;
 use std::time::Duration;
 
 /// How often the node is asked.
@@ -18,8 +20,8 @@ const POLL: Duration = Duration::from_millis(100);
 /// quick.
 pub(super) async fn prepare(context: &Context, remote: &Remote, package: &Package) -> Result<()> {
     let image = package.hash.to_string();
-    let input = json!({ "image": image });
-    let mut status: ImageStatus = remote.ask("action:image.prepare.v1", input.clone()).await?;
+    let input = ImageInput { image: image.clone() };
+    let mut status = remote.send(IMAGE_PREPARE, &input).await?;
     let bar = bar(context, package);
     // Where no bar is seen.
     let is_silent = bar.is_hidden() && !context.out.json();
@@ -28,7 +30,7 @@ pub(super) async fn prepare(context: &Context, remote: &Remote, package: &Packag
         bar.set_length(status.functions_total.into());
         bar.set_position(status.functions_done.into());
         tokio::time::sleep(POLL).await;
-        status = remote.ask("query:image.status.v1", input.clone()).await?;
+        status = remote.send(IMAGE_STATUS, &input).await?;
     }
     bar.finish_and_clear();
     outcome(&image, status)

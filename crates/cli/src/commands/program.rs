@@ -11,11 +11,14 @@ use crate::{
     output::{self, fields},
     values::{self, Source},
 };
-use althing_node::outputs::programs::{self, Lines};
-use althing_operations::{sys::CallOutput, text::decode_base64};
+use althing_node::api::realm::{
+    ACTOR_LOGS, ActorLogsInput, PROGRAM_LOGS, PROGRAM_QUERY, PROGRAM_SHOW, ProgramLogsInput,
+    ProgramShowInput, QueryInput,
+};
+use althing_operations::{api::PROGRAM_CALL, sys::CallInput, text::decode_base64};
 use althing_protocol::{Error, Hash, Kind, ProgramId, Result, limits};
 use data_encoding::BASE64;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Call a method of a program, as an instruction in the log
@@ -86,35 +89,30 @@ pub(crate) struct Logs {
 }
 
 impl Method {
-    fn input(&self) -> Result<Value> {
-        let mut input = Map::new();
-        input.insert("program".into(), self.program.clone().into());
-        input.insert("method".into(), self.method.clone().into());
-        match &self.args {
+    fn input(self) -> Result<CallInput> {
+        let mut input =
+            CallInput { program: self.program, method: self.method, ..Default::default() };
+        match self.args {
             Some(args) if self.raw => {
-                let bytes = args.read(limits::INSTRUCTION_BYTES_MAX)?;
-                input.insert("args_base64".into(), BASE64.encode(&bytes).into());
+                input.args_base64 = Some(BASE64.encode(&args.read(limits::INSTRUCTION_BYTES_MAX)?));
             }
-            Some(args) => {
-                input.insert("args".into(), args.read_json(limits::INSTRUCTION_BYTES_MAX)?);
-            }
+            Some(args) => input.args = Some(args.read_json(limits::INSTRUCTION_BYTES_MAX)?),
             None if self.raw => return Err(Error::invalid("--raw: needs args")),
             None => {}
         }
-        Ok(input.into())
+        Ok(input)
     }
 }
 
 pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
-    const CALL: &str = "action:program.call.v1";
     let mut input = args.method.input()?;
     if args.writes || !args.capsule.is_empty() {
-        input["capsules"] = args.capsule.into_iter().map(capsule).collect();
+        input.capsules = Some(args.capsule.into_iter().map(capsule).collect());
     }
-    context.defer(CALL, &input)?;
+    context.defer(PROGRAM_CALL, &input)?;
     let remote = context.remote().await?;
     arguments::check(&remote, By::Call, &input).await?;
-    let Answer::<CallOutput> { output: called, json } = remote.ask(CALL, input).await?;
+    let Answer { output: called, json } = remote.answer(PROGRAM_CALL, &input).await?;
     given(context, &json, called.output, called.output_base64)?;
     if context.verbose() {
         let pairs = [("index", called.index.to_string()), ("fuel", output::number(called.fuel))];
@@ -137,8 +135,9 @@ pub(crate) async fn query(context: &Context, args: Query) -> Outcome {
     let input = args.method.input()?;
     let remote = context.remote().await?;
     arguments::check(&remote, By::Query, &input).await?;
-    let Answer::<programs::Answer> { output: answered, json } =
-        remote.ask("query:program.query.v1", input).await?;
+    let CallInput { program, method, args, args_base64, .. } = input;
+    let input = QueryInput { program, method, args, args_base64 };
+    let Answer { output: answered, json } = remote.answer(PROGRAM_QUERY, &input).await?;
     given(context, &json, answered.output, answered.output_base64)
 }
 
@@ -163,11 +162,16 @@ pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
     /// As many as a node keeps.
     const LINES_MAX: u64 = 1_000;
     let remote = context.remote().await?;
-    let (operation, field) = logged_by(&remote, &args.of).await?;
-    let mut input = json!({ field: args.of, "limit": LINES_MAX });
-    let mut wanted = args.lines;
+    let is_actor = is_actor(&remote, &args.of).await;
+    let (mut after, mut wanted) = (0, args.lines);
     loop {
-        let output: Lines = remote.ask(operation, input.clone()).await?;
+        let (id, limit) = (args.of.clone(), Some(LINES_MAX));
+        let output = match is_actor {
+            true => remote.send(ACTOR_LOGS, &ActorLogsInput { actor: id, after, limit }).await?,
+            false => {
+                remote.send(PROGRAM_LOGS, &ProgramLogsInput { program: id, after, limit }).await?
+            }
+        };
         let lines = &output.lines;
         for line in &lines[lines.len().saturating_sub(wanted)..] {
             context.out.item(&json!(line), || {
@@ -182,9 +186,7 @@ pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
                 )
             })?;
         }
-        if let Some(last) = lines.last() {
-            input["after"] = last.number.into();
-        }
+        after = lines.last().map_or(after, |last| last.number);
         if !args.follow {
             return Ok(());
         }
@@ -193,16 +195,10 @@ pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
     }
 }
 
-/// The operation that reads what `name` logged, and its field for the name. A program comes before an
-/// actor of the same name.
-async fn logged_by(remote: &Remote, name: &str) -> Result<(&'static str, &'static str)> {
-    const ACTOR: (&str, &str) = ("query:actor.logs.v1", "actor");
-    if ProgramId::new(name).is_err() {
-        return Ok(ACTOR);
-    }
-    match remote.call("query:program.show.v1", json!({ "program": name })).await {
-        Err(error) if error.kind == Kind::NotFound => Ok(ACTOR),
-        // Who may read the log of a program need not see which programs there are.
-        Ok(_) | Err(_) => Ok(("query:program.logs.v1", "program")),
-    }
+/// Whether `name` means an actor. If a program has the name too, it means the program.
+async fn is_actor(remote: &Remote, name: &str) -> bool {
+    let input = ProgramShowInput { program: name.into(), count_keys: false };
+    // A reader of a program's log may lack the grant to see the programs.
+    ProgramId::new(name).is_err()
+        || remote.send(PROGRAM_SHOW, &input).await.is_err_and(|error| error.kind == Kind::NotFound)
 }

@@ -7,13 +7,16 @@ use crate::{
     exit::Outcome,
     output::{self, fields, or_blank, short, table},
 };
-use althing_node::outputs::{
-    actors::UpgradeOutput,
-    programs::{self, Image, Program, Shown},
+use althing_node::{
+    api::realm::{ACTOR_UPGRADE, ActorProgramInput, PROGRAM_LIST, PROGRAM_SHOW, ProgramShowInput},
+    outputs::{
+        actors::UpgradeOutput,
+        programs::{Image, Program, Shown},
+    },
 };
-use althing_operations::actor::ShownUpgrade;
+use althing_operations::{Nothing, actor::ShownUpgrade, api::PROGRAM_RULES, sys::RulesInput};
 use althing_protocol::Result;
-use serde_json::{Map, json};
+use serde_json::json;
 
 /// List the programs of the realm, or show one
 #[derive(Debug, clap::Args)]
@@ -63,18 +66,20 @@ pub(crate) struct Rules {
 
 /// The program as the realm has it.
 pub(super) async fn find(remote: &Remote, program: &str) -> Result<Program> {
-    let shown: Shown = remote.ask("query:program.show.v1", json!({ "program": program })).await?;
-    Ok(shown.program)
+    let input = ProgramShowInput { program: program.into(), count_keys: false };
+    Ok(remote.send(PROGRAM_SHOW, &input).await?.program)
 }
 
 /// The program, and how many keys it has.
 pub(super) async fn find_counted(remote: &Remote, program: &str) -> Result<Answer<Shown>> {
-    remote.ask("query:program.show.v1", json!({ "program": program, "count_keys": true })).await
+    remote
+        .answer(PROGRAM_SHOW, &ProgramShowInput { program: program.into(), count_keys: true })
+        .await
 }
 
 /// The number of the program's actors, and their upgrades.
 pub(super) async fn upgrades(remote: &Remote, program: &str) -> Result<Answer<UpgradeOutput>> {
-    remote.ask("query:actor.upgrade.v1", json!({ "program": program })).await
+    remote.answer(ACTOR_UPGRADE, &ActorProgramInput { program: program.into() }).await
 }
 
 /// The active image, or else the staged one.
@@ -95,7 +100,7 @@ pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
         let names = Names::of(context, &remote).await;
         return context.out.show(&output, || shown(&output, actors.as_ref(), &names));
     }
-    let output: Answer<programs::Programs> = remote.ask("query:program.list.v1", json!({})).await?;
+    let output = remote.answer(PROGRAM_LIST, &Nothing {}).await?;
     context.out.show(&output, || {
         let row = |program: &Program| {
             let current = current(program);
@@ -212,20 +217,14 @@ fn managers(program: &Program, names: &Names) -> Vec<(&'static str, String)> {
 pub(crate) async fn rules(context: &Context, args: Rules) -> Outcome {
     let remote = context.remote().await?;
     let names = Names::of(context, &remote).await;
-    let mut input = Map::new();
-    if let Some(owner) = &args.owner {
-        input.insert("owner".into(), names.key(owner)?.to_string().into());
-    }
-    if args.no_role || args.role.is_some() {
-        input.insert("role".into(), args.role.unwrap_or_default().into());
-    }
-    if args.no_publishers || !args.publisher.is_empty() {
-        let keys = args.publisher.iter().map(|key| Ok(names.key(key)?.to_string()));
-        input.insert("publishers".into(), keys.collect::<Result<Vec<_>>>()?.into());
-    }
-    if !input.is_empty() {
-        input.insert("program".into(), args.program.clone().into());
-        remote.call("action:program.rules.v1", input.into()).await?;
+    let key = |name: &String| names.key(name).map(|key| key.to_string());
+    let owner = args.owner.as_ref().map(key).transpose()?;
+    let role = args.role.or(args.no_role.then(String::new));
+    let publishers = args.publisher.iter().map(key).collect::<Result<Vec<_>>>()?;
+    let publishers = (args.no_publishers || !publishers.is_empty()).then_some(publishers);
+    if owner.is_some() || role.is_some() || publishers.is_some() {
+        let input = RulesInput { program: args.program.clone(), owner, role, publishers };
+        remote.send(PROGRAM_RULES, &input).await?;
     }
     let program = find(&remote, &args.program).await?;
     let rules = json!({

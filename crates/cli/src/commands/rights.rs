@@ -3,15 +3,19 @@
 use super::{grant, private};
 use crate::{context::Remote, output::counted};
 use althing_backup::recovery;
-use althing_capsules::operations::trust::Trusted;
-use althing_node::outputs::{
-    admin,
-    programs::{Program, Programs},
+use althing_capsules::api::TRUST_LIST;
+use althing_node::{
+    api::realm::{GRANT_LIST, PROGRAM_LIST, ROLE_LIST},
+    outputs::{admin, programs::Program},
 };
-use althing_operations::{sys::SubmitOutput, text::encode_base64};
+use althing_operations::{
+    Nothing,
+    api::INSTRUCTION_SUBMIT,
+    sys::{Instruction, SubmitInput},
+    text::encode_base64,
+};
 use althing_protocol::{Error, Kind, Need, PublicKey, Result, SYS, limits, sys, v1};
 use serde::Serialize;
-use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A stolen key that may grant can give itself new rights while it loses the old ones.
@@ -59,8 +63,8 @@ impl Taken {
 
 impl Rights {
     pub(super) async fn of(remote: &Remote) -> Result<Self> {
-        let grants: admin::Grants = remote.ask("query:grant.list.v1", json!({})).await?;
-        let roles: admin::Roles = remote.ask("query:role.list.v1", json!({})).await?;
+        let grants = remote.send(GRANT_LIST, &Nothing {}).await?;
+        let roles = remote.send(ROLE_LIST, &Nothing {}).await?;
         let mut rights = Self::default();
         for listed in grants.grants {
             let (prefix, expires_us) = (grant::prefix(&listed)?, listed.expires_us.unwrap_or(0));
@@ -157,12 +161,13 @@ pub(super) async fn submit(
 ) -> Result<Option<u64>> {
     let mut index = None;
     for entry in instructions.chunks(INSTRUCTIONS_PER_ENTRY) {
-        let each = entry.iter().map(|one| {
-            json!({ "program": one.program_id, "method": one.method, "args_base64": encode_base64(&one.args) })
+        let each = entry.iter().map(|one| Instruction {
+            program: one.program_id.clone(),
+            method: one.method.clone(),
+            args_base64: encode_base64(&one.args),
         });
-        let input = json!({ "instructions": Vec::from_iter(each) });
-        let done: SubmitOutput = remote.ask("action:instruction.submit.v1", input).await?;
-        index = Some(done.index);
+        let input = SubmitInput { instructions: each.collect() };
+        index = Some(remote.send(INSTRUCTION_SUBMIT, &input).await?.index);
     }
     Ok(index)
 }
@@ -189,7 +194,7 @@ pub(super) async fn take(remote: &Remote, key: &PublicKey) -> Result<Taken> {
 
 /// The programs whose owner or publisher is `key`.
 pub(super) async fn programs_of(remote: &Remote, key: &PublicKey) -> Result<Vec<Program>> {
-    let mut all = remote.ask::<Programs>("query:program.list.v1", json!({})).await?.programs;
+    let mut all = remote.send(PROGRAM_LIST, &Nothing {}).await?.programs;
     let key = key.to_string();
     all.retain(|program| program.owner == key || program.publishers.contains(&key));
     Ok(all)
@@ -222,7 +227,7 @@ pub(super) fn hand_over(
 /// A note if the realm trusts `key` as a publisher of transforms. Policies that run its images would stop
 /// without the trust, so a person decides.
 pub(super) async fn trust_note(remote: &Remote, key: &PublicKey) -> Option<String> {
-    let trusted: Trusted = remote.ask("query:trust.list.v1", json!({})).await.ok()?;
+    let trusted = remote.send(TRUST_LIST, &Nothing {}).await.ok()?;
     trusted.publishers.iter().any(|publisher| publisher.key == key.to_string()).then(|| {
         format!("The realm still trusts images that the key signs. To end that: althing trust remove {key}")
     })

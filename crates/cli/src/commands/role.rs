@@ -2,15 +2,17 @@
 
 use super::{doubts, names::Names, presets, private::slips, token::lifetime};
 use crate::{
-    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{printable, table, time},
 };
-use althing_node::outputs::admin;
+use althing_node::{api::realm::ROLE_LIST, outputs::admin};
+use althing_operations::{
+    Nothing,
+    api::{ROLE_ADD, ROLE_REMOVE},
+    sys::RoleInput,
+};
 use serde_json::json;
-
-const ADD: &str = "action:role.add.v1";
 
 /// Give roles to keys: each key of a role holds the grants of the role
 #[derive(Debug, clap::Subcommand)]
@@ -48,33 +50,31 @@ pub(crate) struct Member {
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
-        Command::Add(member) => change(context, &member, ADD, "has").await,
-        Command::Remove(member) => {
-            change(context, &member, "action:role.remove.v1", "no longer has").await
-        }
+        Command::Add(member) => change(context, &member, true).await,
+        Command::Remove(member) => change(context, &member, false).await,
         Command::List => list(context).await,
     }
 }
 
-async fn change(context: &Context, member: &Member, operation: &str, verb: &str) -> Outcome {
+async fn change(context: &Context, member: &Member, adds: bool) -> Outcome {
+    let (op, verb) = if adds { (ROLE_ADD, "has") } else { (ROLE_REMOVE, "no longer has") };
     let remote = context.remote().await?;
     let names = Names::of(context, &remote).await;
     let public = names.key(&member.key)?;
     let (key, mut notes) = (public.to_string(), Vec::new());
-    if operation == ADD {
+    if adds {
         if let Some(ends_us) = lifetime::of_new_right(&remote, &format!("key:{key}")).await? {
             lifetime::fix(&remote, &public, ends_us).await?;
             notes.push(format!("it ends with the token: {}", time(ends_us)));
         }
         notes.extend(presets::prepare(&remote, &member.role).await?);
     }
-    let mut output = remote.call(operation, json!({ "role": member.role, "key": key })).await?;
+    let input = RoleInput { role: member.role.clone(), key: key.clone() };
+    let mut output = remote.answer(op, &input).await?;
     notes.extend(slips::of_log_reader(&remote, &public).await);
     let note = (!notes.is_empty()).then(|| notes.join("\n"));
-    output["note"] = json!(note);
-    if operation == ADD
-        && let Some(doubt) = doubts::of_role(&remote, &member.role).await
-    {
+    output.json["note"] = json!(note);
+    if adds && let Some(doubt) = doubts::of_role(&remote, &member.role).await {
         context.out.note(&doubt);
     }
     context.out.show(&output, || {
@@ -86,7 +86,7 @@ async fn change(context: &Context, member: &Member, operation: &str, verb: &str)
 
 async fn list(context: &Context) -> Outcome {
     let remote = context.remote().await?;
-    let output: Answer<admin::Roles> = remote.ask("query:role.list.v1", json!({})).await?;
+    let output = remote.answer(ROLE_LIST, &Nothing {}).await?;
     let names = Names::of(context, &remote).await;
     context.out.show(&output, || {
         let row = |member: &admin::Member| vec![member.role.clone(), names.or_key(&member.key)];

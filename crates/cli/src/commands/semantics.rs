@@ -1,16 +1,17 @@
 //! `althing semantics`: shows and raises the number of the realm's semantics.
 
 use crate::{
-    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{printable, table},
 };
-use althing_node::outputs::semantics::{MemberSemantics, SemanticsShown, SwitchChecked};
-use althing_operations::sys::Done;
+use althing_node::{
+    api::realm::{SEMANTICS_CHECK, SEMANTICS_SHOW},
+    outputs::semantics::{MemberSemantics, SemanticsShown, SwitchChecked},
+};
+use althing_operations::{Nothing, api::SEMANTICS_RAISE, sys::SwitchInput};
 use althing_protocol::{Error, Kind, Result, SEMANTICS_FIRST};
 use serde::Serialize;
-use serde_json::json;
 
 /// Show the number of the realm's semantics, or raise it
 #[derive(Debug, clap::Args)]
@@ -64,20 +65,19 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let Some(to) = args.number else { return show(context).await };
     // The leader writes the whole state to a file first.
     let remote = context.patient_remote().await?;
-    let input = json!({"to": to, "anyway": args.anyway});
-    let checked = remote.ask("query:semantics.check.v1", input.clone()).await;
-    let checked = checked.map_err(name_old_node)?;
+    let input = SwitchInput { to, anyway: args.anyway };
+    let checked = remote.send(SEMANTICS_CHECK, &input).await.map_err(name_old_node)?;
     let index = match args.dry_run {
         true => None,
-        false => Some(remote.ask::<Done>("action:semantics.raise.v1", input).await?.index),
+        false => Some(remote.send(SEMANTICS_RAISE, &input).await?.index),
     };
     let switched = Switched { checked, dry_run: args.dry_run, index };
     context.out.show(&switched, || report(&switched))
 }
 
 async fn show(context: &Context) -> Outcome {
-    let shown = context.remote().await?.ask("query:semantics.show.v1", json!({})).await;
-    let shown: Answer<SemanticsShown> = shown.map_err(name_old_node)?;
+    let shown = context.remote().await?.answer(SEMANTICS_SHOW, &Nothing {}).await;
+    let shown = shown.map_err(name_old_node)?;
     context.out.show(&shown, || {
         let mut parts = vec![advice(&shown)];
         parts.extend(

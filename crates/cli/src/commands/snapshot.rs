@@ -2,7 +2,6 @@
 
 use super::confirm;
 use crate::{
-    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{self, counted, fields, printable},
@@ -10,7 +9,7 @@ use crate::{
 use althing_capsules::{limits::PATHS_SHOWN_MAX, path::RESERVED};
 use althing_node::{
     Restored,
-    outputs::admin::{Saved, Status},
+    api::realm::{Nothing, REALM_STATUS, SNAPSHOT_SAVE, SaveInput},
 };
 use serde_json::json;
 use std::path::{Path, PathBuf};
@@ -67,9 +66,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 
 async fn save(context: &Context, args: Save) -> Outcome {
     let remote = context.patient_remote().await?;
-    let saved: Answer<Saved> =
-        remote.ask("action:snapshot.save.v1", json!({ "name": args.name })).await?;
-    let status = remote.ask::<Status>("query:realm.status.v1", json!({})).await;
+    let saved = remote.answer(SNAPSHOT_SAVE, &SaveInput { name: args.name }).await?;
+    let status = remote.send(REALM_STATUS, &Nothing {}).await;
     if status.is_ok_and(|status| status.voters > 1) {
         context.out.note(
             "several members vote, so after `snapshot restore` of this file the other machines must join \

@@ -3,20 +3,21 @@
 mod watch;
 
 use crate::{
-    answer::{self, Answer},
+    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{self, fields, number},
 };
-use althing_node::outputs::{
-    admin::Status,
-    house::{House, Reads},
+use althing_node::{
+    api::{HOUSE_SHOW, realm::REALM_STATUS},
+    outputs::{
+        admin::Status,
+        house::{House, Reads},
+    },
 };
+use althing_operations::Nothing;
 use althing_protocol::Result;
-use serde_json::json;
 use std::time::Duration;
-
-const HOUSE: &str = "query:house.show.v1";
 
 /// Say whether anything needs you, and how the realm and its node are
 #[derive(Debug, clap::Args)]
@@ -50,10 +51,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 async fn look(remote: &Remote) -> Result<Look> {
-    let mut status: Answer<Status> = remote.ask("query:realm.status.v1", json!({})).await?;
-    let house = remote.call(HOUSE, json!({})).await.ok().map(|json| {
+    let mut status = remote.answer(REALM_STATUS, &Nothing {}).await?;
+    let house = remote.send_undecoded(HOUSE_SHOW, &Nothing {}).await.ok().map(|json| {
         status.json["house"] = json.clone();
-        answer::read(HOUSE, json)
+        HOUSE_SHOW.decode(&json)
     });
     Ok(Look { status, house })
 }
@@ -178,6 +179,7 @@ fn member(status: &Status, reads: Option<&Reads>) -> String {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn what_needs_a_person_comes_with_its_command() {

@@ -12,7 +12,11 @@ use crate::{
     output::{table, time},
     values,
 };
-use althing_node::outputs::tokens::{List, Listed, Shown};
+use althing_node::{
+    api::{TOKEN_CREATE, TOKEN_LIST, TOKEN_REVOKE, TokenInput},
+    outputs::tokens::Listed,
+};
+use althing_operations::Nothing;
 use althing_protocol::{Error, Kind, Result, SYS};
 use serde_json::{Value, json};
 use std::{
@@ -89,11 +93,9 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-const LIST: &str = "query:token.list.v1";
-
 /// The tokens called `name`: the one that only this node takes, and the one that every node takes.
 async fn named(remote: &Remote, name: &str) -> Result<Vec<Listed>> {
-    let list: List = remote.ask(LIST, json!({})).await?;
+    let list = remote.send(TOKEN_LIST, &Nothing {}).await?;
     Ok(list.tokens.into_iter().filter(|token| token.name == name).collect())
 }
 
@@ -106,7 +108,7 @@ async fn revoke(context: &Context, args: Revoke) -> Outcome {
         notes.extend(issue::end(&remote, &token.key).await?);
     }
     if everywhere.is_empty() || !here.is_empty() {
-        remote.call("action:token.revoke.v1", json!({ "name": args.name })).await?;
+        remote.send(TOKEN_REVOKE, &TokenInput { name: args.name.clone() }).await?;
         let keys: Vec<String> = here.iter().map(|token| token.key.clone()).collect();
         notes.extend(grant::left(&remote, &keys, args.grants).await?);
     }
@@ -167,7 +169,7 @@ pub(super) async fn invite_observer(
     remote: &Remote,
     ttl: Option<Duration>,
 ) -> Outcome {
-    let list: List = remote.ask(LIST, json!({})).await?;
+    let list = remote.send(TOKEN_LIST, &Nothing {}).await?;
     let taken: Vec<String> = list.tokens.iter().map(|token| token.name.clone()).collect();
     let names =
         std::iter::once("observer".to_owned()).chain((2..).map(|n| format!("observer-{n}")));
@@ -205,10 +207,10 @@ pub(super) async fn invite_observer(
 
 /// Makes a token that only this node takes, for a caller that may manage the node, and not the realm.
 async fn new_here(context: &Context, remote: &Remote, args: &New, why: &Error) -> Outcome {
-    let Answer::<Shown> { output: made, json: mut output } =
-        remote.ask("action:token.create.v1", json!({ "name": args.name })).await?;
+    let Answer { output: made, json: mut output } =
+        remote.answer(TOKEN_CREATE, &TokenInput { name: args.name.clone() }).await?;
     if let Err(error) = put_aside(args, &made.token, &mut output) {
-        remote.call("action:token.revoke.v1", json!({ "name": args.name })).await?;
+        remote.send(TOKEN_REVOKE, &TokenInput { name: args.name.clone() }).await?;
         return Err(error.into());
     }
     output["notes"] = json!([format!("only this node takes it: {}", why.message)]);
@@ -247,7 +249,7 @@ fn write_secret(path: &Path, secret: &str) -> Result<()> {
 }
 
 async fn list(context: &Context) -> Outcome {
-    let output: Answer<List> = context.remote().await?.ask(LIST, json!({})).await?;
+    let output = context.remote().await?.answer(TOKEN_LIST, &Nothing {}).await?;
     context.out.show(&output, || {
         let row = |token: &Listed| {
             let made = token.created_us;

@@ -37,7 +37,7 @@ pub use crate::{
         semantics::{SemanticsShown, SwitchChecked},
     },
 };
-pub use althing_operations::{Nothing, sys::SwitchInput};
+pub use althing_operations::{Nothing, api::JOBS_CHECKPOINT, sys::SwitchInput};
 
 use althing_operations::{Op, jobs};
 
@@ -75,9 +75,6 @@ pub const GRANT_LIST: Op<Nothing, Grants> = Op::new("query:grant.list.v1");
 pub const IMAGE_PREPARE: Op<ImageInput, ImageStatus> = Op::new("action:image.prepare.v1");
 /// The state of an image on one node.
 pub const IMAGE_STATUS: Op<ImageInput, ImageStatus> = Op::new("query:image.status.v1");
-/// The bytes that an attempt begins with.
-pub const JOBS_CHECKPOINT: Op<jobs::IdInput, jobs::JobCheckpoint> =
-    Op::new("query:jobs.checkpoint.v1");
 /// The counts of a group of jobs.
 pub const JOBS_GROUP: Op<jobs::NameInput, jobs::JobGroup> = Op::new("query:jobs.group.v1");
 /// A page of jobs.

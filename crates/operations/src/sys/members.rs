@@ -107,25 +107,26 @@ pub enum Role {
     Learner,
 }
 
-impl From<Role> for i32 {
+impl From<Role> for v1::MemberRole {
     fn from(role: Role) -> Self {
         match role {
-            Role::Voter => v1::MemberRole::Voter.into(),
-            Role::Learner => v1::MemberRole::Learner.into(),
+            Role::Voter => Self::Voter,
+            Role::Learner => Self::Learner,
         }
     }
 }
 
 fn invite(input: InviteInput) -> Result<v1::MemberInvite> {
     let invite = text::public_key("invite", &input.invite)?.0.to_vec();
-    Ok(v1::MemberInvite { invite, role: input.role.into(), expires_us: input.expires_us })
+    let role = v1::MemberRole::from(input.role).into();
+    Ok(v1::MemberInvite { invite, role, expires_us: input.expires_us })
 }
 
 fn set(input: SetInput) -> v1::MemberSet {
     let given = input.given.map(v1::Label::list);
     v1::MemberSet {
         id: input.id,
-        role: input.role.map(Into::into),
+        role: input.role.map(|role| v1::MemberRole::from(role).into()),
         priority: input.priority,
         address: input.address,
         given: given.map(|labels| v1::Labels { labels }),

@@ -182,6 +182,7 @@ pub struct CallInput {
     /// The method.
     pub method: String,
     /// The args, as any JSON. The program gets the JSON text.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub args: Option<Value>,
     /// The args, as bytes in base64.
     pub args_base64: Option<String>,

@@ -5,8 +5,8 @@ use super::{
     list::find,
     shown,
 };
-use crate::{answer::Answer, context::Context, exit::Outcome, output};
-use althing_operations::actor::InfoOutput;
+use crate::{context::Context, exit::Outcome, output};
+use althing_operations::{actor::RollbackInput, api::ACTOR_ROLLBACK};
 use althing_protocol::{Error, Kind};
 use serde_json::{Value, json};
 
@@ -51,11 +51,8 @@ pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
         });
         return context.out.show(&document, || planned(&args, step, [state, restored]));
     }
-    let mut input = json!({ "actor": args.actor, "to": args.to });
-    if let Some(state) = given {
-        input["state"] = state;
-    }
-    let output: Answer<InfoOutput> = remote.ask("action:actor.rollback.v1", input).await?;
+    let input = RollbackInput { actor: args.actor.clone(), to: args.to, state: given };
+    let output = remote.answer(ACTOR_ROLLBACK, &input).await?;
     context.out.show(&output, || {
         format!(
             "{}: the state of step {} is back, as step {}, entry {}",

@@ -1,9 +1,8 @@
 //! `althing actor describe`.
 
 use super::shown;
-use crate::{answer::Answer, context::Context, exit::Outcome};
-use althing_node::outputs::actors::Description;
-use serde_json::json;
+use crate::{context::Context, exit::Outcome};
+use althing_node::api::realm::{ACTOR_DESCRIBE, ActorProgramInput};
 
 /// Show what messages and states of a program's actors look like
 #[derive(Debug, clap::Args)]
@@ -18,9 +17,8 @@ pub(crate) struct Describe {
 }
 
 pub(super) async fn describe(context: &Context, args: Describe) -> Outcome {
-    let input = json!({ "program": args.program });
-    let output: Answer<Description> =
-        context.remote().await?.ask("query:actor.describe.v1", input).await?;
+    let input = ActorProgramInput { program: args.program.clone() };
+    let output = context.remote().await?.answer(ACTOR_DESCRIBE, &input).await?;
     context.out.show(&output, || match &output.description {
         Some(description) => shown(description),
         None => format!("{}: does not describe its messages and states", args.program),

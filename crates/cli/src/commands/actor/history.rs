@@ -11,7 +11,10 @@ use crate::{
     exit::{Outcome, Stop},
     output::{self, short, table},
 };
-use althing_node::outputs::actors::{self, Difference, HistoryPage};
+use althing_node::{
+    api::realm::{ACTOR_HISTORY, ACTOR_REPLAY, HistoryInput, ReplayInput},
+    outputs::actors::{self, Difference},
+};
 use althing_operations::actor::{ShownStep, ShownStepKind};
 use althing_protocol::{Kind, Result};
 use serde_json::{Value, json};
@@ -65,13 +68,10 @@ pub(crate) struct Replay {
 }
 
 pub(super) async fn history(context: &Context, args: History) -> Outcome {
-    let input = json!({
-        "actor": args.actor, "after": args.after, "limit": args.limit,
-        "descending": args.after.is_none(),
-    });
-    let mut output: HistoryPage =
-        context.remote().await?.ask("query:actor.history.v1", input).await?;
-    if args.after.is_none() {
+    let History { actor, after, limit } = args;
+    let input = HistoryInput { actor, after, limit: Some(limit), descending: after.is_none() };
+    let mut output = context.remote().await?.send(ACTOR_HISTORY, &input).await?;
+    if input.descending {
         output.steps.reverse();
     }
     context.out.show(&json!(output), || {
@@ -132,21 +132,17 @@ pub(super) async fn run(
 ) -> Result<Replayed> {
     let bar = context.out.bar("{msg} {bar:30} {human_pos}/{human_len} steps");
     bar.set_message(format!("replaying {actor}"));
-    let mut input = json!({ "actor": actor, "from": from, "to": to });
-    if let Some(state) = state {
-        input["state"] = state;
-    }
+    let mut input = ReplayInput { actor: actor.into(), from, to, state };
     let mut steps = 0;
     loop {
-        let page: actors::Replayed = remote.ask("query:actor.replay.v1", input.clone()).await?;
+        let page = remote.send(ACTOR_REPLAY, &input).await?;
         steps += page.steps;
         bar.set_length(page.to.saturating_sub(from.unwrap_or(1)) + 1);
         bar.set_position(steps);
         let actors::Replayed { first_difference: difference, next, state, last, chain, .. } = page;
         match next {
             Some(next) if difference.is_none() => {
-                input["from"] = next.into();
-                input["state"] = state;
+                (input.from, input.state) = (Some(next), Some(state));
             }
             _ => {
                 bar.finish_and_clear();

@@ -2,13 +2,15 @@
 
 use super::{line, with_more};
 use crate::{
-    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{preview, table},
 };
-use althing_node::outputs::actors;
-use althing_operations::actor::{ShownFailure, ShownLetter, ShownSender, WaitingOutput};
+use althing_node::api::realm::{ACTOR_LETTERS, LettersInput};
+use althing_operations::{
+    actor::{RetryInput, ShownFailure, ShownLetter, ShownSender},
+    api::ACTOR_RETRY,
+};
 use serde_json::json;
 
 /// Characters of a message, and of a reason, on a line.
@@ -42,16 +44,16 @@ pub(crate) struct Retry {
 
 pub(super) async fn letters(context: &Context, args: Letters) -> Outcome {
     let remote = context.remote().await?;
-    let mut input = json!({ "actor": args.actor, "after": args.after });
+    let mut input = LettersInput { actor: args.actor, after: args.after, limit: None };
     let mut letters = Vec::new();
     // A page may hold letters for others only, and not be the last.
     let more = loop {
-        input["limit"] = (args.limit - letters.len() as u64).into();
-        let page: actors::Letters = remote.ask("query:actor.letters.v1", input.clone()).await?;
+        input.limit = Some(args.limit - letters.len() as u64);
+        let page = remote.send(ACTOR_LETTERS, &input).await?;
         letters.extend(page.letters);
         match page.next {
             Some(_) if letters.len() as u64 >= args.limit => break true,
-            Some(next) => input["after"] = next.into(),
+            Some(next) => input.after = Some(next),
             None => break false,
         }
     };
@@ -89,9 +91,8 @@ pub(super) fn why(failure: &ShownFailure) -> String {
 }
 
 pub(super) async fn retry(context: &Context, args: Retry) -> Outcome {
-    let input = json!({ "actor": args.actor, "letter": args.letter });
-    let output: Answer<WaitingOutput> =
-        context.remote().await?.ask("action:actor.retry.v1", input).await?;
+    let input = RetryInput { actor: args.actor.clone(), letter: args.letter };
+    let output = context.remote().await?.answer(ACTOR_RETRY, &input).await?;
     context.out.show(&output, || {
         format!("{}: letter {} sent, entry {}", args.actor, args.letter, output.index)
     })

@@ -1,8 +1,11 @@
 //! `althing actor spawn`, `stop`, `remove`.
 
 use super::{super::confirm, list};
-use crate::{answer::Answer, context::Context, exit::Outcome, output};
-use althing_operations::actor::{InfoOutput, RemoveOutput};
+use crate::{context::Context, exit::Outcome, output};
+use althing_operations::{
+    actor::{ActorInput, SpawnInput},
+    api::{ACTOR_REMOVE, ACTOR_SPAWN, ACTOR_STOP},
+};
 use serde_json::json;
 
 /// Make an actor of a program
@@ -50,17 +53,16 @@ pub(crate) struct Remove {
 }
 
 pub(super) async fn spawn(context: &Context, args: Spawn) -> Outcome {
-    let input = json!({ "actor": args.actor, "program": args.program });
-    let output: Answer<InfoOutput> = context.act("action:actor.spawn.v1", input).await?;
+    let input = SpawnInput { actor: args.actor, program: args.program };
+    let output = context.perform(ACTOR_SPAWN, &input).await?;
     context.out.show(&output, || {
         let entry = output.index;
-        format!("{}: an actor of {}, from entry {entry}", args.actor, args.program)
+        format!("{}: an actor of {}, from entry {entry}", input.actor, input.program)
     })
 }
 
 pub(super) async fn stop(context: &Context, args: Stop) -> Outcome {
-    let input = json!({ "actor": args.actor });
-    let output: Answer<InfoOutput> = context.act("action:actor.stop.v1", input).await?;
+    let output = context.perform(ACTOR_STOP, &ActorInput { actor: args.actor.clone() }).await?;
     context.out.show(&output, || {
         format!("{}: takes no more messages, from entry {}", args.actor, output.index)
     })
@@ -96,8 +98,7 @@ pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {
     let mut keys = 0;
     // An instruction deletes some of the keys. When this ends early, removing again goes on.
     loop {
-        let input = json!({ "actor": args.actor });
-        let removed: RemoveOutput = remote.ask("action:actor.remove.v1", input).await?;
+        let removed = remote.send(ACTOR_REMOVE, &ActorInput { actor: args.actor.clone() }).await?;
         keys += removed.keys;
         if !removed.more {
             break;

@@ -7,10 +7,9 @@ use crate::{
     exit::Outcome,
     output::{self, fields, table},
 };
-use althing_node::outputs::actors::{ActorPage, StateOutput};
+use althing_node::api::realm::{ACTOR_LIST, ACTOR_STATE, ActorListInput, StateInput, StateOutput};
 use althing_operations::actor::ShownActor;
 use althing_protocol::{Error, Result};
-use serde_json::json;
 
 /// List actors, by id
 #[derive(Debug, clap::Args)]
@@ -57,17 +56,13 @@ pub(super) async fn find(
     actor: &str,
     step: Option<u64>,
 ) -> Result<Answer<StateOutput>> {
-    let mut input = json!({ "actor": actor });
-    if let Some(step) = step {
-        input["step"] = step.into();
-    }
-    remote.ask("query:actor.state.v1", input).await
+    remote.answer(ACTOR_STATE, &StateInput { actor: actor.into(), step }).await
 }
 
 /// An actor, whatever is left of it.
 pub(super) async fn info(remote: &Remote, actor: &str) -> Result<ShownActor> {
-    let input = json!({ "under": actor, "limit": 1 });
-    let page: ActorPage = remote.ask("query:actor.list.v1", input).await?;
+    let input = ActorListInput { under: Some(actor.into()), limit: Some(1), ..Default::default() };
+    let page = remote.send(ACTOR_LIST, &input).await?;
     page.actors.into_iter().find(|info| info.actor == actor).ok_or_else(|| {
         Error::not_found(format!("actor {actor}: does not exist; `althing actor list` shows them"))
     })
@@ -103,11 +98,9 @@ fn not_kept(actor: &str, found: &StateOutput) -> Error {
 }
 
 pub(super) async fn list(context: &Context, args: List) -> Outcome {
-    let input = json!({
-        "program": args.program, "under": args.under, "after": args.after, "limit": args.limit,
-    });
-    let output: Answer<ActorPage> =
-        context.remote().await?.ask("query:actor.list.v1", input).await?;
+    let List { program, under, after, limit } = args;
+    let input = ActorListInput { program, under, after, limit: Some(limit) };
+    let output = context.remote().await?.answer(ACTOR_LIST, &input).await?;
     context.out.show(&output, || {
         let row = |actor: &ShownActor| {
             vec![

@@ -2,14 +2,16 @@
 
 use super::{line, message, message_help, shown};
 use crate::{
-    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{self, fields},
     values::Source,
 };
-use althing_operations::actor::{ReplyOutput, WaitingOutput};
-use serde_json::{Value, json};
+use althing_operations::{
+    actor::MessageInput,
+    api::{ACTOR_REQUEST, ACTOR_SEND},
+};
+use serde_json::json;
 
 /// Characters of a message on a line.
 const WIDTH: usize = 100;
@@ -52,20 +54,18 @@ struct Message {
 }
 
 impl Message {
-    fn input(&self) -> althing_protocol::Result<Value> {
-        Ok(json!({ "actor": self.actor, "message": message(&self.message)? }))
+    fn input(&self) -> althing_protocol::Result<MessageInput> {
+        Ok(MessageInput { actor: self.actor.clone(), message: message(&self.message)? })
     }
 }
 
 pub(super) async fn send(context: &Context, args: Send) -> Outcome {
-    let input = args.message.input()?;
-    let output: Answer<WaitingOutput> = context.act("action:actor.send.v1", input).await?;
+    let output = context.perform(ACTOR_SEND, &args.message.input()?).await?;
     context.out.show(&output, || format!("{}: sent, entry {}", args.message.actor, output.index))
 }
 
 pub(super) async fn request(context: &Context, args: Request) -> Outcome {
-    let input = args.message.input()?;
-    let output: Answer<ReplyOutput> = context.act("action:actor.request.v1", input).await?;
+    let output = context.perform(ACTOR_REQUEST, &args.message.input()?).await?;
     context.out.show(&output, || match &output.state {
         Some(state) => shown(state),
         None => format!(

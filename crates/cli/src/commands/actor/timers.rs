@@ -2,16 +2,17 @@
 
 use super::{line, message, message_help, with_more};
 use crate::{
-    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{self, table},
     values::{self, Source},
 };
-use althing_node::outputs::actors;
-use althing_operations::{actor::ShownTimer, sys::Done};
+use althing_node::api::realm::{ACTOR_TIMERS, TimersInput};
+use althing_operations::{
+    actor::{CancelInput, SendAtInput, SendEveryInput, ShownTimer},
+    api::{ACTOR_CANCEL, ACTOR_SEND_AT, ACTOR_SEND_EVERY},
+};
 use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Characters of a message on a line.
@@ -101,46 +102,41 @@ fn us(moment: SystemTime) -> Result<u64> {
 }
 
 pub(super) async fn send_at(context: &Context, args: SendAt) -> Outcome {
-    let at_us = us(args.at)?;
-    let input = json!({
-        "actor": args.actor, "timer": args.timer, "at_us": at_us,
-        "message": message(&args.message)?,
-    });
-    let output: Value = context.act("action:actor.send_at.v1", input).await?;
+    let (at_us, message) = (us(args.at)?, message(&args.message)?);
+    let input = SendAtInput { actor: args.actor, timer: args.timer, at_us, message };
+    let output = context.perform(ACTOR_SEND_AT, &input).await?;
     context.out.show(&output, || {
-        format!("{}: timer {} at {}", args.actor, args.timer, output::time(at_us))
+        format!("{}: timer {} at {}", input.actor, input.timer, output::time(at_us))
     })
 }
 
 pub(super) async fn send_every(context: &Context, args: SendEvery) -> Outcome {
-    let period_us = u64::try_from(args.period.as_micros()).unwrap_or(u64::MAX);
-    let mut input = json!({
-        "actor": args.actor, "timer": args.timer, "period_us": period_us,
-        "message": message(&args.message)?,
-    });
-    if let Some(first) = args.first {
-        input["first_us"] = us(first)?.into();
-    }
-    let output: Value = context.act("action:actor.send_every.v1", input).await?;
+    let input = SendEveryInput {
+        actor: args.actor,
+        timer: args.timer,
+        period_us: u64::try_from(args.period.as_micros()).unwrap_or(u64::MAX),
+        message: message(&args.message)?,
+        first_us: args.first.map(us).transpose()?,
+    };
+    let output = context.perform(ACTOR_SEND_EVERY, &input).await?;
     context.out.show(&output, || {
         let period = humantime::format_duration(args.period);
-        format!("{}: timer {} every {period}", args.actor, args.timer)
+        format!("{}: timer {} every {period}", input.actor, input.timer)
     })
 }
 
 pub(super) async fn cancel(context: &Context, args: Cancel) -> Outcome {
-    let input = json!({ "actor": args.actor, "timer": args.timer });
-    let output: Answer<Done> = context.act("action:actor.cancel.v1", input).await?;
+    let input = CancelInput { actor: args.actor, timer: args.timer };
+    let output = context.perform(ACTOR_CANCEL, &input).await?;
     context.out.show(&output, || {
         let entry = output.index;
-        format!("{}: timer {} ended, entry {entry}", args.actor, args.timer)
+        format!("{}: timer {} ended, entry {entry}", input.actor, input.timer)
     })
 }
 
 pub(super) async fn timers(context: &Context, args: Timers) -> Outcome {
-    let input = json!({ "actor": args.actor, "after": args.after, "limit": args.limit });
-    let output: Answer<actors::Timers> =
-        context.remote().await?.ask("query:actor.timers.v1", input).await?;
+    let input = TimersInput { actor: args.actor, after: args.after, limit: Some(args.limit) };
+    let output = context.remote().await?.answer(ACTOR_TIMERS, &input).await?;
     context.out.show(&output, || {
         let row = |timer: &ShownTimer| {
             let every = match timer.period_us {

@@ -1,11 +1,14 @@
 //! `althing actor subscribe`, `unsubscribe`, `subscriptions`.
 
 use super::with_more;
-use crate::{answer::Answer, context::Context, exit::Outcome, output::table};
-use althing_node::outputs::actors;
-use althing_operations::{actor::ShownSubscription, sys::Done, text::optional_bytes};
+use crate::{context::Context, exit::Outcome, output::table};
+use althing_node::api::realm::{ACTOR_SUBSCRIPTIONS, SubscriptionsInput};
+use althing_operations::{
+    actor::{ShownSubscription, TopicInput},
+    api::{ACTOR_SUBSCRIBE, ACTOR_UNSUBSCRIBE},
+    text::optional_bytes,
+};
 use althing_protocol::{Result, SYS};
-use serde_json::{Map, Value, json};
 
 /// The topic of `sys` that stands for changed keys.
 const KV: &str = "kv";
@@ -56,22 +59,15 @@ struct Topic {
 }
 
 impl Topic {
-    fn input(&self) -> Value {
-        let mut input = Map::new();
+    fn input(&self) -> TopicInput {
         let (program, topic) = match &self.keys {
-            Some(prefix) => {
-                input.insert("prefix".into(), prefix.clone().into());
-                (SYS, KV)
+            Some(_) => (SYS.into(), KV.into()),
+            None => {
+                (self.program.clone().unwrap_or_default(), self.topic.clone().unwrap_or_default())
             }
-            None => (
-                self.program.as_deref().unwrap_or_default(),
-                self.topic.as_deref().unwrap_or_default(),
-            ),
         };
-        input.insert("actor".into(), self.actor.clone().into());
-        input.insert("program".into(), program.into());
-        input.insert("topic".into(), topic.into());
-        input.into()
+        let (actor, prefix) = (self.actor.clone(), self.keys.clone());
+        TopicInput { actor, program, topic, prefix, prefix_base64: None }
     }
 
     fn named(&self) -> String {
@@ -88,7 +84,7 @@ impl Topic {
 
 pub(super) async fn subscribe(context: &Context, args: Subscribe) -> Outcome {
     let topic = args.topic;
-    let output: Answer<Done> = context.act("action:actor.subscribe.v1", topic.input()).await?;
+    let output = context.perform(ACTOR_SUBSCRIBE, &topic.input()).await?;
     context.out.show(&output, || {
         let entry = output.index;
         format!("{}: subscribed to {}, from entry {entry}", topic.actor, topic.named())
@@ -97,7 +93,7 @@ pub(super) async fn subscribe(context: &Context, args: Subscribe) -> Outcome {
 
 pub(super) async fn unsubscribe(context: &Context, args: Unsubscribe) -> Outcome {
     let topic = args.topic;
-    let output: Answer<Done> = context.act("action:actor.unsubscribe.v1", topic.input()).await?;
+    let output = context.perform(ACTOR_UNSUBSCRIBE, &topic.input()).await?;
     context.out.show(&output, || {
         let entry = output.index;
         format!("{}: no longer subscribed to {}, from entry {entry}", topic.actor, topic.named())
@@ -105,9 +101,8 @@ pub(super) async fn unsubscribe(context: &Context, args: Unsubscribe) -> Outcome
 }
 
 pub(super) async fn subscriptions(context: &Context, args: Subscriptions) -> Outcome {
-    let input = json!({ "actor": args.actor });
-    let output: Answer<actors::Subscriptions> =
-        context.remote().await?.ask("query:actor.subscriptions.v1", input).await?;
+    let input = SubscriptionsInput { actor: args.actor, after: None, limit: None };
+    let output = context.remote().await?.answer(ACTOR_SUBSCRIPTIONS, &input).await?;
     let rows = output.subscriptions.iter().cloned().map(row).collect::<Result<Vec<_>>>()?;
     let titles = ["PROGRAM", "TOPIC", "KEYS", "SINCE"];
     context.out.show(&output, || with_more(table(&titles, rows, "no subscriptions"), output.more))

@@ -10,7 +10,11 @@ use crate::{
 };
 use althing_client::shell_word;
 use althing_jobs::Usage;
-use althing_operations::jobs::{JobType, JobTypes, JobWork};
+use althing_node::api::JOBS_TYPES;
+use althing_operations::{
+    Nothing,
+    jobs::{JobType, JobTypes, JobWork},
+};
 use althing_protocol::{Error, Result};
 use serde_json::{Value, json};
 
@@ -18,7 +22,7 @@ use serde_json::{Value, json};
 const LIKENESS_MIN: f64 = 0.7;
 
 pub(super) async fn ask(remote: &Remote) -> Result<Answer<JobTypes>> {
-    remote.ask("query:jobs.types.v1", json!({})).await
+    remote.answer(JOBS_TYPES, &Nothing {}).await
 }
 
 /// Refuses a misspelt type, and a request that no worker of the type takes. Any other unknown type

@@ -5,14 +5,17 @@ use super::{
     show,
 };
 use crate::{
-    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{counted, printable},
 };
-use althing_operations::jobs::{JobRefusal, JobState, JobStatus, JobsChanged};
+use althing_node::api::realm::JOBS_GROUP;
+use althing_operations::{
+    Op,
+    api::{JOBS_CANCEL, JOBS_CANCEL_MANY, JOBS_RETRY, JOBS_RETRY_MANY},
+    jobs::{IdInput, IdsInput, JobRefusal, JobState, JobStatus, JobsChanged, NameInput},
+};
 use althing_protocol::{Error, Kind, Result, limits::BATCH_PAYLOADS_MAX};
-use serde_json::json;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -32,10 +35,10 @@ pub(super) enum Change {
 
 impl Change {
     /// The operations for one job and for several, and the word for success.
-    fn names(self) -> (&'static str, &'static str, &'static str) {
+    fn names(self) -> (Op<IdInput, JobStatus>, Op<IdsInput, JobsChanged>, &'static str) {
         match self {
-            Self::Cancel => ("action:jobs.cancel.v1", "action:jobs.cancel_many.v1", "cancelled"),
-            Self::Retry => ("action:jobs.retry.v1", "action:jobs.retry_many.v1", "retried"),
+            Self::Cancel => (JOBS_CANCEL, JOBS_CANCEL_MANY, "cancelled"),
+            Self::Retry => (JOBS_RETRY, JOBS_RETRY_MANY, "retried"),
         }
     }
 
@@ -54,7 +57,7 @@ impl Change {
 pub(super) async fn run(context: &Context, args: Args, change: Change) -> Outcome {
     let (for_one, for_many, done) = change.names();
     if let [id] = args.ids[..] {
-        let status: Answer<JobStatus> = context.act(for_one, json!({ "id": id })).await?;
+        let status = context.perform(for_one, &IdInput { id }).await?;
         return context.out.show(&status, || show::status(&status));
     }
     context.refuse_later("a change of several jobs")?;
@@ -63,7 +66,8 @@ pub(super) async fn run(context: &Context, args: Args, change: Change) -> Outcom
     let ids = if is_named { args.ids } else { select(&remote, &args.filter, change).await? };
     let mut all = JobsChanged::default();
     for (call, ids) in ids.chunks(BATCH_PAYLOADS_MAX).enumerate() {
-        let JobsChanged { jobs, refused } = remote.ask(for_many, json!({ "ids": ids })).await?;
+        let JobsChanged { jobs, refused } =
+            remote.send(for_many, &IdsInput { ids: ids.into() }).await?;
         all.jobs.extend(jobs);
         all.refused.extend(refused.into_iter().map(|refusal| JobRefusal {
             position: call * BATCH_PAYLOADS_MAX + refusal.position,
@@ -84,7 +88,7 @@ pub(super) async fn run(context: &Context, args: Args, change: Change) -> Outcom
 async fn select(remote: &Remote, filter: &Filter, change: Change) -> Result<Vec<u64>> {
     if let Some(name) = &filter.group {
         // A misspelt group must not pass for a group without open jobs.
-        remote.call("query:jobs.group.v1", json!({ "name": name })).await?;
+        remote.send(JOBS_GROUP, &NameInput { name: name.clone() }).await?;
     }
     let (mut ids, mut next) = (Vec::new(), None);
     loop {

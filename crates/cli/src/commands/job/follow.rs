@@ -7,10 +7,14 @@ use crate::{
     exit::{Outcome, Stop},
     output::{Output, or_blank, printable},
 };
-use althing_operations::jobs::{JobCounts, JobGroup, JobPage, JobState, ShownJob};
+use althing_node::api::realm::{JOBS_GROUP, JOBS_LIST, JOBS_SHOW};
+use althing_operations::{
+    Op,
+    jobs::{IdInput, JobCounts, JobState, ListInput, NameInput, ShownJob},
+};
 use althing_protocol::{Error, Kind, Result};
-use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Serialize, de::DeserializeOwned};
 use std::time::{Duration, Instant};
 
 const PAUSE_MIN: Duration = Duration::from_millis(10);
@@ -30,13 +34,13 @@ impl<'a> Follower<'a> {
     }
 
     /// Runs an operation that is safe to repeat, until the node answers.
-    pub(super) async fn ask<T: DeserializeOwned>(
+    pub(super) async fn ask<I: Serialize + JsonSchema, O: DeserializeOwned>(
         &self,
-        operation: &str,
-        input: Value,
-    ) -> Result<T> {
+        op: Op<I, O>,
+        input: &I,
+    ) -> Result<Answer<O>> {
         loop {
-            match self.remote.ask(operation, input.clone()).await {
+            match self.remote.answer(op, input).await {
                 Err(error) if error.kind == Kind::Unavailable || error.retry_after_ms.is_some() => {
                     self.bar.note(format!("waiting for the node: {}", error.message));
                     tokio::time::sleep(PAUSE_MAX).await;
@@ -53,12 +57,12 @@ impl<'a> Follower<'a> {
 
     /// The counts of a group. If its jobs wait for a person, says why.
     pub(super) async fn group(&self, name: &str) -> Result<JobCounts> {
-        let JobGroup { counts, .. } =
-            self.ask("query:jobs.group.v1", json!({ "name": name })).await?;
+        let counts = self.ask(JOBS_GROUP, &NameInput { name: name.into() }).await?.counts;
         if counts.running == 0 && counts.queued + counts.blocked > 0 {
             let state = if counts.queued > 0 { JobState::Queued } else { JobState::Blocked };
-            let input = json!({ "group": name, "state": state, "limit": 1 });
-            let page: JobPage = self.ask("query:jobs.list.v1", input).await?;
+            let (group, state) = (Some(name.into()), Some(state));
+            let input = ListInput { group, state, limit: Some(1), ..Default::default() };
+            let page = self.ask(JOBS_LIST, &input).await?;
             page.jobs.iter().for_each(|job| self.note_if_stuck(job));
         }
         Ok(counts)
@@ -71,17 +75,22 @@ impl<'a> Follower<'a> {
         state: Option<JobState>,
         mut visit: impl FnMut(ShownJob),
     ) -> Result<()> {
-        let mut input = json!({ "group": group, "state": state, "limit": PAGE_JOBS });
+        let mut input = ListInput {
+            group: Some(group.into()),
+            state,
+            limit: Some(PAGE_JOBS),
+            ..Default::default()
+        };
         loop {
-            let page: JobPage = self.ask("query:jobs.list.v1", input.clone()).await?;
+            let page = self.ask(JOBS_LIST, &input).await?.output;
             page.jobs.into_iter().for_each(&mut visit);
             let Some(next) = page.next else { return Ok(()) };
-            input["next"] = next.into();
+            input.next = Some(next);
         }
     }
 
     pub(super) async fn is_open(&self, id: u64) -> Result<bool> {
-        match self.ask::<ShownJob>(show::SHOW, json!({ "id": id })).await {
+        match self.ask(JOBS_SHOW, &IdInput { id }).await {
             Err(error) if error.kind == Kind::NotFound => Ok(false),
             job => Ok(job?.state.is_open()),
         }
@@ -111,7 +120,7 @@ pub(super) async fn job(out: Output, remote: &Remote, id: u64) -> Outcome {
 
 async fn ended(follower: Follower<'_>, id: u64) -> Result<Answer<ShownJob>> {
     loop {
-        let job: Answer<ShownJob> = follower.ask(show::SHOW, json!({ "id": id })).await?;
+        let job = follower.ask(JOBS_SHOW, &IdInput { id }).await?;
         if !job.state.is_open() {
             return Ok(job);
         }

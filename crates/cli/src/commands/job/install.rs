@@ -10,7 +10,11 @@ use crate::{
     exit::Outcome,
     shipped::ShippedPackages,
 };
-use althing_capsules::{limits::METADATA_BYTES_MAX, path};
+use althing_capsules::{
+    api::{CAPSULE_PUT, CAPSULE_REMOVE, PutInput, RemoveInput},
+    limits::METADATA_BYTES_MAX,
+    path,
+};
 use althing_packaging::{ManifestFile, Patience, is_task};
 use althing_protocol::{
     Error, Hash, Kind, ProgramId, Result, jobs::package_path, limits::IMAGE_BYTES_MAX,
@@ -60,11 +64,15 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         blocking(move || Package::read(&file, args.name)).await?;
     let path = package_path(name.as_str());
     let sent = upload(&remote, &path, &bytes).await?;
-    let input = json!({
-        "path": path, "upload": sent.name, "size": sent.size,
-        "content_type": "application/wasm", "metadata": metadata,
-    });
-    let index = remote.change("action:capsule.put.v1", input).await?;
+    let input = PutInput {
+        path: path.clone(),
+        upload: sent.name,
+        size: sent.size,
+        content_type: Some("application/wasm".into()),
+        metadata,
+        ..Default::default()
+    };
+    let index = remote.transact(CAPSULE_PUT, &input).await?;
     let hash = Hash::of(&bytes).to_string();
     context
         .out
@@ -75,8 +83,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
 
 pub(super) async fn uninstall(context: &Context, args: Uninstall) -> Outcome {
     let name = name_of(&args.name)?;
-    let input = json!({ "path": package_path(name.as_str()) });
-    let removed = context.remote().await?.change("action:capsule.remove.v1", input).await;
+    let input = RemoveInput { path: package_path(name.as_str()), ..Default::default() };
+    let removed = context.remote().await?.transact(CAPSULE_REMOVE, &input).await;
     let index = removed.map_err(|error| match error.kind {
         Kind::NotFound => Error::not_found(format!(
             "task {name}: is not installed; `althing job types` lists the tasks"
@@ -92,7 +100,7 @@ struct Package {
     name: ProgramId,
     bytes: Vec<u8>,
     /// The entry in the catalogue of job types, so that no node has to run the task for it.
-    metadata: BTreeMap<&'static str, String>,
+    metadata: BTreeMap<String, String>,
 }
 
 impl Package {
@@ -120,10 +128,10 @@ impl Package {
         let Description { schema, place } = describe(&bytes)?;
         let about = manifest.map(|manifest| manifest.package).unwrap_or_default();
         let mut metadata = BTreeMap::from([
-            ("description", about.description),
-            ("version", about.version),
-            ("schema", schema),
-            ("place", place.unwrap_or_default()),
+            ("description".to_owned(), about.description),
+            ("version".to_owned(), about.version),
+            ("schema".to_owned(), schema),
+            ("place".to_owned(), place.unwrap_or_default()),
         ]);
         metadata.retain(|_, text| !text.is_empty());
         if metadata.iter().map(|(key, text)| key.len() + text.len()).sum::<usize>()

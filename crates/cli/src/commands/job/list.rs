@@ -8,6 +8,7 @@ use crate::{
     exit::Outcome,
     output::{or_blank, preview, table},
 };
+use althing_node::api::realm::{JOBS_LIST, JOBS_OVERVIEW, Nothing};
 use althing_operations::jobs::{JobPage, JobState, JobsOverview, ListInput, ShownJob, ShownWorker};
 use althing_protocol::{Result, v1};
 use clap::builder::NonEmptyStringValueParser;
@@ -54,7 +55,7 @@ impl Filter {
     ) -> Result<JobPage> {
         let (state, group, job_type) = (self.state, self.group.clone(), self.job_type.clone());
         let input = ListInput { state, group, job_type, next, limit: Some(limit.min(PAGE_JOBS)) };
-        remote.ask("query:jobs.list.v1", json!(input)).await
+        remote.send(JOBS_LIST, &input).await
     }
 }
 
@@ -85,7 +86,7 @@ pub(super) async fn run(context: &Context, Args { filter, limit }: Args) -> Outc
 }
 
 pub(super) async fn overview(remote: &Remote) -> Result<Answer<JobsOverview>> {
-    remote.ask("query:jobs.overview.v1", json!({})).await
+    remote.answer(JOBS_OVERVIEW, &Nothing {}).await
 }
 
 pub(super) async fn workers(context: &Context) -> Outcome {

@@ -7,11 +7,9 @@ use crate::{
     exit::{Outcome, Stop},
     output::{Output, size},
 };
+use althing_node::api::realm::JOBS_LOGS;
 use althing_operations::jobs::{JobLogs, JobState, LogsInput};
-use serde_json::json;
 use std::io::{Write as _, stdout};
-
-const LOGS: &str = "query:jobs.logs.v1";
 
 /// Print the end of the text that a job printed
 #[derive(Debug, clap::Args)]
@@ -26,13 +24,13 @@ pub(crate) struct Args {
 pub(super) async fn run(context: &Context, Args { id, follow }: Args) -> Outcome {
     let remote = context.remote().await?;
     let follower = Follower::new(&remote, Bar::hidden(context.out));
-    let mut logs: Answer<JobLogs> = remote.ask(LOGS, json!({ "id": id })).await?;
+    let mut logs = remote.answer(JOBS_LOGS, &LogsInput { id, from: 0 }).await?;
     while follow && logs.state.is_open() {
         if !logs.text.is_empty() {
             print(context.out, &logs, false)?;
         }
         follower.pause().await;
-        logs = follower.ask(LOGS, json!(LogsInput { id, from: logs.next })).await?;
+        logs = follower.ask(JOBS_LOGS, &LogsInput { id, from: logs.next }).await?;
     }
     if logs.next == 0 {
         context.out.note(&format!("job {id} is {}, and has printed nothing", logs.state.word()));

@@ -14,7 +14,10 @@ use crate::{
     output::{Output, counted, number, or_blank},
 };
 use althing_client::shell_word;
-use althing_operations::jobs::{JobCounts, JobState, JobsChanged, ShownJob};
+use althing_operations::{
+    api::JOBS_DISPATCH_MANY,
+    jobs::{DispatchManyInput, JobCounts, JobState, ShownJob},
+};
 use althing_protocol::{Kind, Result, limits};
 use clap::builder::NonEmptyStringValueParser;
 use serde::Serialize;
@@ -175,15 +178,15 @@ impl<'a> Run<'a> {
     /// Asks for up to `count` jobs. Gives whether the queue is full.
     async fn send(&mut self, count: usize) -> Result<bool> {
         let mut bytes = 0;
-        let requests = self.unsent.iter().take(count).map(|one| json!(self.mapping.request(one)));
+        let requests = self.unsent.iter().take(count).map(|one| self.mapping.request(one));
         let requests = Vec::from_iter(requests.take_while(|request| {
             let has_room = bytes < CALL_BYTES_MAX;
-            bytes += request.to_string().len();
+            bytes += json!(request).to_string().len();
             has_room
         }));
         let mut sent = Vec::from_iter(self.unsent.drain(..requests.len()).map(Some));
-        let changed: JobsChanged =
-            self.follower.ask("action:jobs.dispatch_many.v1", json!({ "jobs": requests })).await?;
+        let changed =
+            self.follower.ask(JOBS_DISPATCH_MANY, &DispatchManyInput { jobs: requests }).await?;
         for job in &changed.jobs {
             self.jobs.insert(job.id);
             self.foreign.remove(&job.id);

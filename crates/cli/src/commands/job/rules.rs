@@ -2,13 +2,14 @@
 
 use super::{catalogue, duration_us, list};
 use crate::{
-    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{Output, counted, fields, printable},
 };
-use althing_operations::jobs::{ConfigureInput, JobRules, JobType};
-use serde_json::json;
+use althing_operations::{
+    api::JOBS_CONFIGURE,
+    jobs::{ConfigureInput, JobRules, JobType},
+};
 use std::time::Duration;
 
 const SELECTORS: &str = "\
@@ -93,7 +94,7 @@ async fn configure(
     input: ConfigureInput,
     words: fn(&JobRules) -> String,
 ) -> Outcome {
-    let rules: Answer<JobRules> = remote.ask("action:jobs.configure.v1", json!(input)).await?;
+    let rules = remote.answer(JOBS_CONFIGURE, &input).await?;
     out.show(&rules, || words(&rules))?;
     // The rules have changed, so a failed read must not fail the command.
     for JobType { name, .. } in catalogue::ask(remote).await.iter().flat_map(|all| &all.types) {

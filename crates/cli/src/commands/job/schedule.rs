@@ -12,8 +12,10 @@ use crate::{
     exit::Outcome,
     output::{fields, or_blank, printable, table, time},
 };
-use althing_operations::jobs::{
-    JobSchedules, JobState, Missed, Overlap, ScheduleInput, ShownSchedule,
+use althing_node::api::realm::{JOBS_SCHEDULES, Nothing};
+use althing_operations::{
+    api::{JOBS_SCHEDULE, JOBS_UNSCHEDULE},
+    jobs::{JobSchedules, JobState, Missed, NameInput, Overlap, ScheduleInput, ShownSchedule},
 };
 use althing_protocol::{Error, Result};
 use serde_json::json;
@@ -80,7 +82,7 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
             context.out.show(&schedule, || described(&schedule))
         }
         Command::Rm { name } => {
-            let done = remote.call("action:jobs.unschedule.v1", json!({ "name": name })).await?;
+            let done = remote.answer(JOBS_UNSCHEDULE, &NameInput { name: name.clone() }).await?;
             context.out.show(&done, || format!("removed schedule {}", printable(&name)))
         }
     }
@@ -101,7 +103,7 @@ async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
     let (zone, zone_name) = (Some(zone.rule), zone.name);
     let input = ScheduleInput { name, cron, zone, zone_name, missed, overlap, work };
     let former = find(remote, &input.name).await.ok();
-    let set: ShownSchedule = remote.ask("action:jobs.schedule.v1", json!(input)).await?;
+    let set = remote.send(JOBS_SCHEDULE, &input).await?;
     // Only the query has the later firings, and the caller may lack its grant.
     let schedule = find(remote, &input.name).await.unwrap_or(set);
     if let Some(former) = former {
@@ -119,7 +121,7 @@ fn replaced(former: &ShownSchedule, new: &ShownSchedule) -> String {
 }
 
 async fn all(remote: &Remote) -> Result<Answer<JobSchedules>> {
-    remote.ask("query:jobs.schedules.v1", json!({})).await
+    remote.answer(JOBS_SCHEDULES, &Nothing {}).await
 }
 
 async fn find(remote: &Remote, name: &str) -> Result<ShownSchedule> {

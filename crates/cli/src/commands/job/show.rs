@@ -7,14 +7,15 @@ use crate::{
     exit::Outcome,
     output::{fields, number, or_blank, time},
 };
-use althing_operations::jobs::{JobProgress, JobState, JobStatus, JobWait, JobWork, ShownJob};
+use althing_node::api::realm::JOBS_SHOW;
+use althing_operations::jobs::{
+    IdInput, JobProgress, JobState, JobStatus, JobWait, JobWork, ShownJob,
+};
 use althing_protocol::Result;
 use serde_json::json;
 
-pub(super) const SHOW: &str = "query:jobs.show.v1";
-
 pub(super) async fn ask(remote: &Remote, id: u64) -> Result<Answer<ShownJob>> {
-    remote.ask(SHOW, json!({ "id": id })).await
+    remote.answer(JOBS_SHOW, &IdInput { id }).await
 }
 
 pub(super) async fn run(context: &Context, id: u64) -> Outcome {

@@ -7,11 +7,15 @@ use crate::{
     output::{Output, counted},
 };
 use althing_capsules::{
+    api::{CAPSULE_LIST, CAPSULE_STAT, ListInput, StatInput},
     limits::PAGE_ITEMS_MAX,
-    operations::capsule::{CapsulePage, Stat},
+    operations::capsule::Stat,
     path::is_reserved,
 };
-use althing_operations::jobs::{DispatchInput, JobRefusal, JobWork, JobsChanged, ShownJob};
+use althing_operations::{
+    api::JOBS_CANCEL_MANY,
+    jobs::{DispatchInput, IdsInput, JobRefusal, JobWork, ShownJob},
+};
 use althing_protocol::{Error, Kind, Result, jobs::package_path, limits::BATCH_PAYLOADS_MAX};
 use serde_json::{Value, json};
 use std::collections::{HashMap, VecDeque};
@@ -38,7 +42,7 @@ impl Code {
             return Ok(Self::default());
         }
         let path = package_path(name);
-        let code = match remote.ask("query:capsule.stat.v1", json!({ "path": path })).await {
+        let code = match remote.send(CAPSULE_STAT, &StatInput { path: path.clone() }).await {
             Ok(Stat { capsule, .. }) => Self { hash: capsule.hash, revision: capsule.revision },
             Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => Self::default(),
             Err(error) => return Err(error),
@@ -93,15 +97,16 @@ impl Mapping {
         endings: &[String],
     ) -> Result<VecDeque<Source>> {
         let endings = Vec::from_iter(endings.iter().map(|ending| ending.to_lowercase()));
-        let mut input = json!({ "prefix": self.over, "recursive": true, "limit": PAGE_ITEMS_MAX });
+        let (prefix, limit) = (self.over.clone(), Some(PAGE_ITEMS_MAX));
+        let mut input = ListInput { prefix, recursive: true, after: None, limit };
         let mut sources = VecDeque::new();
         loop {
-            let page: CapsulePage = follower.ask("query:capsule.list.v1", input.clone()).await?;
+            let page = follower.ask(CAPSULE_LIST, &input).await?.output;
             let taken = page.capsules.into_iter().filter(|one| self.takes(&one.path, &endings));
             sources.extend(taken.map(|one| Source { path: one.path, revision: one.revision }));
             follower.bar.say(&format!("found {}", counted(sources.len() as u64, "capsule")));
             let Some(next) = page.next else { break };
-            input["after"] = next.into();
+            input.after = Some(next);
         }
         if sources.is_empty() {
             let such = if endings.is_empty() { "" } else { " with such an ending" };
@@ -139,10 +144,9 @@ impl Mapping {
         };
         follower.each(&self.group, None, sort).await?;
         for ids in outdated.chunks(BATCH_PAYLOADS_MAX) {
-            let JobsChanged { refused, .. } =
-                follower.ask("action:jobs.cancel_many.v1", json!({ "ids": ids })).await?;
+            let changed = follower.ask(JOBS_CANCEL_MANY, &IdsInput { ids: ids.into() }).await?;
             // A job that has ended meanwhile does no harm.
-            let mut errors = refused.iter().map(JobRefusal::error);
+            let mut errors = changed.refused.iter().map(JobRefusal::error);
             if let Some(error) = errors.find(|e| !matches!(e.kind, Kind::Conflict | Kind::NotFound))
             {
                 return Err(error);

@@ -5,18 +5,19 @@ use super::{
     work::{Files, Work, note_no_place},
 };
 use crate::{
-    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::Output,
 };
-use althing_capsules::operations::capsule::CapsulePage;
-use althing_operations::jobs::{DispatchInput, JobStatus};
+use althing_capsules::api::{CAPSULE_LIST, CAPSULE_STAT, ListInput as CapsuleListInput, StatInput};
+use althing_node::api::realm::JOBS_LIST;
+use althing_operations::{
+    api::JOBS_DISPATCH,
+    jobs::{DispatchInput, ListInput},
+};
 use althing_protocol::{Kind, Result};
 use serde_json::json;
 use std::time::UNIX_EPOCH;
-
-const DISPATCH: &str = "action:jobs.dispatch.v1";
 
 /// Ask for one job
 #[derive(Debug, clap::Args)]
@@ -84,15 +85,15 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
             );
         }
     }
-    context.defer(DISPATCH, &json!(input))?;
+    context.defer(JOBS_DISPATCH, &input)?;
     let remote = context.remote().await?;
     if args.wait {
         // A caller who may not see jobs learns that before a job exists.
-        remote.call("query:jobs.list.v1", json!({ "limit": 1 })).await?;
+        remote.send(JOBS_LIST, &ListInput { limit: Some(1), ..Default::default() }).await?;
     }
     args.work.check(out, &remote, &mut input.work).await?;
     note_missing_inputs(out, &remote, &input).await;
-    let mut status: Answer<JobStatus> = remote.ask(DISPATCH, json!(input)).await?;
+    let mut status = remote.answer(JOBS_DISPATCH, &input).await?;
     if args.wait {
         out.note(&show::status(&status));
         return follow::job(out, &remote, status.id).await;
@@ -113,7 +114,7 @@ async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput
         return;
     }
     for path in &input.work.inputs {
-        let found = remote.call("query:capsule.stat.v1", json!({ "path": path })).await;
+        let found = remote.send(CAPSULE_STAT, &StatInput { path: path.clone() }).await;
         if found.is_err_and(|error| error.kind == Kind::NotFound) {
             out.note(&if is_folder(remote, path).await {
                 format!(
@@ -128,7 +129,6 @@ async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput
 
 async fn is_folder(remote: &Remote, path: &str) -> bool {
     let prefix = format!("{}/", path.trim_end_matches('/'));
-    let input = json!({ "prefix": prefix, "recursive": true, "limit": 1 });
-    let page: Result<CapsulePage> = remote.ask("query:capsule.list.v1", input).await;
-    page.is_ok_and(|page| !page.capsules.is_empty())
+    let input = CapsuleListInput { prefix, recursive: true, after: None, limit: Some(1) };
+    remote.send(CAPSULE_LIST, &input).await.is_ok_and(|page| !page.capsules.is_empty())
 }

@@ -3,11 +3,13 @@
 //! The realm itself only keeps some key that may grant. That key may be `local`, which dies with its machine, or a
 //! key that nobody has. So these checks count only the founders that a person can be expected to have.
 
-use crate::commands::rights::Rights;
-use crate::context::{Context, Remote};
-use althing_node::outputs::node::{Named, Names};
+use crate::{
+    commands::rights::Rights,
+    context::{Context, Remote},
+};
+use althing_node::{api::NAME_LIST, outputs::node::Named};
+use althing_operations::Nothing;
 use althing_protocol::{Error, PublicKey, Result};
-use serde_json::json;
 
 /// The founders of a realm that the user can reach.
 #[derive(Debug)]
@@ -21,7 +23,7 @@ pub(super) struct Founders {
 
 impl Founders {
     pub(super) async fn of(context: &Context, remote: &Remote, rights: &Rights) -> Result<Self> {
-        let names = remote.ask::<Names>("query:name.list.v1", json!({})).await?.names;
+        let names = remote.send(NAME_LIST, &Nothing {}).await?.names;
         let own = context.keystore()?.list()?.into_iter().filter_map(|info| info.public.ok());
         let held = own.chain(rights.recovery_key()).filter(|key| rights.is_founder(key)).collect();
         let first = names.iter().find(|named| named.is == "founder" && named.name == "founder");

@@ -1,16 +1,17 @@
 //! The flags by which a write requires a lease.
 
 use crate::{
-    answer::{self, Answer},
+    answer::Answer,
     commands::lock::{FENCE_VARIABLE, LEASE_VARIABLE, fence_variable_of},
     context::Context,
 };
-use althing_operations::sys::{OpOutput, PutOutput, TxnOutput};
+use althing_operations::{
+    api::KV_TXN,
+    sys::{Comparison, Condition, Expected, OpOutput, PutOutput, PutStep, Step, TxnInput},
+};
 use althing_protocol::{Error, Result};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use std::env;
-
-const TXN: &str = "action:kv.txn.v1";
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Lease {
@@ -25,6 +26,12 @@ pub(super) struct Lease {
 impl Lease {
     pub(super) fn is_named(&self) -> bool {
         self.lease.is_some()
+    }
+
+    /// The fields `lease` and `fence` of an input.
+    pub(super) fn required(&self) -> Result<(Option<String>, Option<u64>)> {
+        let Some(name) = &self.lease else { return Ok((None, None)) };
+        Ok((Some(name.clone()), self.fence(name)?))
     }
 
     /// Adds the lease to the input of an operation. Without a lease, older nodes can still read the input.
@@ -59,19 +66,31 @@ impl Lease {
     pub(super) async fn put_if(
         &self,
         context: &Context,
-        put: Map<String, Value>,
-        mut condition: Map<String, Value>,
+        put: PutStep,
+        expected: Expected,
         bind: bool,
     ) -> Result<Answer<PutOutput>> {
         // For the outbox, a transaction whose condition fails is a success.
         context.refuse_later("--lease with a condition")?;
-        if condition.remove("absent").is_some() {
-            condition.insert("create".into(), 0.into());
-        }
-        let txn = json!({ "conditions": [condition], "success": [{ "put": put }], "bind": bind });
-        let done: TxnOutput = context.remote().await?.ask(TXN, self.add_to(txn)?).await?;
+        let condition = Condition {
+            key: put.key.clone(),
+            key_base64: put.key_base64.clone(),
+            comparison: Comparison::Equal,
+            value: expected.value,
+            value_base64: expected.value_base64,
+            create: expected.absent.map(|_| 0),
+            modify: expected.modify,
+        };
+        let remote = context.remote().await?;
+        let (lease, fence) = self.required()?;
+        let (conditions, success) = (vec![condition], vec![Step::Put(put)]);
+        let txn =
+            TxnInput { conditions, success, failure: Vec::new(), lease, fence, bind: Some(bind) };
+        let done = remote.send(KV_TXN, &txn).await?;
         match &done.results[..] {
-            [OpOutput::Put(written)] => answer::read(TXN, json!(written)),
+            [OpOutput::Put(written)] => {
+                Ok(Answer { output: written.clone(), json: json!(written) })
+            }
             _ => Err(Error::conflict(
                 "key: is not as the condition expects; see `althing kv get KEY --json`",
             )),

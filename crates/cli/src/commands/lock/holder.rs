@@ -2,21 +2,23 @@
 
 use super::{Args, guard::Deadline, lock_folder::LockFolder};
 use crate::{
-    answer,
     context::{ANSWER_WAIT, Context},
     output::printable,
 };
 use althing_client::{Client, Options};
-use althing_node::outputs::leases::Found;
-use althing_operations::uptime;
-use althing_operations::{Freshness, sys::ShownLease};
+use althing_node::api::realm::{LEASES_GET, LeasesGetInput};
+use althing_operations::{
+    Freshness, Op,
+    api::{LEASES_ACQUIRE, LEASES_RELEASE, LEASES_RENEW},
+    sys::{AcquireInput, HeldInput, ShownLease},
+    uptime,
+};
 use althing_protocol::{Error, Kind, Result, leases};
-use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Serialize, de::DeserializeOwned};
 use std::{mem, time::Duration};
 use tokio::time::{sleep, timeout};
 
-const RENEW: &str = "action:leases.renew.v1";
 /// If a release gets no answer, this many more nodes are asked.
 const RELEASE_RETRIES: u32 = 2;
 /// Between two looks at a name that is held, and between two tries of a node that is away.
@@ -44,7 +46,8 @@ impl<'a> Holder<'a> {
     pub(super) async fn acquire(context: &'a Context, args: &'a Args) -> Result<Self> {
         let ttl_us = u64::try_from(args.ttl.as_micros()).unwrap_or(u64::MAX);
         leases::check_ttl(ttl_us)?;
-        let input = json!({ "name": args.name, "ttl_us": ttl_us, "note": args.note()? });
+        let input =
+            AcquireInput { name: args.name.clone(), ttl_us: Some(ttl_us), note: args.note()? };
         // A connection that signs holds the key's kept session, which the command may need.
         let client = Some(context.remote().await?.client).filter(|it| it.author().is_none());
         let mut link =
@@ -52,7 +55,7 @@ impl<'a> Holder<'a> {
         let patience = if args.no_wait { Some(Duration::ZERO) } else { args.wait };
         let (begun, mut told, mut has_last_look) = (uptime::now(), None, true);
         loop {
-            let obstacle = match link.take(&args.name, &input).await {
+            let obstacle = match link.take(&input).await {
                 Ok((fence, renewed)) => {
                     let holder = Self { link, args, fence, renewed, failure: None };
                     return holder.freshened().await;
@@ -77,7 +80,7 @@ impl<'a> Holder<'a> {
     async fn freshened(mut self) -> Result<Self> {
         let sent = uptime::now();
         if sent >= self.renewed + self.period() {
-            self.call(RENEW, ANSWER_WAIT_MAX).await?;
+            self.call(LEASES_RENEW, ANSWER_WAIT_MAX).await?;
             self.renewed = sent;
         }
         Ok(self)
@@ -111,7 +114,7 @@ impl<'a> Holder<'a> {
         }
         uptime::sleep_until(self.renewed + self.period()).await;
         let sent = uptime::now();
-        match self.call(RENEW, ANSWER_WAIT_MAX.min(self.period())).await {
+        match self.call(LEASES_RENEW, ANSWER_WAIT_MAX.min(self.period())).await {
             Err(error) => self.failure = Some(error),
             // The guard has begun to end the command.
             Ok(()) if self.loss().is_some() => {}
@@ -124,7 +127,7 @@ impl<'a> Holder<'a> {
         while uptime::now() < self.renewed + self.args.ttl
             && !self.failure.as_ref().is_some_and(is_about_lease)
         {
-            match self.call("action:leases.release.v1", ANSWER_WAIT_MAX.min(self.args.ttl)).await {
+            match self.call(LEASES_RELEASE, ANSWER_WAIT_MAX.min(self.args.ttl)).await {
                 Err(error) if error.kind == Kind::Unavailable && retries < RELEASE_RETRIES => {
                     retries += 1
                 }
@@ -136,9 +139,13 @@ impl<'a> Holder<'a> {
         Ok(())
     }
 
-    async fn call(&mut self, operation: &str, wait: Duration) -> Result<()> {
-        let input = json!({ "name": self.args.name, "fence": self.fence });
-        self.link.ask::<Value>(operation, input, wait).await.map(drop)
+    async fn call<O: DeserializeOwned>(
+        &mut self,
+        op: Op<HeldInput, O>,
+        wait: Duration,
+    ) -> Result<()> {
+        let input = HeldInput { name: self.args.name.clone(), fence: self.fence };
+        self.link.ask(op, &input, wait).await.map(drop)
     }
 }
 
@@ -169,15 +176,15 @@ struct Link<'a> {
 
 impl Link<'_> {
     /// Acquires a free name. Gives the fence, and the uptime at which the call was sent.
-    async fn take(&mut self, name: &str, input: &Value) -> Result<(u64, Duration)> {
-        let wait = ANSWER_WAIT_MAX;
-        let found: Found = self.ask("query:leases.get.v1", json!({ "name": name }), wait).await?;
-        let (operation, input) = match found.lease {
-            None => ("action:leases.acquire.v1", input.clone()),
+    async fn take(&mut self, input: &AcquireInput) -> Result<(u64, Duration)> {
+        let (name, wait) = (&input.name, ANSWER_WAIT_MAX);
+        let found = self.ask(LEASES_GET, &LeasesGetInput { name: name.clone() }, wait).await?;
+        let held = match found.lease {
+            None => None,
             // The note is unique, so the answer to an acquire was lost. If another key has copied the note,
             // the realm refuses the renewal.
-            Some(ShownLease { fence, note, .. }) if input["note"] == note => {
-                (RENEW, json!({ "name": name, "fence": fence }))
+            Some(ShownLease { fence, note, .. }) if input.note == note => {
+                Some(HeldInput { name: name.clone(), fence })
             }
             Some(ShownLease { fence, note, .. }) => {
                 let note = if note.is_empty() { note } else { format!(" ({note})") };
@@ -188,26 +195,28 @@ impl Link<'_> {
         };
         self.acquires = self.acquires.saturating_add(1);
         let sent = uptime::now();
-        let lease: ShownLease = self.ask(operation, input, wait).await?;
+        let lease = match held {
+            None => self.ask(LEASES_ACQUIRE, input, wait).await?,
+            Some(held) => self.ask(LEASES_RENEW, &held, wait).await?,
+        };
         Ok((lease.fence, sent))
     }
 
-    async fn ask<T: DeserializeOwned>(
+    async fn ask<I: Serialize + JsonSchema, O: DeserializeOwned>(
         &mut self,
-        operation: &str,
-        input: Value,
+        op: Op<I, O>,
+        input: &I,
         wait: Duration,
-    ) -> Result<T> {
-        let asked = Box::pin(async {
-            self.client().await?.call(operation, input, Freshness::default()).await
-        });
+    ) -> Result<O> {
+        let asked =
+            Box::pin(async { self.client().await?.send(op, input, Freshness::default()).await });
         let answer = timeout(wait, asked).await.unwrap_or_else(|_| {
             Err(Error::unavailable(format!("node: no answer within {} ms", wait.as_millis())))
         });
         if answer.as_ref().is_err_and(|error| error.kind == Kind::Unavailable) {
             (self.client, self.turn) = (None, self.turn + 1);
         }
-        answer::read(operation, answer?)
+        answer
     }
 
     async fn client(&mut self) -> Result<&Client> {

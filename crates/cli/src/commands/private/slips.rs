@@ -2,16 +2,15 @@
 
 use super::reserves_reads;
 use crate::{commands::rights::Rights, context::Remote};
-use althing_capsules::operations::trash::TrashPage;
-use althing_node::outputs::access::KeyAccess;
+use althing_capsules::api::{TRASH_LIST, TrashListInput};
+use althing_node::api::realm::{ACCESS_KEY, KeyInput};
 use althing_operations::text::shell_word;
 use althing_protocol::{Error, Need, PublicKey, Result, SYS, is_prefix};
-use serde_json::json;
 use std::collections::BTreeSet;
 
 /// The caller's private folders. An older node names none.
 async fn own(remote: &Remote) -> BTreeSet<String> {
-    let access = remote.ask::<KeyAccess>("query:access.key.v1", json!({})).await;
+    let access = remote.send(ACCESS_KEY, &KeyInput { key: None }).await;
     access.map(|access| access.private).unwrap_or_default()
 }
 
@@ -45,9 +44,8 @@ pub(crate) async fn of_transfer(
     Ok(match (around(from).or(own.iter().find(|folder| has(from, folder))), around(to)) {
         (Some(folder), None) => Some(format!("{folder} is private, but {to} is not")),
         (None, Some(_)) if moves => {
-            let trash = remote
-                .ask::<TrashPage>("query:trash.list.v1", json!({ "path": from, "limit": 1 }))
-                .await;
+            let input = TrashListInput { path: from.into(), limit: Some(1), ..Default::default() };
+            let trash = remote.send(TRASH_LIST, &input).await;
             trash.is_ok_and(|trash| !trash.versions.is_empty()).then(|| format!(
                 "earlier versions stay open to others in the trash; an owner destroys them with: althing capsule empty-trash {}",
                 shell_word(from)

@@ -14,10 +14,13 @@ use crate::{
 };
 use althing_client::{Endpoint, Token, generate};
 use althing_node::outputs::members::MemberShown;
+use althing_operations::{
+    api::{ROLE_ADD, ROLE_REMOVE},
+    sys::RoleInput,
+};
 use althing_protocol::{
     AccessToken, Contact, Error, RealmId, Result, TokenRole, check_address, limits, sys, v1,
 };
-use serde_json::json;
 
 /// A new token, and notes about it for a person.
 pub(super) struct Issued {
@@ -53,8 +56,8 @@ pub(super) async fn issue(remote: &Remote, args: &New, names: Names) -> Result<I
              0.0.0.0:3000 in a node's config/host.toml and start the node again",
         ));
     }
-    let name = json!({ "role": TokenRole::Name(&args.name).role(), "key": key });
-    remote.call("action:role.add.v1", name).await?;
+    let name = RoleInput { role: TokenRole::Name(&args.name).role(), key: key.clone() };
+    remote.send(ROLE_ADD, &name).await?;
     match allow(remote, args, &key).await {
         Ok(notes) => Ok(Issued { token, key, page, notes }),
         Err(error) => {
@@ -85,7 +88,7 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
         Some(role) if ends == 0 && args.prefix.is_none() => {
             notes.extend(presets::prepare(remote, role).await?);
             notes.extend(doubts::of_role(remote, role).await);
-            remote.call("action:role.add.v1", json!({ "role": role, "key": key })).await?;
+            remote.send(ROLE_ADD, &RoleInput { role: role.clone(), key: key.into() }).await?;
         }
         // A role has no path, and older nodes let no member of a role end. So the token gets copies.
         Some(role) => {
@@ -122,7 +125,7 @@ pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
     let mut roles = Vec::from_iter(rights.roles_of(&public));
     roles.sort_by_key(|role| TokenRole::parse(role).map(|it| matches!(it, TokenRole::Name(_))));
     for role in roles {
-        remote.call("action:role.remove.v1", json!({ "role": role, "key": key })).await?;
+        remote.send(ROLE_REMOVE, &RoleInput { role: role.clone(), key: key.into() }).await?;
         if TokenRole::parse(role).is_none() {
             notes.push(format!("it had the role {role}"));
         }

@@ -3,14 +3,13 @@
 //! A token without an end of its own ends with its last grant. So a command that changes its roles or revokes its
 //! ended grants first makes that end its own.
 
-use super::LIST;
 use crate::{
     commands::rights::{self, Rights, member},
     context::Remote,
     output::time,
     values,
 };
-use althing_node::outputs::tokens::{List, Listed};
+use althing_node::{api::TOKEN_LIST, outputs::tokens::Listed};
 use althing_protocol::{Error, PublicKey, Result, TokenRole, sys};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -23,7 +22,7 @@ pub(crate) async fn now_us(remote: &Remote) -> u64 {
 /// The token of `subject` and its end, if it has one.
 async fn ending(remote: &Remote, subject: &str) -> Result<Option<(Listed, u64)>> {
     // A caller that may give grants may not always see the tokens.
-    let Some(list) = remote.ask_if_offered::<List>(LIST).await? else { return Ok(None) };
+    let Some(list) = remote.send_if_offered(TOKEN_LIST).await? else { return Ok(None) };
     let is_it =
         |token: &Listed| token.is_everywhere && subject.strip_prefix("key:") == Some(&token.key);
     let token = list.tokens.into_iter().find(is_it);

@@ -10,6 +10,11 @@ use crate::{
     exit::Outcome,
 };
 use althing_capsules::path::SECRETS;
+use althing_node::api::{
+    realm::{KV_GET, KvGetInput},
+    s3::{SealInput, TOKEN_SEAL},
+};
+use althing_operations::{api::KV_DELETE, sys::DeleteInput};
 use althing_protocol::{Kind, Result};
 use serde_json::json;
 
@@ -38,7 +43,7 @@ pub(super) async fn new(context: &Context, remote: &Remote, args: &New) -> Outco
 /// Puts the secret into the realm, and into its file if there is to be one.
 async fn keep(remote: &Remote, args: &New, issued: &Issued) -> Result<()> {
     let (key, secret) = (&issued.key, issued.token.secret());
-    remote.change("action:token.seal.v1", json!({ "token": secret })).await?;
+    remote.transact(TOKEN_SEAL, &SealInput { token: secret.to_owned(), sign: false }).await?;
     let Some(path) = &args.out else { return Ok(()) };
     write_secret(
         path,
@@ -48,10 +53,10 @@ async fn keep(remote: &Remote, args: &New, issued: &Issued) -> Result<()> {
 
 /// Deletes the sealed secret of `key`, if there is one.
 pub(super) async fn forget(remote: &Remote, key: &str) -> Result<()> {
-    let input = json!({ "key": format!("{SECRETS}{key}") });
+    let key = Some(format!("{SECRETS}{key}"));
     let delete = async {
-        remote.call("query:kv.get.v1", input.clone()).await?;
-        remote.call("action:kv.delete.v1", input).await
+        remote.send(KV_GET, &KvGetInput { key: key.clone(), key_base64: None }).await?;
+        remote.send(KV_DELETE, &DeleteInput { key, ..Default::default() }).await
     };
     match delete.await {
         // Only the owner may delete there. A secret without grants opens nothing.

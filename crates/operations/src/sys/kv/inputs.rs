@@ -89,7 +89,7 @@ pub struct CasInput {
 }
 
 /// The state in which the key must be now: exactly one of absent, value, value_base64 and modify.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Expected {
     /// The key does not exist. The only value is true.

@@ -1,6 +1,5 @@
-//! Reads the answer of an operation as the operation's output type.
+//! The output of an operation, with the JSON that the node sent.
 
-use althing_protocol::{Error, Result};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, de::DeserializeOwned};
 use serde_json::Value;
 use std::ops::Deref;
@@ -36,65 +35,42 @@ impl<'de, T: DeserializeOwned> Deserialize<'de> for Answer<T> {
     }
 }
 
-/// Reads `json`, the answer to `operation`.
-///
-/// # Errors
-/// `internal`, when the answer does not have the shape of `T`.
-pub(crate) fn read<T: DeserializeOwned>(operation: &str, json: Value) -> Result<T> {
-    serde_json::from_value(json).map_err(|e| {
-        Error::internal(format!(
-            "answer to {operation}: has an unknown shape ({e}); use the version of althing that \
-             the node runs"
-        ))
-    })
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_node::outputs::{log, programs::Image, tokens::Listed};
-    use althing_operations::{
-        actor::ShownSender,
-        sys::{CallOutput, Done},
-    };
+    use althing_operations::{Op, actor::ShownSender, sys::CallOutput};
+    use althing_protocol::Result;
     use serde_json::json;
 
-    #[test]
-    fn an_answer_of_another_shape_is_an_error() {
-        for (json, reason) in [
-            (json!({"indx": 7}), "missing field `index`"),
-            (json!({"index": "7"}), "expected u64"),
-            (json!(null), "invalid type: null"),
-        ] {
-            let message = read::<Answer<Done>>("action:x.v1", json).unwrap_err().message;
-            assert!(message.contains("action:x.v1") && message.contains(reason), "{message}");
-        }
+    fn read<T: DeserializeOwned>(json: Value) -> Result<T> {
+        Op::<(), T>::new("").decode(&json)
     }
 
     #[test]
     fn a_newer_node_may_say_more() {
         let json =
             json!({"image": "ab", "kind": "job", "version": "2", "staged_index": 7, "new": 1});
-        let image: Answer<Image> = read("", json.clone()).unwrap();
+        let image: Answer<Image> = read(json.clone()).unwrap();
         assert_eq!(image.manifest.version, "2");
         assert_eq!(json!(image), json);
-        assert_eq!(read("", json!({"kind": "job", "job": 1})), Ok(ShownSender::Unknown));
+        assert_eq!(read(json!({"kind": "job", "job": 1})), Ok(ShownSender::Unknown));
     }
 
     #[test]
     fn an_older_node_may_say_less() {
-        let token: Listed = read("", json!({"name": "a", "key": "ab", "created_us": 1})).unwrap();
+        let token: Listed = read(json!({"name": "a", "key": "ab", "created_us": 1})).unwrap();
         assert!(!token.is_everywhere);
         let entries = json!([{"index": 1, "term": 1, "kind": "engine"}]);
         let json = json!({"entries": entries, "first_kept": 1, "last": 1});
-        let page: log::Page<Answer<log::ShownEntry>> = read("", json).unwrap();
+        let page: log::Page<Answer<log::ShownEntry>> = read(json).unwrap();
         assert_eq!(json!(page.entries), entries);
     }
 
     #[test]
     fn null_from_a_guest_is_an_output() {
         let json = json!({"output": null, "fuel": 1, "index": 2, "events": []});
-        assert_eq!(read::<CallOutput>("", json).unwrap().output, Some(Value::Null));
+        assert_eq!(read::<CallOutput>(json).unwrap().output, Some(Value::Null));
     }
 }

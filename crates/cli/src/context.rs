@@ -1,7 +1,7 @@
 //! What every command has: the global flags, where to print, and the node to talk to.
 
 use crate::{
-    answer::{self, Answer},
+    answer::Answer,
     commands::outbox,
     exit::{Outcome, Stop},
     output::Output,
@@ -22,7 +22,7 @@ use clap::Args;
 use etcetera::BaseStrategy as _;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::{
     path::{Path, PathBuf},
     sync::OnceLock,
@@ -173,18 +173,6 @@ impl Context {
             return Ok(());
         }
         outbox::later::keep(self, op.name(), &op.encode(input)?)
-    }
-
-    /// Runs the one replicated action of a command, unless [`Self::defer`] takes the action.
-    pub(crate) async fn act<T: DeserializeOwned>(
-        &self,
-        operation: &str,
-        input: Value,
-    ) -> Result<T, Stop> {
-        if self.globals.later {
-            outbox::later::keep(self, operation, &input)?;
-        }
-        Ok(self.remote().await?.ask(operation, input).await?)
     }
 
     /// Runs the one replicated action of a command, unless [`Self::defer`] takes the action.
@@ -347,7 +335,7 @@ impl Remote {
         Ok(Self { client: Client::connect_with(endpoint, signer, options).await?, read })
     }
 
-    /// Runs an operation. If the command reads the answer, use [`Remote::ask`].
+    /// Runs an operation whose name is known only at run time.
     ///
     /// # Errors
     /// The operation's, and `unavailable`.
@@ -395,39 +383,9 @@ impl Remote {
         answer.ok().map(|json| query.decode(&json)).transpose()
     }
 
-    /// Runs an operation whose output has the type `T`.
-    pub(crate) async fn ask<T: DeserializeOwned>(
-        &self,
-        operation: &str,
-        input: Value,
-    ) -> Result<T> {
-        answer::read(operation, self.call(operation, input).await?)
-    }
-
-    /// Runs a query without input that the command can do without. If the query fails, gives none.
-    ///
-    /// # Errors
-    /// `internal`, when the answer does not have the shape of `T`.
-    pub(crate) async fn ask_if_offered<T: DeserializeOwned>(
-        &self,
-        query: &str,
-    ) -> Result<Option<T>> {
-        self.call(query, json!({})).await.ok().map(|json| answer::read(query, json)).transpose()
-    }
-
     /// Whether the user's own key signs.
     pub(crate) fn signs(&self) -> bool {
         self.client.author().is_some()
-    }
-
-    /// Runs an action that needs the realm keys, so the node prepares its transaction. With `--key`, the user's
-    /// key signs the transaction. Gives the index of the entry, or none if there was nothing to change.
-    ///
-    /// # Errors
-    /// The operation's; `conflict` when another writer came between preparation and signature.
-    pub(crate) async fn change(&self, operation: &str, mut input: Value) -> Result<Option<u64>> {
-        input["sign"] = self.signs().into();
-        self.conclude(self.ask(operation, input).await?).await
     }
 
     /// Runs an action that needs the realm keys, so the node prepares its transaction. With `--key`, the user's
@@ -441,7 +399,9 @@ impl Remote {
         op: Op<I, Concluded>,
         input: &I,
     ) -> Result<Option<u64>> {
-        self.change(op.name(), op.encode(input)?).await
+        let mut input = op.encode(input)?;
+        input["sign"] = self.signs().into();
+        self.conclude(op.decode(&self.call(op.name(), input).await?)?).await
     }
 
     /// The second half of [`transact`](Self::transact), for an action whose output has more fields.

@@ -2,14 +2,13 @@
 
 use super::{PROGRAM, volume};
 use crate::{
-    answer,
     commands::confirm,
     context::{Context, Remote},
     exit::Outcome,
     output::{counted, number, printable, size, table, time},
 };
 use althing_node::api::realm::{PROGRAM_QUERY, QueryInput};
-use althing_operations::{api::PROGRAM_CALL, sys::CallInput};
+use althing_operations::{Op, api::PROGRAM_CALL, sys::CallInput};
 use althing_protocol::{Kind, Result};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -213,7 +212,8 @@ async fn free(context: &Context, remote: &Remote, mut left: Freeing) -> Result<(
 async fn call<T: DeserializeOwned>(remote: &Remote, method: &str, args: Value) -> Result<T> {
     let (program, method) = (PROGRAM.into(), method.into());
     let input = CallInput { program, method, args: Some(args), ..CallInput::default() };
-    answer::read(PROGRAM_CALL.name(), remote.send(PROGRAM_CALL, &input).await?.output.into())
+    let output = remote.send(PROGRAM_CALL, &input).await?.output;
+    Op::<(), T>::new(PROGRAM_CALL.name()).decode(&output.into())
 }
 
 /// The items of all pages of a query.
@@ -227,7 +227,7 @@ async fn all<T: DeserializeOwned>(
         let (program, method) = (PROGRAM.into(), method.into());
         let input = QueryInput { program, method, args: Some(args.clone()), args_base64: None };
         let output = remote.send(PROGRAM_QUERY, &input).await?.output;
-        let page: Page<T> = answer::read(PROGRAM_QUERY.name(), output.into())?;
+        let page = Op::<(), Page<T>>::new(PROGRAM_QUERY.name()).decode(&output.into())?;
         items.extend(page.items);
         let Some(next) = page.next else { return Ok(items) };
         args["after"] = next.into();

@@ -7,6 +7,7 @@
 
 use crate::admission::Permit;
 use crate::host::Host;
+use althing_context::Follower;
 use althing_operations::{Authority, Caller, Freshness, Need};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::LogEntry;
@@ -15,12 +16,8 @@ use futures::stream::{self, Stream};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::watch;
 
-/// Entries of one page.
-const PAGE_ENTRIES_MAX: u64 = 256;
-/// Bytes of one page.
-const PAGE_BYTES_MAX: usize = 1 << 20;
+const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
 /// How often a feed with nothing to read asks whether its reader may still read.
 const IDLE_CHECK: Duration = Duration::from_secs(5);
 
@@ -30,9 +27,9 @@ pub(crate) struct LogFeed {
     caller: Caller,
     need: Need,
     next: u64,
-    left: Option<u64>,
+    /// The feed ends before this entry.
+    end: u64,
     follow: bool,
-    applied: watch::Receiver<u64>,
     page: VecDeque<LogEntry>,
     _permit: Permit,
 }
@@ -74,13 +71,13 @@ impl LogFeed {
                 query.from
             )));
         }
+        let next = query.from.max(first_kept);
         Ok(Self {
             caller,
             need,
-            next: query.from.max(first_kept),
-            left: query.limit,
+            next,
+            end: next.saturating_add(query.limit.unwrap_or(u64::MAX)),
             follow: query.follow,
-            applied: host.realm.applied(),
             page: VecDeque::new(),
             _permit: host.admission.stream()?,
             host: Arc::clone(host),
@@ -90,35 +87,25 @@ impl LogFeed {
     /// The next entry; `None` at the end, which a feed that follows has only when the node stops.
     pub(crate) async fn next(&mut self) -> Result<Option<LogEntry>> {
         while self.page.is_empty() {
-            if self.left == Some(0) {
+            if self.next >= self.end {
                 return Ok(None);
             }
-            self.page = self.read().await?;
+            self.host.allow(&self.caller, &self.need)?;
+            self.page = FOLLOWER.page(&self.host.realm, self.next, self.end - 1).await?.into();
             if self.page.is_empty() && !(self.follow && self.wait().await?) {
                 return Ok(None);
             }
         }
-        let entry = self.page.pop_front();
-        if let Some(entry) = &entry {
-            self.next = entry.index + 1;
-            self.left = self.left.map(|left| left.saturating_sub(1));
-        }
-        Ok(entry)
-    }
-
-    async fn read(&self) -> Result<VecDeque<LogEntry>> {
-        self.host.allow(&self.caller, &self.need)?;
-        let entries_max = self.left.unwrap_or(u64::MAX).min(PAGE_ENTRIES_MAX);
-        self.host.realm.entries(self.next, entries_max, PAGE_BYTES_MAX).await.map(VecDeque::from)
+        Ok(self.page.pop_front().inspect(|entry| self.next = entry.index + 1))
     }
 
     /// Waits until there is something to read; `false` when the node stops.
-    async fn wait(&mut self) -> Result<bool> {
-        let next = self.next;
+    async fn wait(&self) -> Result<bool> {
+        let mut applied = self.host.realm.applied();
         loop {
             tokio::select! {
                 () = self.host.stopping.cancelled() => return Ok(false),
-                changed = self.applied.wait_for(|applied| *applied >= next) => {
+                changed = applied.wait_for(|applied| *applied >= self.next) => {
                     return Ok(changed.is_ok());
                 }
                 () = tokio::time::sleep(IDLE_CHECK) => {

@@ -5,40 +5,28 @@ use crate::{
     letter::{Interests, letters},
     queue::{Page, Queue},
 };
-use althing_protocol::{Error, Kind, Result};
-use althing_realm::{ChangedKey, Freshness, View, all_changes};
+use althing_context::{Followed, Follower};
+use althing_protocol::Result;
+use althing_realm::{ChangedKey, Freshness, LogEntry, View, all_changes};
 use std::sync::Arc;
 
-/// Entries of the log that are read at once, and their bytes.
-const ENTRIES_MAX: u64 = 256;
-const ENTRIES_BYTES_MAX: usize = 1 << 20;
+const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
 
 /// A queue, and its interests during one read.
 type Hearer = (Arc<Queue>, Arc<Interests>);
 
-/// The end of a page, and the number of hearers that it woke.
-pub(crate) struct Read {
-    pub(crate) last: u64,
-    pub(crate) woken: u32,
-}
-
 impl Extensions {
     /// Reads from the entry `first` up to `last` at most, and fills each queue that waits within these entries.
-    /// Before that, `inspect` sees all their changes; it may block.
-    ///
-    /// Fails with `not-found` if the log no longer tells what the entries changed.
+    /// Before that, `inspect` sees all their changes; it may block. Counts the hearers that it woke.
     pub(crate) async fn read_page(
         self: &Arc<Self>,
         first: u64,
         last: u64,
         inspect: impl FnOnce(&Arc<Self>, &View, &[Vec<ChangedKey>]) -> Result<()> + Send + 'static,
-    ) -> Result<Read> {
-        let count = ENTRIES_MAX.min(last + 1 - first);
-        let entries = self.realm().entries(first, count, ENTRIES_BYTES_MAX).await?;
-        // A snapshot has taken the place of these entries.
-        let last = entries.last().ok_or_else(|| Error::not_found("entries"))?.index;
+    ) -> Result<Followed<u32>> {
         let this = Arc::clone(self);
-        let read = self.capsules.look(Freshness::Local, move |capsules, view| {
+        let fill = move |view: &View, entries: &[LogEntry]| {
+            let last = entries.last().map_or(last, |entry| entry.index);
             let changes = entries.iter().map(all_changes).collect::<Result<Vec<_>>>()?;
             inspect(&this, view, &changes)?;
             // The page has only the letters of these hearers, so no other queue may take it.
@@ -46,17 +34,20 @@ impl Extensions {
             hearers
                 .retain(|(queue, _)| queue.wants().is_some_and(|at| (first..=last).contains(&at)));
             if hearers.is_empty() {
-                return Ok(Read { last, woken: 0 });
+                return Ok(0);
             }
             let wanted = Vec::from_iter(hearers.iter().map(|(_, interests)| Arc::clone(interests)));
             let mut page = Page { entries: first..=last, letters: Vec::new() };
             for (entry, changes) in entries.iter().zip(changes) {
-                page.letters.extend(letters(capsules, view, entry, changes, &wanted)?);
+                page.letters.extend(letters(&this.capsules, view, entry, changes, &wanted)?);
             }
             let woken = hearers.iter().map(|(queue, interests)| queue.offer(&page, interests));
-            Ok(Read { last, woken: woken.map(u32::from).sum() })
-        });
-        read.await
+            Ok(woken.map(u32::from).sum())
+        };
+        let look = |entries: Vec<_>| {
+            self.capsules.look(Freshness::Local, move |_, view| fill(view, &entries))
+        };
+        FOLLOWER.follow(self.realm(), first, last, look).await
     }
 
     /// The queues that take events now. A queue without interests goes on to the entry `position`.
@@ -87,9 +78,8 @@ impl Extensions {
     }
 
     async fn read_again(self: &Arc<Self>, first: u64, position: u64) -> Result<()> {
-        match self.read_page(first, position, |_, _, _| Ok(())).await {
-            Err(error) if error.kind == Kind::NotFound => {}
-            read => return read.map(drop),
+        if let Followed::Entries(..) = self.read_page(first, position, |_, _, _| Ok(())).await? {
+            return Ok(());
         }
         let kept = self.realm().first_kept()?;
         for (queue, interests) in self.hearers(position) {

@@ -4,11 +4,11 @@ use crate::{
     Extensions, instance_loop,
     letter::is_model,
     placement::PlacementFacts,
-    reader::Read,
     record::{RECORDS, Record},
     shared_state::SharedState,
 };
-use althing_protocol::{Kind, Result};
+use althing_context::Followed;
+use althing_protocol::Result;
 use althing_realm::{ChangedKey, Freshness, GrantTable, View, blocking_with, kv};
 use std::{
     collections::BTreeSet,
@@ -97,13 +97,10 @@ impl Supervisor {
     /// Reads the next page of the log. If the node does not follow the log, or the page is gone, looks at all records.
     async fn advance(&mut self, applied: u64) -> Result<()> {
         if self.position > 0 && self.follows() {
-            match self.extensions.read_page(self.position + 1, applied, Extensions::follow).await {
-                Ok(Read { last, woken }) => {
-                    (self.position, self.woken) = (last, self.woken.saturating_add(woken));
-                    return Ok(());
-                }
-                Err(error) if error.kind == Kind::NotFound => {}
-                Err(error) => return Err(error),
+            let read = self.extensions.read_page(self.position + 1, applied, Extensions::follow);
+            if let Followed::Entries(last, woken) = read.await? {
+                (self.position, self.woken) = (last, self.woken.saturating_add(woken));
+                return Ok(());
             }
         }
         let this = Arc::clone(&self.extensions);

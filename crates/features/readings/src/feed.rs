@@ -4,16 +4,15 @@ use crate::list::{self, Readings};
 use crate::newest::{Newest, Reading};
 use crate::series::Series;
 use crate::store;
+use althing_context::Follower;
 use althing_operations::Freshness;
 use althing_protocol::Result;
 use althing_realm::{Realm, View, access::ReadCheck, changed_keys};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// With more entries since the last look, all readings are looked at instead.
-const ENTRIES_MAX: u64 = 256;
-/// The same, in bytes.
-const ENTRIES_BYTES_MAX: usize = 1 << 20;
+/// With more than a page since the last look, all readings are looked at instead.
+const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
 
 /// Follows the readings for one reader.
 pub struct Feed {
@@ -92,17 +91,14 @@ pub(crate) async fn changed_series(
 /// The keys that the entries after `told` changed, up to `index`. None if the log has lost these entries, or
 /// if the state is quicker to read.
 pub(crate) async fn changed_between(realm: &Realm, told: u64, index: u64) -> Option<Vec<Vec<u8>>> {
-    let count = index.saturating_sub(told);
-    if count == 0 {
+    if index <= told {
         return Some(Vec::new());
     }
-    if told == 0 || count > ENTRIES_MAX {
+    if told == 0 || index - told > FOLLOWER.entries_max {
         return None;
     }
-    let entries = realm.entries(told + 1, count, ENTRIES_BYTES_MAX).await.ok()?;
-    if entries.last().is_none_or(|last| last.index < index) {
-        return None;
-    }
+    let entries = FOLLOWER.page(realm, told + 1, index).await.ok()?;
+    entries.last().filter(|last| last.index == index)?;
     let mut keys = Vec::new();
     for entry in &entries {
         keys.extend(changed_keys(entry).ok()?.into_iter().map(|changed| changed.key));

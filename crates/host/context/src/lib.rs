@@ -4,12 +4,15 @@
 //!   Features ── add ──> Feature          operations, tasks, needs
 //!                          │
 //!                          └─> NodeContext    the realm, the node's key, tasks, leases, the leader's work
+//!
+//!   Follower                             reads the log, a page at a time
 //! ```
 //!
 //! Does not know: any feature, capsules, HTTP, tokens.
 
 mod context;
 mod feature;
+mod follower;
 pub mod lease;
 mod need;
 mod task;
@@ -17,5 +20,6 @@ pub mod words;
 
 pub use context::NodeContext;
 pub use feature::{Feature, Features, RunningNode};
+pub use follower::{Followed, Follower};
 pub use need::{Need, NeedKinds, NeedReport, Needs, ReportedNeed, Urgency};
 pub use task::{TaskError, TaskStatus, note_error};

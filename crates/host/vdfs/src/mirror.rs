@@ -5,15 +5,14 @@
 
 use crate::owner;
 use althing_capsules::Capsules;
+use althing_context::{Followed, Follower};
 use althing_operations::task::spawn;
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, LogEntry, View, changed_keys, kv};
 use std::{collections::BTreeSet, mem, ops::ControlFlow, sync::Arc};
 use tokio::sync::{Mutex, OwnedMappedMutexGuard, OwnedMutexGuard};
 
-/// Entries of the log that are read at once, and their bytes.
-const ENTRIES_MAX: u64 = 1_024;
-const ENTRIES_BYTES_MAX: usize = 4 << 20;
+const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
 
 /// One kind of facts.
 pub(crate) trait Facts: Default + Send + 'static {
@@ -66,24 +65,18 @@ impl<T: Facts> Mirror<T> {
 
 impl<T: Facts> State<T> {
     async fn advance(self, capsules: &Arc<Capsules>, folder: Arc<str>, goal: u64) -> Result<Self> {
-        let log_is_shorter = goal - self.position <= ENTRIES_MAX.max(self.scanned);
+        let log_is_shorter = goal - self.position <= FOLLOWER.entries_max.max(self.scanned);
         if self.position > 0 && log_is_shorter {
-            let folder = Arc::clone(&folder);
-            let followed = async {
-                let entries = capsules
-                    .realm()
-                    .entries(self.position + 1, ENTRIES_MAX, ENTRIES_BYTES_MAX)
-                    .await?;
-                capsules
-                    .look(Freshness::Local, move |capsules, view| {
-                        self.follow(capsules, view, &folder, &entries)
-                    })
-                    .await
+            let (realm, first, folder) = (capsules.realm(), self.position + 1, Arc::clone(&folder));
+            let note = |entries: Vec<_>| {
+                capsules.look(Freshness::Local, move |capsules, view| {
+                    self.follow(capsules, view, &folder, &entries)
+                })
             };
-            match followed.await {
-                // The log was cut.
-                Err(error) if error.kind == Kind::NotFound => {}
-                followed => return followed,
+            if let Followed::Entries(position, state) =
+                FOLLOWER.follow(realm, first, goal, note).await?
+            {
+                return Ok(Self { position, ..state });
             }
         }
         capsules
@@ -100,18 +93,13 @@ impl<T: Facts> State<T> {
     ) -> Result<Self> {
         let mut paths = BTreeSet::new();
         for entry in entries {
-            paths.extend(
-                changed_keys(entry)?
-                    .iter()
-                    .filter_map(|change| owner(&change.key))
-                    .filter(|path| path.starts_with(folder))
-                    .map(str::to_owned),
-            );
+            let changes = changed_keys(entry)?;
+            let owners = changes.iter().filter_map(|change| owner(&change.key));
+            paths.extend(owners.filter(|path| path.starts_with(folder)).map(str::to_owned));
         }
         for path in paths {
             self.facts.note(capsules, view, &path)?;
         }
-        self.position = entries.last().map_or(0, |entry| entry.index);
         Ok(self)
     }
 

@@ -2,10 +2,11 @@
 
 use super::news::{News, Told, of_entries};
 use super::watched::Watched;
+use althing_context::{Followed, Follower};
 use althing_operations::task::spawn;
-use althing_protocol::{Kind, Result};
 use althing_realm::Realm;
 use std::collections::{HashMap, VecDeque};
+use std::future::ready;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -15,10 +16,7 @@ use tokio::time::{sleep, timeout};
 const KEPT_BYTES_MAX: usize = 16 << 20;
 /// News that a watcher is told at once, in bytes; all of an entry comes together.
 const TOLD_BYTES_MAX: usize = 1 << 20;
-/// Entries read at once.
-const PAGE_ENTRIES_MAX: u64 = 4_096;
-/// The same, in bytes.
-const PAGE_BYTES_MAX: usize = 4 << 20;
+const FOLLOWER: Follower = Follower { entries_max: 4_096, bytes_max: 4 << 20 };
 /// Between two looks at the log: the news of many entries wake each watcher once.
 const PAUSE: Duration = Duration::from_millis(10);
 /// Watchers that are woken at once. A write passes through many tasks, and each may wait for all of them.
@@ -79,15 +77,6 @@ impl Hub {
 
     fn recent(&self) -> MutexGuard<'_, Recent> {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Reads what is new. Returns whether that was all.
-    async fn look(&self, next: u64) -> Result<bool> {
-        let entries = self.realm.entries(next, PAGE_ENTRIES_MAX, PAGE_BYTES_MAX).await?;
-        let Some(last) = entries.last().map(|last| last.index) else { return Ok(true) };
-        let news = of_entries(&entries)?;
-        self.recent().take(news, last + 1);
-        Ok(last >= *self.realm.applied().borrow())
     }
 
     /// Tells the watchers that there is more, one group after the other.
@@ -188,14 +177,19 @@ async fn read(hub: Arc<Hub>) {
             Ok(Err(_)) => return,
             Ok(Ok(())) => {}
         }
-        match hub.look(next).await {
-            Ok(is_all) => {
+        match FOLLOWER
+            .follow(&hub.realm, next, u64::MAX, |entries| ready(of_entries(&entries)))
+            .await
+        {
+            Ok(Followed::Entries(last, news)) => {
+                hub.recent().take(news, last + 1);
+                let is_all = last >= *applied.borrow();
                 hub.wake().await;
                 if is_all {
                     sleep(PAUSE).await;
                 }
             }
-            Err(error) if error.kind == Kind::NotFound => {
+            Ok(Followed::Cut(error)) => {
                 tracing::warn!(%error, "the log was cut before watchers got its news");
                 hub.recent().begin_anew(&hub.realm);
                 hub.wake().await;

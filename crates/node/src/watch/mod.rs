@@ -15,6 +15,7 @@ pub(crate) use watched::Watched;
 use crate::admission::Permit;
 use crate::feed::check_is_there;
 use crate::host::Host;
+use althing_context::Follower;
 use althing_operations::{Authority, Caller, Need};
 use althing_protocol::{Error, Result};
 use hub::{Since, Watching};
@@ -24,10 +25,7 @@ use std::time::Duration;
 
 /// How often a watcher with nothing to tell asks whether its reader may still read.
 const IDLE_CHECK: Duration = Duration::from_secs(5);
-/// Entries that a watcher reads at once of the log.
-const PAGE_ENTRIES_MAX: u64 = 1_024;
-/// The same, in bytes.
-const PAGE_BYTES_MAX: usize = 1 << 20;
+const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 1 << 20 };
 
 /// Where a watcher begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,8 +121,7 @@ impl Watcher {
     /// News that are no longer in memory.
     async fn read(&mut self) -> Result<Arc<Told>> {
         check_is_kept(&self.host, &self.watched, self.next)?;
-        let realm = &self.host.realm;
-        let entries = realm.entries(self.next, PAGE_ENTRIES_MAX, PAGE_BYTES_MAX).await?;
+        let entries = FOLLOWER.page(&self.host.realm, self.next, u64::MAX).await?;
         let next = entries.last().map_or(self.next, |last| last.index + 1);
         let mut news = of_entries(&entries)?;
         news.retain(|news| self.watched.has(&news.what));

@@ -11,8 +11,9 @@ use crate::{
     record::Record,
     trash::{Position, Version, Versions},
 };
+use althing_context::{Followed, Follower};
 use althing_machine::capsules as holds;
-use althing_protocol::{Hash, Kind, Result, is_prefix};
+use althing_protocol::{Hash, Result, is_prefix};
 use althing_realm::{Freshness, LogEntry, View, blocking_with, changed_keys, kv};
 use parking_lot::{Mutex, MutexGuard};
 use std::{
@@ -22,9 +23,7 @@ use std::{
 };
 use uuid::Uuid;
 
-/// Entries of the log that are read at once, and their bytes.
-const ENTRIES_MAX: u64 = 1_024;
-const ENTRIES_BYTES_MAX: usize = 4 << 20;
+const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
 
 pub(crate) type Path = Arc<str>;
 
@@ -169,11 +168,11 @@ impl Records {
         // Without keys there is no capsule, so such a realm pays nothing here.
         let Some((last, keys, released, fleet)) = now.await? else { return Ok(()) };
         while released.is_some() && position.0 < last {
-            match self.follow(&keys, position.0 + 1, ENTRIES_MAX.min(last - position.0)).await {
-                Ok(Some(index)) => position.0 = index,
-                Err(error) if error.kind != Kind::NotFound => return Err(error),
-                // The log was cut.
-                _ => break,
+            let keys = Arc::clone(&keys);
+            let note = |entries| blocking_with(self, move |this| this.follow(&keys, entries));
+            match FOLLOWER.follow(&self.realm, position.0 + 1, last, note).await? {
+                Followed::Entries(index, ()) => position.0 = index,
+                Followed::Cut(_) => break,
             }
         }
         if let Some(released) = released.filter(|_| position.0 >= last) {
@@ -203,25 +202,15 @@ impl Records {
         Ok(Some(Released { ids, changes: holds::changes(view).map_err(halted)? }))
     }
 
-    /// Notes the changes of some entries, and gives the index of the last one.
-    async fn follow(
-        self: &Arc<Self>,
-        keys: &Arc<Keys>,
-        from: u64,
-        count: u64,
-    ) -> Result<Option<u64>> {
-        let entries: Vec<LogEntry> = self.realm.entries(from, count, ENTRIES_BYTES_MAX).await?;
-        let keys = Arc::clone(keys);
-        blocking_with(self, move |this| {
-            for entry in &entries {
-                let (changes, mut index) = (changed_keys(entry)?, this.catalog.index());
-                for change in changes {
-                    index.note(&keys, &change.key, change.value.as_deref());
-                }
+    /// Notes the changes of some entries. Blocks.
+    fn follow(&self, keys: &Keys, entries: Vec<LogEntry>) -> Result<()> {
+        for entry in entries {
+            let (changes, mut index) = (changed_keys(&entry)?, self.catalog.index());
+            for change in changes {
+                index.note(keys, &change.key, change.value.as_deref());
             }
-            Ok(entries.last().map(|entry| entry.index))
-        })
-        .await
+        }
+        Ok(())
     }
 
     fn scan(&self, view: &View, keys: &Keys) -> Result<(u64, usize)> {

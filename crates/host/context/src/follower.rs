@@ -1,0 +1,115 @@
+//! Reads the log of a realm, a page at a time.
+
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{LogEntry, Realm};
+
+/// Reads pages of a bounded size. The caller keeps its place in the log, beside the data that it derives.
+pub struct Follower {
+    /// Entries of one page.
+    pub entries_max: u64,
+    /// Bytes of one page. A larger entry comes alone.
+    pub bytes_max: usize,
+}
+
+/// The result of [`Follower::follow`].
+pub enum Followed<T> {
+    /// The index of the page's last entry, and the result of the work on the page.
+    Entries(u64, T),
+    /// The log no longer tells the changes of these entries. The caller must read the state instead.
+    Cut(Error),
+}
+
+impl Follower {
+    /// One page of the applied entries from `first` up to `last`. It may be empty.
+    ///
+    /// # Errors
+    /// `not-found` if the log was cut.
+    pub async fn page(&self, realm: &Realm, first: u64, last: u64) -> Result<Vec<LogEntry>> {
+        let count = self.entries_max.min(last.saturating_add(1).saturating_sub(first));
+        realm.entries(first, count, self.bytes_max).await
+    }
+
+    /// Gives one page to `work`. The entry `first` must be applied, and not after `last`.
+    ///
+    /// # Errors
+    /// The errors of the disk and of `work`. But `not-found` counts as a cut: an entry can outlive its result.
+    pub async fn follow<T, F: Future<Output = Result<T>>>(
+        &self,
+        realm: &Realm,
+        first: u64,
+        last: u64,
+        work: impl FnOnce(Vec<LogEntry>) -> F,
+    ) -> Result<Followed<T>> {
+        let followed = async {
+            let page = self.page(realm, first, last).await?;
+            let last = page.last().ok_or_else(|| Error::not_found("entries: are in a snapshot"))?;
+            Ok::<_, Error>(Followed::Entries(last.index, work(page).await?))
+        };
+        match followed.await {
+            Err(error) if error.kind == Kind::NotFound => Ok(Followed::Cut(error)),
+            followed => followed,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use althing_protocol::{SecretKey, sys};
+    use althing_realm::{Founding, Options};
+    use std::{future::ready, sync::Arc};
+
+    const FOLLOWER: Follower = Follower { entries_max: 2, bytes_max: 1 << 20 };
+
+    /// A realm with more than three entries, and the index of the last one.
+    async fn realm(dir: &tempfile::TempDir) -> (Arc<Realm>, u64) {
+        let options =
+            || Options { disk_low_water_bytes: 0, ..Options::new(dir.path().join("realm")) };
+        let [founder, node] = [1, 2].map(|byte| SecretKey::from_seed(&[byte; 32]));
+        let founding = Founding {
+            name: "test".into(),
+            founder: founder.public(),
+            node: node.public(),
+            grants: Vec::new(),
+        };
+        Realm::create(&options(), founding).unwrap();
+        let (realm, mut last) = (Realm::open(options()).await.unwrap(), 0);
+        for _ in 0..4 {
+            last = realm.submit_as(&founder, vec![sys::put("/a", "b")]).await.unwrap()[0].index;
+        }
+        (realm, last)
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_page_ends_at_its_limits_and_at_the_last_entry() {
+        let dir = tempfile::tempdir().unwrap();
+        let (realm, last) = realm(&dir).await;
+        for (follower, first, last, count) in [
+            (FOLLOWER, last - 3, u64::MAX, 2),
+            (FOLLOWER, last - 3, last - 3, 1),
+            (FOLLOWER, last, last - 1, 0),
+            (Follower { bytes_max: 0, ..FOLLOWER }, last - 3, last, 1),
+        ] {
+            assert_eq!(follower.page(&realm, first, last).await.unwrap().len(), count);
+        }
+        realm.shutdown().await.unwrap();
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_lost_result_and_an_empty_page_count_as_a_cut() {
+        let dir = tempfile::tempdir().unwrap();
+        let (realm, last) = realm(&dir).await;
+        let follow = |first, result| FOLLOWER.follow(&realm, first, last, |_| ready(result));
+        assert!(
+            matches!(follow(last - 2, Ok(7)).await, Ok(Followed::Entries(at, 7)) if at == last - 1)
+        );
+        assert!(follow(last, Err(Error::internal("disk"))).await.is_err());
+        assert!(matches!(
+            follow(last, Err(Error::not_found("result"))).await,
+            Ok(Followed::Cut(_))
+        ));
+        assert!(matches!(follow(last + 1, Ok(7)).await, Ok(Followed::Cut(_))));
+        realm.shutdown().await.unwrap();
+    }
+}

@@ -1,10 +1,10 @@
-//! Entries, metadata and sidecars on a real node, beside `kv` and capsules.
+//! Entries, metadata and sidecars on a real node, through a kill, with tokens and with the routes of capsules. The other
+//! tests of entries are in `crates/host/vdfs`.
 
 use crate::capsules::{Http, alone, noise};
 use althing_operations::text::{decode_base64, encode_base64};
-use althing_vdfs::limits::{METADATA_BYTES_MAX, PAGE_LOOKS_MAX, SIDECARS_MAX};
+use althing_vdfs::limits::{METADATA_BYTES_MAX, SIDECARS_MAX};
 use serde_json::{Value, json};
-use std::{collections::BTreeSet, thread};
 
 const CREATE: &str = "action:vdfs.create_entry.input.v1";
 const UPDATE: &str = "action:vdfs.update_metadata.v1";
@@ -54,35 +54,6 @@ impl Http {
 }
 
 #[tokio::test]
-async fn writers_that_race_for_one_path_or_one_entry_lose_nothing() {
-    let machine = alone(&[]).await;
-    let http = &machine.http();
-    assert_eq!(
-        http.call(CREATE, json!({"path": "r/new.eml", "name": "Bread"}))["path"],
-        "/r/new.eml"
-    );
-    http.try_call(CREATE, json!({"path": "r/new.eml"})).refused(409, "on_conflict");
-    let race = |number: usize| {
-        http.call(
-            UPDATE,
-            json!({"entry": "r/new.eml", "namespace": "n", "fields": {number.to_string(): 1}}),
-        );
-        http.call(CREATE, json!({"path": "r/new.eml", "on_conflict": "rename"}))["path"]
-            .as_str()
-            .unwrap()
-            .to_owned()
-    };
-    let paths: BTreeSet<_> = thread::scope(|scope| {
-        [0, 1, 2, 3, 4, 5]
-            .map(|number| scope.spawn(move || race(number)))
-            .map(|racer| racer.join().unwrap())
-    })
-    .into();
-    assert_eq!(paths, (2..8).map(|number| format!("/r/new-{number}.eml")).collect());
-    assert_eq!(http.entry("r/new.eml")["metadata"]["n"].as_object().unwrap().len(), 6);
-}
-
-#[tokio::test]
 async fn id_metadata_and_sidecars_follow_an_entry_and_go_with_it() {
     let mut machine = alone(&[]).await;
     let http = machine.http();
@@ -114,22 +85,6 @@ async fn id_metadata_and_sidecars_follow_an_entry_and_go_with_it() {
     http.remove("/d/c");
     assert_eq!(http.keys("/d/"), 1);
     http.try_call(GET, json!({"entry": id})).refused(404, "does not exist");
-}
-
-#[tokio::test]
-async fn a_new_key_does_not_inherit_the_sidecars_that_kv_del_left() {
-    let machine = alone(&[]).await;
-    let http = machine.http();
-    machine.user.says(&["kv", "put", "/k", "1"]);
-    let id = http.call(WRITE, json!({"entry": "/k", "name": "s"}))["id"].clone();
-    assert_eq!(http.sidecar("/k", "s"), b"");
-    machine.user.says(&["kv", "del", "/k"]);
-    machine.user.says(&["kv", "put", "/k", "2"]);
-    assert_ne!(http.call(MOVE, json!({"entry": "/k", "to": "/k2"}))["id"], id);
-    http.try_call(READ, json!({"entry": "/k2", "name": "s"})).refused(404, "has not written");
-    assert_eq!(machine.user.json(&["kv", "get", "/k2"])["value"], "2");
-    http.call("action:vdfs.delete_entry.v1", json!({"entry": "/k2"}));
-    assert_eq!(http.keys("/k"), 0);
 }
 
 #[tokio::test]
@@ -180,35 +135,4 @@ async fn an_entry_at_all_its_limits_still_moves() {
     assert_eq!((http.keys("/a"), http.keys("/b")), (0, SIDECARS_MAX + 3));
     let beyond = http.call(READ, json!({"entry": "/b", "name": "9", "offset": u64::MAX}));
     assert_eq!(beyond["data_base64"], "");
-}
-
-#[tokio::test]
-async fn pages_show_each_entry_once_and_end_after_bounded_work() {
-    let machine = alone(&[]).await;
-    let http = machine.http();
-    for (path, shop) in [
-        ("/a", "BÄCKER"),
-        ("/a.b", "Kiosk"),
-        ("/c/d", "Kiosk"),
-        ("/c/e/f", "Kiosk"),
-        ("/z", "Bäckerei"),
-    ] {
-        http.call(
-            CREATE,
-            json!({"path": path, "entry_type": shop, "metadata": {"n": {"shop": shop}}}),
-        );
-    }
-    let list = |input| http.pages("query:vdfs.list_entries.v1", input);
-    assert_eq!(list(json!({"limit": 1})), "/a|/a.b|/c/|/z");
-    assert_eq!(list(json!({"path": "c", "recursive": true})), "/c/d /c/e/f");
-    let search = |input| http.pages("query:vdfs.search.v1", input);
-    assert_eq!(search(json!({"metadata": {"n": {"shop": "Kiosk"}}})), "/a.b /c/d /c/e/f");
-    assert_eq!(search(json!({"entry_type": "BÄCKER"})), "/a");
-    for hundred in 0..PAGE_LOOKS_MAX / 100 {
-        let puts: Value = (0..100)
-            .map(|one| json!({"put": {"key": format!("/m/{hundred}-{one}"), "value": ""}}))
-            .collect();
-        http.call("action:kv.txn.v1", json!({"success": puts}));
-    }
-    assert_eq!(search(json!({"text": "bäcker"})), "/a|/z");
 }

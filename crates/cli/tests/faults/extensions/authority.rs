@@ -131,19 +131,6 @@ async fn a_manifest_comes_to_grants_at_its_path_and_nowhere_else() {
 }
 
 #[tokio::test]
-async fn the_command_in_a_denial_holds_the_guests_path_as_one_word() {
-    let machine = alone(&[]).await;
-    let steps = json!([ask(PUT, &json!({"key": "/a'; reboot #", "value": ""}))]);
-    let answers =
-        machine.http().probe("sly").install(json!({"settings": {"init": steps}})).logged("info");
-    let message = answers[0]["error"]["message"].as_str().unwrap();
-    assert!(
-        message.ends_with(r"althing extension grant sly sys/put --prefix '/a'\''; reboot #'"),
-        "{message}"
-    );
-}
-
-#[tokio::test]
 async fn a_rotation_moves_the_grants_to_a_new_key_and_keeps_the_sidecars() {
     let machine = alone(&[]).await;
     let http = machine.http();

@@ -1,51 +1,8 @@
 //! Events come in order and at least once: through failures, restarts, a cut log and a dead leader.
 
-use super::{ask, may_write, write};
+use super::write;
 use crate::{capsules::alone, cluster::Cluster, machine::until};
 use serde_json::json;
-
-#[tokio::test]
-async fn each_change_of_another_writer_is_one_event() {
-    let machine = alone(&[]).await;
-    let http = machine.http();
-    let get = |key| ask("query:kv.get.v1", &json!({"key": key}));
-    let settings = json!({"/in/wake": [write("/in/own"), get("/in/wake"), get("/in/own")]});
-    let ear = http
-        .probe("ear")
-        .install(json!({"events": ["/in"], "grants": may_write("/in"), "settings": settings}));
-    machine.user.says(&["grant", "local", "sys/list", "--prefix", "/in/secret", "--exclusive"]);
-    ["/inn", "/in/secret", "/in/wake"].iter().for_each(|key| http.touch(key));
-    http.until_written("/in/own").await;
-    let id = &http.call("action:vdfs.create_entry.v1", json!({"path": "/in/z"}))["id"];
-    http.call(
-        "action:vdfs.update_metadata.v1",
-        json!({"entry": id, "namespace": "n", "fields": {"a": 1}}),
-    );
-    http.call("action:vdfs.write_sidecar.v1", json!({"entry": id, "name": "s"}));
-    http.call("action:vdfs.move_entry.v1", json!({"entry": id, "to": "/in/a"}));
-    http.remove("/in/a");
-    let expected = [
-        "start",
-        "written /in/wake",
-        "written /in/z",
-        "metadata /in/z",
-        "sidecar /in/z",
-        "deleted /in/z",
-        "written /in/a",
-        "deleted /in/a",
-    ];
-    assert_eq!(ear.heard("deleted /in/a").await, expected);
-    let writer = format!("key:{}", http.call(super::PING, json!({}))["key"].as_str().unwrap());
-    assert!(
-        ear.logged("debug")[2..]
-            .iter()
-            .all(|event| event["id"] == *id && event["writer"] == writer)
-    );
-    assert_eq!(
-        ear.logged("info").iter().map(|read| &read["key"]).collect::<Vec<_>>(),
-        ["/in/wake", "/in/own"]
-    );
-}
 
 #[tokio::test]
 async fn an_event_that_fails_waits_and_an_event_that_traps_is_skipped() {
@@ -139,15 +96,6 @@ async fn the_next_leader_goes_on_at_the_cursor() {
             .all(|(place, machine)| machine.guests() == usize::from(place == leader))
     })
     .await;
-}
-
-#[tokio::test]
-async fn a_resync_that_traps_is_never_skipped() {
-    let machine = alone(&[]).await;
-    let ear =
-        machine.http().probe("ear").install(json!({"events": ["/in"], "settings": {"": ["trap"]}}));
-    until("a fourth instance gets it", async || ear.lines("debug").len() > 3).await;
-    assert!(ear.shown()["state"] == "failing" && ear.shown()["skipped"] == 0);
 }
 
 #[tokio::test]

@@ -1,4 +1,6 @@
 //! The host of extensions on real nodes. The guest is `packages/extensions/probe`, which does what its settings say.
+//!
+//! More tests, with a realm in one process, are in `crates/features/extensions`.
 
 mod authority;
 mod events;

@@ -11,19 +11,6 @@ use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use std::fs;
 
-/// Only `init`, in a later version of its interface.
-const MINIMAL: &str = r#"(component
-    (core module $code (memory (export "memory") 1)
-        (func (export "realloc") (param i32 i32 i32 i32) (result i32) (i32.const 16))
-        (func (export "init") (param i32 i32) (result i32) (i32.const 0)))
-    (core instance $guest (instantiate $code))
-    (alias core export $guest "memory" (core memory $memory))
-    (alias core export $guest "realloc" (core func $realloc))
-    (func $init (param "config" string) (result (result (error string)))
-        (canon lift (core func $guest "init") (memory $memory) (realloc $realloc)))
-    (instance $start (export "init" (func $init)))
-    (export "althing:extension/start@1.1.0" (instance $start)))"#;
-
 impl Machine {
     /// The number of threads that run an extension.
     pub(crate) fn guests(&self) -> usize {
@@ -34,29 +21,6 @@ impl Machine {
             })
             .count()
     }
-}
-
-#[tokio::test]
-async fn only_a_component_of_the_world_with_a_sound_manifest_is_kept() {
-    let machine = alone(&[]).await;
-    let small = machine.http().probe("small");
-    let stage = |text: &str, manifest| {
-        small.try_stage(&wat::parse_str(text).unwrap(), manifest, Value::Null)
-    };
-    stage(r#"(module (import "spacedrive" "spacedrive_log" (func)))"#, json!({}))
-        .refused(400, "does not run; build it with althing-sdk");
-    stage("(component)", json!({})).refused(400, "althing:extension/start");
-    stage(r#"(component (import "net" (func)))"#, json!({})).refused(400, "does not fit this host");
-    small.try_stage(&probe()[..999], json!({}), Value::Null).refused(400, "does not compile");
-    stage(MINIMAL, json!({"events": ["/a"]})).refused(400, "does not export on-event");
-    stage(MINIMAL, json!({"permissions": []})).refused(400, "unknown field `permissions`");
-    stage(MINIMAL, json!({"limits": {"cpu_ms_max": 0}})).refused(400, "use 1 to 60000");
-    stage(MINIMAL, json!({"description": "x".repeat(16 << 10)})).refused(400, "shorten it");
-    let many: Value = (0..101).map(|number| format!("/{number}")).collect();
-    stage(MINIMAL, json!({"events": many})).refused(400, "ask for fewer");
-    assert_eq!(machine.http().keys("/.althing/extensions"), 0);
-    stage(MINIMAL, json!({})).ok();
-    assert_eq!(small.action("activate", json!({}))["state"], "running");
 }
 
 #[tokio::test]

@@ -1,0 +1,67 @@
+//! Events come in order and at least once, and only from the paths of the grants.
+
+use crate::{
+    PUT, alone,
+    probe::{Probe, ask},
+};
+use althing_protocol::{sys, v1};
+use althing_test_host::{OWNER, key, until};
+use serde_json::json;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_change_of_another_writer_is_one_event() {
+    let (node, owner) = (alone().await, format!("key:{}", key(OWNER).public()));
+    let get = |key| ask("query:kv.get.v1", &json!({"key": key}));
+    let write = json!({"must": [PUT, {"key": "/in/own", "value": "1"}]});
+    let manifest = json!({
+        "events": ["/in"],
+        "grants": [{"operations": ["query:kv.*", "action:vdfs.*"], "path": "/in", "reason": "To test."}],
+        "settings": {"/in/wake": [write, get("/in/wake"), get("/in/own")]},
+    });
+    let ear = Probe::install(&node, "ear", manifest).await;
+    node.submit(sys::grant(&v1::Grant {
+        subject: owner.clone(),
+        program: "sys".into(),
+        method: "list".into(),
+        prefix: "/in/secret".into(),
+        exclusive: true,
+        expires_us: 0,
+    }))
+    .await;
+    for key in ["/inn", "/in/secret", "/in/wake"] {
+        node.call(PUT, json!({"key": key, "value": ""})).await;
+    }
+    until("the guest writes", async || node.keys("/in/own").await > 0).await;
+    let id = node.call("action:vdfs.create_entry.v1", json!({"path": "/in/z"})).await["id"].take();
+    let metadata = json!({"entry": id, "namespace": "n", "fields": {"a": 1}});
+    node.call("action:vdfs.update_metadata.v1", metadata).await;
+    node.call("action:vdfs.write_sidecar.v1", json!({"entry": id, "name": "s"})).await;
+    node.call("action:vdfs.move_entry.v1", json!({"entry": id, "to": "/in/a"})).await;
+    node.call("action:capsule.remove.v1", json!({"path": "/in/a"})).await;
+    node.call("action:trash.empty.v1", json!({"path": "/"})).await;
+    let expected = [
+        "start",
+        "written /in/wake",
+        "written /in/z",
+        "metadata /in/z",
+        "sidecar /in/z",
+        "deleted /in/z",
+        "written /in/a",
+        "deleted /in/a",
+    ];
+    assert_eq!(ear.heard("deleted /in/a").await, expected);
+    let events = ear.logged("debug").await;
+    assert!(events[2..].iter().all(|event| event["id"] == id && event["writer"] == owner));
+    let reads = ear.logged("info").await;
+    assert_eq!(Vec::from_iter(reads.iter().map(|read| &read["key"])), ["/in/wake", "/in/own"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_resync_that_traps_is_never_skipped() {
+    let node = alone().await;
+    let manifest = json!({"events": ["/in"], "settings": {"": ["trap"]}});
+    let ear = Probe::install(&node, "ear", manifest).await;
+    until("a fourth instance gets it", async || ear.logged("debug").await.len() > 3).await;
+    let shown = ear.query("list").await["extensions"][0].take();
+    assert!(shown["state"] == "failing" && shown["skipped"] == 0, "{shown}");
+}

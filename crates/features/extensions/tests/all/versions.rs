@@ -1,0 +1,47 @@
+//! The packages that the host keeps.
+
+use crate::{
+    alone,
+    probe::{Probe, component},
+};
+use althing_protocol::Kind::Invalid;
+use althing_test_host::refused;
+use serde_json::{Value, json};
+
+/// Only `init`, in a later version of its interface.
+const MINIMAL: &str = r#"(component
+    (core module $code (memory (export "memory") 1)
+        (func (export "realloc") (param i32 i32 i32 i32) (result i32) (i32.const 16))
+        (func (export "init") (param i32 i32) (result i32) (i32.const 0)))
+    (core instance $guest (instantiate $code))
+    (alias core export $guest "memory" (core memory $memory))
+    (alias core export $guest "realloc" (core func $realloc))
+    (func $init (param "config" string) (result (result (error string)))
+        (canon lift (core func $guest "init") (memory $memory) (realloc $realloc)))
+    (instance $start (export "init" (func $init)))
+    (export "althing:extension/start@1.1.0" (instance $start)))"#;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_a_component_of_the_world_with_a_sound_manifest_is_kept() {
+    let node = alone().await;
+    let small = Probe { node: &node, name: "small" };
+    let of = |text: &str| wat::parse_str(text).unwrap();
+    let raw = r#"(module (import "spacedrive" "spacedrive_log" (func)))"#;
+    let many: Value = (0..101).map(|number| format!("/{number}")).collect();
+    for (bytes, manifest, words) in [
+        (of(raw), json!({}), "does not run; build it with althing-sdk"),
+        (of("(component)"), json!({}), "althing:extension/start"),
+        (of(r#"(component (import "net" (func)))"#), json!({}), "does not fit this host"),
+        (component()[..999].to_vec(), json!({}), "does not compile"),
+        (of(MINIMAL), json!({"events": ["/a"]}), "does not export on-event"),
+        (of(MINIMAL), json!({"permissions": []}), "unknown field `permissions`"),
+        (of(MINIMAL), json!({"limits": {"cpu_ms_max": 0}}), "use 1 to 60000"),
+        (of(MINIMAL), json!({"description": "x".repeat(16 << 10)}), "shorten it"),
+        (of(MINIMAL), json!({"events": many}), "ask for fewer"),
+    ] {
+        refused(small.try_stage(&bytes, manifest).await, Invalid, words);
+    }
+    assert_eq!(node.keys("/.althing/extensions").await, 0);
+    small.try_stage(&of(MINIMAL), json!({})).await.unwrap();
+    assert_eq!(small.action("activate", json!({})).await["state"], "running");
+}

@@ -37,7 +37,8 @@ impl Realm {
         match read {
             Freshness::Local => {}
             Freshness::Linearizable => {
-                let index = self.core.cluster.read_index().await?;
+                // Boxed: nearly each future of a node awaits a view, and the compiler limits their depth.
+                let index = Box::pin(self.core.cluster.read_index()).await?;
                 self.core.progress.reach(index).await?;
             }
             Freshness::AtLeast(index) => self.core.progress.reach(index).await?,

@@ -31,9 +31,6 @@ const HEAD_BYTES_MAX: u64 = 256;
 const FILE_BYTES_MAX: u64 = 256 << 20;
 
 /// The files of a bundle, as paths below the folder in which `cargo xtask guests` builds them.
-///
-/// # Errors
-/// As [`shipped::all`].
 pub(crate) fn names() -> Result<Vec<String>> {
     let programs = shipped::all()?.into_iter().map(|program| ("guests", program.name));
     let extensions = shipped::EXTENSIONS.map(|name| ("extensions", name));

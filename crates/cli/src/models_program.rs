@@ -44,9 +44,6 @@ pub(crate) async fn provide() -> Result<PathBuf> {
 }
 
 /// The path of the program. Unlike [`provide`], this starts no cargo if the program fits.
-///
-/// # Errors
-/// Those of [`provide`].
 pub(crate) async fn find_or_build() -> Result<PathBuf> {
     match Program::default().find().await {
         Ok(path) => Ok(path),

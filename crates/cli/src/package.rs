@@ -43,9 +43,6 @@ impl Package {
     }
 
     /// The same, whatever signature there is.
-    ///
-    /// # Errors
-    /// As [`Package::read`].
     pub(crate) fn unsigned(
         file: &Path,
         manifest: Option<&Path>,

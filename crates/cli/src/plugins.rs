@@ -64,9 +64,6 @@ pub(crate) fn projects() -> Vec<&'static str> {
 
 /// Lays the sources of the project `name` out below `dir`, as in the checkout that this binary was built
 /// from, and opens it.
-///
-/// # Errors
-/// Those of the file system.
 pub(crate) fn open(name: &str, dir: &Path) -> Result<Project> {
     shipped::lay_out(&SOURCES, "plugins", &SKIPPED, dir)?;
     Project::open(&dir.join(shipped::PACKAGES).join("plugins").join(name))
@@ -98,9 +95,6 @@ impl Folder {
     }
 
     /// The shipped plugins that were ever installed here.
-    ///
-    /// # Errors
-    /// Those of the file system.
     pub(crate) fn noted(&self) -> Result<Vec<String>> {
         let path = self.0.join(INSTALLED);
         match fs::read_to_string(&path) {
@@ -111,9 +105,6 @@ impl Folder {
     }
 
     /// Notes that the shipped plugin `name` was installed.
-    ///
-    /// # Errors
-    /// Those of the file system.
     pub(crate) fn note(&self, name: &str) -> Result<()> {
         let mut names = self.noted()?;
         if names.iter().any(|noted| noted == name) {
@@ -125,9 +116,6 @@ impl Folder {
 
     /// Puts the plugin `name` in, as a file with this `ending`. The node reloads the plugin, even if the
     /// bytes are the same. There is no moment without a file, in which the node would unload the plugin.
-    ///
-    /// # Errors
-    /// Those of the file system.
     pub(crate) fn put(&self, name: &str, ending: &str, bytes: &[u8]) -> Result<()> {
         let path = self.0.join(name).with_extension(ending);
         if fs::read(&path).is_ok_and(|old| old == bytes) {
@@ -141,9 +129,6 @@ impl Folder {
     }
 
     /// Removes the plugin `name`. Its settings and its saved state stay.
-    ///
-    /// # Errors
-    /// Those of the file system.
     pub(crate) fn remove(&self, name: &str) -> Result<()> {
         ENDINGS.iter().try_for_each(|ending| remove(&self.0.join(name).with_extension(ending)))?;
         // With this file, the node would go on with the series `running`.
@@ -151,9 +136,6 @@ impl Folder {
     }
 
     /// Puts the interpreter for Python in.
-    ///
-    /// # Errors
-    /// Those of the file system.
     pub(crate) fn put_interpreter(&self, bytes: &[u8]) -> Result<()> {
         write(&self.0.join("interpreters/python.wasm"), bytes)
     }

@@ -65,9 +65,6 @@ pub(crate) fn all() -> Result<Vec<Shipped>> {
 }
 
 /// All shipped transforms, by name.
-///
-/// # Errors
-/// As [`all`].
 pub(crate) fn transforms() -> Result<Vec<Shipped>> {
     packages_in(&TRANSFORMS)
 }
@@ -87,9 +84,6 @@ fn packages_in(sources: &'static Dir<'static>) -> Result<Vec<Shipped>> {
 
 /// Lays the sources out below `dir`, as in the checkout that this binary was built from, and opens the
 /// package.
-///
-/// # Errors
-/// Those of the file system.
 pub(crate) fn open(package: &Shipped, dir: &Path) -> Result<Project> {
     open_program(package.name, dir)
 }
@@ -113,9 +107,6 @@ fn open_task(name: &str, dir: &Path) -> Result<Project> {
 }
 
 /// The image of the shipped transform `name`. Without a bundle, builds the image below `dir`. Blocks.
-///
-/// # Errors
-/// Those of the file system and of the compiler.
 pub(crate) fn build_transform(name: &str, tools: &Tools, dir: &Path) -> Result<Vec<u8>> {
     if let Some(image) = bundle::component("transforms", name)? {
         return Ok(image);
@@ -131,9 +122,6 @@ pub(crate) fn build_transform(name: &str, tools: &Tools, dir: &Path) -> Result<V
 
 /// Writes `sources` into `dir/packages/NAME`, and the SDKs and the worlds into `dir`. A file that
 /// is there already keeps its time, so that nothing is built twice.
-///
-/// # Errors
-/// Those of the file system.
 pub(crate) fn lay_out(sources: &Dir<'_>, name: &str, skipped: &[&str], dir: &Path) -> Result<()> {
     let mut files = Vec::new();
     gather(sources, &Path::new(PACKAGES).join(name), skipped, &mut files);

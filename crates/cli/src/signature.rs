@@ -41,9 +41,6 @@ pub(crate) fn beside(file: &Path) -> PathBuf {
 
 impl Signature {
     /// Reads the signature that is `named`, else the signature beside the component `file`, if there is one.
-    ///
-    /// # Errors
-    /// As [`Signature::read`].
     pub(crate) fn find(
         file: &Path,
         named: Option<&Path>,

@@ -261,9 +261,6 @@ impl Client {
     }
 
     /// Submits an envelope that the caller signed. The caller may send it again, to any node.
-    ///
-    /// # Errors
-    /// As [`Self::submit`].
     pub async fn submit_envelope(&self, envelope: &v1::Envelope) -> Result<Vec<v1::Outcome>> {
         self.send_envelope(envelope).await.answer
     }

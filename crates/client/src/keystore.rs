@@ -213,25 +213,16 @@ impl Keystore {
     }
 
     /// The key called `name`.
-    ///
-    /// # Errors
-    /// As [`read_key`].
     pub fn load(&self, name: &str) -> Result<SecretKey> {
         read_key(&self.path(name)?)
     }
 
     /// The public half of the key called `name`.
-    ///
-    /// # Errors
-    /// As [`read_key`].
     pub fn show(&self, name: &str) -> Result<PublicKey> {
         Ok(self.load(name)?.public())
     }
 
     /// All keys, by name; damaged ones too, with what is wrong with them.
-    ///
-    /// # Errors
-    /// When the directory cannot be read.
     pub fn list(&self) -> Result<Vec<KeyInfo>> {
         let mut names = Vec::new();
         for file in fs::read_dir(&self.dir).map_err(|e| failed(&self.dir, &e))? {

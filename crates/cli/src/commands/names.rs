@@ -88,9 +88,6 @@ impl Names {
     }
 
     /// As [`Self::key`], but also takes the beginning that lists print of a key with a name or a grant.
-    ///
-    /// # Errors
-    /// As [`Self::key`].
     pub(super) async fn printed_key(&self, remote: &Remote, wanted: &str) -> Result<PublicKey> {
         let unknown = match self.key(wanted) {
             Err(error) if error.kind == Kind::NotFound => error,

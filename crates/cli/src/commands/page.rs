@@ -76,9 +76,6 @@ pub(super) fn qr(text: &str) -> Result<String> {
 }
 
 /// The address that a starting node prints. The address holds a token, so the journal gets none.
-///
-/// # Errors
-/// As [`address`].
 pub(super) fn for_welcome(
     node: &althing_node::Node,
     endpoint: &Endpoint,

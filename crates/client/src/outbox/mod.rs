@@ -154,9 +154,6 @@ impl Outbox {
     }
 
     /// The commands for all realms, oldest first. The iterator reads one file at a time.
-    ///
-    /// # Errors
-    /// When the folder cannot be read.
     pub fn list(&self) -> Result<impl Iterator<Item = Listed>> {
         Ok(self.folder.places()?.into_iter().filter_map(|place| {
             let command = self.folder.read(place).transpose()?;

@@ -178,9 +178,11 @@ async fn put(context: &Context, args: Put) -> Outcome {
             .perform(KV_CAS, &CasInput { key, key_base64, expected, value, value_base64 })
             .await?
     };
-    if let Some(meant) = slips::tidied(&args.key).filter(|_| !args.base64 && !context.out.json())
+    if slips::is_odd(&args.key)
+        && !args.base64
+        && !context.out.json()
         && let Ok(remote) = context.remote().await
-        && let Some(note) = slips::of_key(&remote, &args.key, &meant).await
+        && let Some(note) = slips::of_path(&remote, &args.key, "delete this key").await
     {
         context.out.note(&note);
     }

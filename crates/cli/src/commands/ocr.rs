@@ -8,7 +8,7 @@ use althing_ocr::{
     api::{AI_OCR, OcrInput},
     limits::FILE_BYTES_MAX,
 };
-use althing_protocol::Error;
+use althing_protocol::{Error, Kind};
 
 /// Print the text of a picture or PDF
 #[derive(Debug, clap::Args)]
@@ -35,7 +35,14 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         input.path = Some(args.file.clone());
     } else {
         let source = if args.file == "-" { Source::Stdin } else { Source::File(args.file.clone()) };
-        input.upload = Some(upload(&remote, SCRATCH, &source.read(FILE_BYTES_MAX)?).await?);
+        let bytes = source.read(FILE_BYTES_MAX).map_err(|error| match error.kind {
+            Kind::NotFound => Error::not_found(format!(
+                "{}; for a file in the realm, add --capsule",
+                error.message
+            )),
+            _ => error,
+        })?;
+        input.upload = Some(upload(&remote, SCRATCH, &bytes).await?);
     }
     // The node has no name for an upload.
     let named = |error: Error| match error.message.strip_prefix("file") {

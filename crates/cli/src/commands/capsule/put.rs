@@ -6,6 +6,7 @@ use super::{
     source,
 };
 use crate::{
+    commands::private::slips,
     context::{Context, Remote},
     exit::Outcome,
     output::printable,
@@ -77,6 +78,10 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let jobs = plan(args)?;
     if let [Ok(Job { file: Some(_), path, .. })] = &jobs[..] {
         check_is_no_folder(&remote, path).await?;
+    }
+    let remedy = "move it there with `althing capsule mv`";
+    if let Some(note) = slips::of_path(&remote, &path::rooted(&args.path), remedy).await {
+        context.out.note(&note);
     }
     let batch = Batch::new(context.out, jobs.iter().flatten().map(|job| job.bytes).sum());
     let all = batch.run("put", jobs, async |job, progress| {

@@ -55,19 +55,32 @@ pub(crate) async fn of_transfer(
     })
 }
 
-/// The path that `key` probably means, if its slashes are odd.
-pub(crate) fn tidied(key: &str) -> Option<String> {
-    let names = key.split('/').filter(|name| !name.is_empty());
-    let tidy = String::from_iter(names.flat_map(|name| ["/", name]));
-    (key.contains('/') && tidy != key).then_some(tidy)
+/// Whether odd slashes or capitals could make `key` miss a folder.
+pub(crate) fn is_odd(key: &str) -> bool {
+    key.contains('/')
+        && (!key.starts_with('/') || key.contains("//") || key.contains(char::is_uppercase))
 }
 
-/// A note if `key` misses the private folder of the path that it probably means.
-pub(crate) async fn of_key(remote: &Remote, key: &str, meant: &str) -> Option<String> {
-    let folder = own(remote).await.into_iter().find(|it| has(it, meant) && !has(it, key))?;
-    Some(format!(
-        "{key} lies outside the private folder {folder}; if you mean {meant}, delete this key"
-    ))
+/// A note if `path` misses a private folder only by its slashes or its capitals.
+pub(crate) async fn of_path(remote: &Remote, path: &str, remedy: &str) -> Option<String> {
+    let own = own(remote).await;
+    if own.iter().any(|folder| has(folder, path)) {
+        return None;
+    }
+    let names = path.split('/').filter(|name| !name.is_empty());
+    own.iter().find_map(|folder| {
+        let mut rest = names.clone();
+        let mut parts = folder.split('/').filter(|part| !part.is_empty());
+        let is_meant = parts
+            .all(|part| rest.next().is_some_and(|it| it.to_lowercase() == part.to_lowercase()));
+        let meant =
+            String::from_iter([folder.as_str()].into_iter().chain(rest.flat_map(|it| ["/", it])));
+        is_meant.then(|| {
+            format!(
+                "{path} lies outside the private folder {folder}; if you mean {meant}, {remedy}"
+            )
+        })
+    })
 }
 
 /// A note if `key` reads private values in the log.

@@ -82,7 +82,7 @@ impl Records {
         self.find(view, path)?.ok_or_else(|| {
             let fault = match kv::get(view, path) {
                 Ok(Some(_)) => "the key holds plain bytes; use `althing kv` for it",
-                _ => "does not exist; `althing capsule list` shows the capsules",
+                _ => "does not exist; `althing capsule list` shows the capsules, and with --deleted the trash",
             };
             Error::not_found(format!("capsule {path}: {fault}"))
         })

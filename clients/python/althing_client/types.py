@@ -13,10 +13,6 @@ class AccessKeyInput(TypedDict):
     """The public key, in hexadecimal. Default: the caller's key."""
 
 
-class AccountsInput(TypedDict):
-    pass
-
-
 class AcquireInput(TypedDict):
     """The name to take."""
 
@@ -180,7 +176,7 @@ class AfterTopicInput(TypedDict):
     """The events' topic."""
 
 
-class AlarmNamedInput(TypedDict):
+class AlarmNameInput(TypedDict):
     """Names an alarm."""
 
     name: str
@@ -545,10 +541,6 @@ class CapsuleListInput(TypedDict):
     """List the capsules of deeper folders too, and no folders."""
 
 
-class CapsuleNothingInput(TypedDict):
-    pass
-
-
 class CapsulePutInput(TypedDict):
     """An upload that is complete, and the attributes of its capsule."""
 
@@ -769,6 +761,7 @@ CommandState: TypeAlias = Literal[
 
 
 ComparisonInput: TypeAlias = Literal['equal', 'not-equal', 'less', 'greater']
+"""How a condition compares."""
 
 
 Compression: TypeAlias = Literal['zstd', 'lz4', 'none']
@@ -885,6 +878,8 @@ class CredentialsGetInput(TypedDict):
 
 
 class CredentialsListInput(TypedDict):
+    """The credentials of people, or those of one extension."""
+
     extension: NotRequired[str | None]
     """List only the credentials that this extension has stored."""
 
@@ -1206,7 +1201,7 @@ class ExtensionListInput(TypedDict):
     """Only this extension. If the realm does not have it, the answer is `not-found`."""
 
 
-class ExtensionNamedInput(TypedDict):
+class ExtensionNameInput(TypedDict):
     """An extension."""
 
     name: str
@@ -1330,10 +1325,6 @@ class FolderTakeInput(TypedDict):
     """The name. Default: the time."""
     sign: NotRequired[bool]
     """Return the transaction for the client's own signature."""
-
-
-class GenesisNothingInput(TypedDict):
-    """No input."""
 
 
 class GenesisShown(TypedDict):
@@ -1935,6 +1926,13 @@ JobsLogsInput = TypedDict(
 )
 
 
+class JobsNameInput(TypedDict):
+    """Names a group or a schedule."""
+
+    name: str
+    """The name."""
+
+
 class JobsWaiting(TypedDict):
     """Queued jobs of one type that wait for the same reason."""
 
@@ -1974,6 +1972,13 @@ class KeepInput(TypedDict):
     """Measured values."""
 
 
+class KeepOutput(TypedDict):
+    """The answer to a change."""
+
+    index: int
+    """Index of the log entry."""
+
+
 class Keeper(TypedDict):
     """The chunks of one capsule on one member."""
 
@@ -1981,13 +1986,6 @@ class Keeper(TypedDict):
     """The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer."""
     member: int
     """The id of the member."""
-
-
-class Kept(TypedDict):
-    """The answer to a change."""
-
-    index: int
-    """Index of the log entry."""
 
 
 KeyAccess = TypedDict(
@@ -2491,6 +2489,7 @@ class MemberRemoveInput(TypedDict):
 
 
 MemberRoleInput: TypeAlias = Literal['voter', 'learner']
+"""The role of a member."""
 
 
 class MemberSemantics(TypedDict):
@@ -2625,10 +2624,6 @@ class MqttSetInput(TypedDict):
     """The name of the user at the broker."""
 
 
-class MqttShowInput(TypedDict):
-    pass
-
-
 MqttState: TypeAlias = Literal['off', 'connecting', 'connected', 'failing']
 """The state of the connection to the broker."""
 
@@ -2644,13 +2639,6 @@ class MqttTrouble(TypedDict):
     """The fault, as a sentence."""
     remedy: str
     """The remedy, as a sentence."""
-
-
-class NameInput(TypedDict):
-    """Names a group or a schedule."""
-
-    name: str
-    """The name."""
 
 
 Named = TypedDict(
@@ -2701,6 +2689,10 @@ class NodeFacts(TypedDict):
 
 
 class Nothing(TypedDict):
+    pass
+
+
+class NothingInput(TypedDict):
     pass
 
 
@@ -3283,10 +3275,6 @@ class Providers(TypedDict):
     """The node that was asked."""
     prompts: PromptProvider
     """The endpoint that would get the text now."""
-
-
-class ProvidersInput(TypedDict):
-    pass
 
 
 class PublishInput(TypedDict):
@@ -4515,6 +4503,32 @@ class Target(TypedDict):
     """The name with which its series begin."""
 
 
+class TaskError(TypedDict):
+    """The last error of a background task."""
+
+    kind: str
+    """Like `unavailable`."""
+    message: NotRequired[str | None]
+    """It may name a private path, so only a reader of the log gets it."""
+    time_us: int
+    """In microseconds since the Unix epoch."""
+
+
+class TaskStatus(TypedDict):
+    """A background task of a node."""
+
+    feature: str
+    """The feature that has the task."""
+    has_crashed: bool
+    """Whether a panic has ended it. Only a new start of the node brings it back."""
+    last_error: NotRequired[TaskError | None]
+    """The task has gone on since this error."""
+    name: str
+    """Its name within that feature."""
+    state: str
+    """Its state in a few words, like `runs` or `waits for its lease`."""
+
+
 class TestInput(TypedDict):
     """An image, and a page of capsules."""
 
@@ -4552,7 +4566,9 @@ class TimersInput(TypedDict):
     """Most timers to return, up to 1,000. Default: 100."""
 
 
-class TokenNamedInput(TypedDict):
+class TokenInput(TypedDict):
+    """Names a token."""
+
     name: str
     """The caller's name."""
 
@@ -4889,24 +4905,6 @@ class ExtensionPlacementInputLabels(TypedDict):
     labels: dict[str, str]
 
 
-class OpInputPut(TypedDict):
-    """Writes a key."""
-
-    put: PutStepInput
-
-
-class OpInputDelete(TypedDict):
-    """Deletes a key."""
-
-    delete: CapsuleKeyInput
-
-
-class OpInputGet(TypedDict):
-    """Reads a key."""
-
-    get: CapsuleKeyInput
-
-
 class OpOutputPut(TypedDict):
     """The result of a put."""
 
@@ -5109,6 +5107,24 @@ class ShownStepUnknown(TypedDict):
     """The step's number. The first step is 1."""
     timestamp_us: int
     """Time of the entry, in microseconds since the Unix epoch."""
+
+
+class StepInputPut(TypedDict):
+    """Writes a key."""
+
+    put: PutStepInput
+
+
+class StepInputDelete(TypedDict):
+    """Deletes a key."""
+
+    delete: CapsuleKeyInput
+
+
+class StepInputGet(TypedDict):
+    """Reads a key."""
+
+    get: CapsuleKeyInput
 
 
 class VerifyRangeCheckpoint(TypedDict):
@@ -5547,6 +5563,8 @@ class Diagnosis(TypedDict):
     """The problems, in the order of the checks. Empty for a healthy node."""
     is_running: bool
     """Whether the node answered. If not, the command has read the node's data directory."""
+    tasks: list[TaskStatus]
+    """The background tasks of a running node."""
 
 
 class EntryPage(TypedDict):
@@ -6080,10 +6098,6 @@ class OcrPage(TypedDict):
     """The width of the rectangle around the upright page, in the unit of the boxes."""
 
 
-OpInput: TypeAlias = OpInputPut | OpInputDelete | OpInputGet
-"""One operation of a transaction."""
-
-
 OpOutput: TypeAlias = OpOutputPut | OpOutputDelete | OpOutputMounted | OpOutputGet
 """The result of one step of a transaction."""
 
@@ -6198,6 +6212,10 @@ class Stat(TypedDict):
     """The first 100 of its paths that the caller may read."""
 
 
+StepInput: TypeAlias = StepInputPut | StepInputDelete | StepInputGet
+"""One operation of a transaction."""
+
+
 class Taken(TypedDict):
     """A backup that was written."""
 
@@ -6280,13 +6298,13 @@ class TxnInput(TypedDict):
     """Whether the keys that the transaction puts disappear with the lease. Default: false."""
     conditions: NotRequired[list[ConditionInput]]
     """Conditions that must all hold. An empty list always holds."""
-    failure: NotRequired[list[OpInput]]
+    failure: NotRequired[list[StepInput]]
     """Operations to run if one condition does not hold."""
     fence: NotRequired[int | None]
     """The fence that the lease must have. Default: any fence."""
     lease: NotRequired[str | None]
     """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
-    success: NotRequired[list[OpInput]]
+    success: NotRequired[list[StepInput]]
     """Operations to run if all conditions hold."""
 
 
@@ -6894,11 +6912,11 @@ ActionActorSubscribeV1Input = TopicInput
 ActionActorSubscribeV1Output = Done
 ActionActorUnsubscribeV1Input = TopicInput
 ActionActorUnsubscribeV1Output = Done
-ActionAlarmRemoveV1Input = AlarmNamedInput
+ActionAlarmRemoveV1Input = AlarmNameInput
 ActionAlarmRemoveV1Output = AlarmRemoved
 ActionAlarmSetV1Input = AlarmSetInput
 ActionAlarmSetV1Output = AlarmShown
-ActionAlarmTryV1Input = AlarmNamedInput
+ActionAlarmTryV1Input = AlarmNameInput
 ActionAlarmTryV1Output = AlarmTrial
 ActionBackupTakeV1Input = BackupTakeInput
 ActionBackupTakeV1Output = Taken
@@ -6914,7 +6932,7 @@ ActionCapsuleCopyV1Input = CopyInput
 ActionCapsuleCopyV1Output = Concluded
 ActionCapsuleDrainV1Input = DrainInput
 ActionCapsuleDrainV1Output = Drained
-ActionCapsuleGcV1Input = CapsuleNothingInput
+ActionCapsuleGcV1Input = NothingInput
 ActionCapsuleGcV1Output = CollectedAnswers
 ActionCapsuleMoveV1Input = CopyInput
 ActionCapsuleMoveV1Output = Concluded
@@ -6942,19 +6960,19 @@ ActionEventsPublishV1Input = PublishInput
 ActionEventsPublishV1Output = EventLogged
 ActionExtensionActivateV1Input = ExtensionActivateInput
 ActionExtensionActivateV1Output = Extension
-ActionExtensionDisableV1Input = ExtensionNamedInput
+ActionExtensionDisableV1Input = ExtensionNameInput
 ActionExtensionDisableV1Output = Extension
-ActionExtensionDiscardV1Input = ExtensionNamedInput
+ActionExtensionDiscardV1Input = ExtensionNameInput
 ActionExtensionDiscardV1Output = Nothing
-ActionExtensionEnableV1Input = ExtensionNamedInput
+ActionExtensionEnableV1Input = ExtensionNameInput
 ActionExtensionEnableV1Output = Extension
 ActionExtensionGrantV1Input = GrantsInput
 ActionExtensionGrantV1Output = Extension
-ActionExtensionRekeyV1Input = CapsuleNothingInput
+ActionExtensionRekeyV1Input = NothingInput
 ActionExtensionRekeyV1Output = Nothing
 ActionExtensionReloadV1Input = ReloadInput
 ActionExtensionReloadV1Output = Extension
-ActionExtensionRemoveV1Input = ExtensionNamedInput
+ActionExtensionRemoveV1Input = ExtensionNameInput
 ActionExtensionRemoveV1Output = Nothing
 ActionExtensionRevokeV1Input = GrantsInput
 ActionExtensionRevokeV1Output = Extension
@@ -6994,9 +7012,9 @@ ActionJobsRetryV1Input = IdInput
 ActionJobsRetryV1Output = JobStatus
 ActionJobsScheduleV1Input = JobsScheduleInput
 ActionJobsScheduleV1Output = ShownSchedule
-ActionJobsUnscheduleV1Input = NameInput
+ActionJobsUnscheduleV1Input = JobsNameInput
 ActionJobsUnscheduleV1Output = Done
-ActionKeysExportV1Input = CapsuleNothingInput
+ActionKeysExportV1Input = NothingInput
 ActionKeysExportV1Output = Export
 ActionKeysImportV1Input = KeysImportInput
 ActionKeysImportV1Output = Concluded
@@ -7046,9 +7064,9 @@ ActionMqttRemoveV1Input = MqttRemoveInput
 ActionMqttRemoveV1Output = Concluded
 ActionMqttSetV1Input = MqttSetInput
 ActionMqttSetV1Output = Concluded
-ActionNodeAcceptClockV1Input = CapsuleNothingInput
+ActionNodeAcceptClockV1Input = NothingInput
 ActionNodeAcceptClockV1Output = ClockAccepted
-ActionNodeLeaveV1Input = CapsuleNothingInput
+ActionNodeLeaveV1Input = NothingInput
 ActionNodeLeaveV1Output = Left
 ActionPluginPageV1Input = PageInput
 ActionPluginPageV1Output = PageOutput
@@ -7077,7 +7095,7 @@ ActionProgramStageV1Output = Done
 ActionReadingsImportV1Input = ReadingsImportInput
 ActionReadingsImportV1Output = Imported
 ActionReadingsKeepV1Input = KeepInput
-ActionReadingsKeepV1Output = Kept
+ActionReadingsKeepV1Output = KeepOutput
 ActionRoleAddV1Input = RoleInput
 ActionRoleAddV1Output = Done
 ActionRoleRemoveV1Input = RoleInput
@@ -7088,9 +7106,9 @@ ActionSessionCloseV1Input = CloseInput
 ActionSessionCloseV1Output = Done
 ActionSnapshotSaveV1Input = SaveInput
 ActionSnapshotSaveV1Output = Saved
-ActionTokenCreateV1Input = TokenNamedInput
+ActionTokenCreateV1Input = TokenInput
 ActionTokenCreateV1Output = TokenShown
-ActionTokenRevokeV1Input = TokenNamedInput
+ActionTokenRevokeV1Input = TokenInput
 ActionTokenRevokeV1Output = Revoked
 ActionTokenSealV1Input = SealInput
 ActionTokenSealV1Output = Concluded
@@ -7149,21 +7167,21 @@ QueryAiGenerateEmbeddingV1Input = EmbedInput
 QueryAiGenerateEmbeddingV1Output = Embedding
 QueryAiOcrV1Input = OcrInput
 QueryAiOcrV1Output = OcrOutput
-QueryAiProvidersV1Input = ProvidersInput
+QueryAiProvidersV1Input = NothingInput
 QueryAiProvidersV1Output = Providers
-QueryAlarmListV1Input = CapsuleNothingInput
+QueryAlarmListV1Input = NothingInput
 QueryAlarmListV1Output = AlarmList
-QueryAlarmShowV1Input = AlarmNamedInput
+QueryAlarmShowV1Input = AlarmNameInput
 QueryAlarmShowV1Output = AlarmDetails
 QueryAuditListV1Input = AuditInput
 QueryAuditListV1Output = AuditPage
-QueryBackupStatusV1Input = CapsuleNothingInput
+QueryBackupStatusV1Input = NothingInput
 QueryBackupStatusV1Output = BackupStatus
 QueryBlobStatV1Input = BlobStatInput
 QueryBlobStatV1Output = Progress
 QueryCapsuleExplainV1Input = CapsuleExplainInput
 QueryCapsuleExplainV1Output = Explanation
-QueryCapsuleHealthV1Input = CapsuleNothingInput
+QueryCapsuleHealthV1Input = NothingInput
 QueryCapsuleHealthV1Output = CapsuleHealth
 QueryCapsuleListV1Input = CapsuleListInput
 QueryCapsuleListV1Output = CapsulePage
@@ -7171,7 +7189,7 @@ QueryCapsuleReadV1Input = CapsuleReadInput
 QueryCapsuleReadV1Output = Piece
 QueryCapsuleStatV1Input = CapsuleStatInput
 QueryCapsuleStatV1Output = Stat
-QueryCapsuleStatusV1Input = CapsuleNothingInput
+QueryCapsuleStatusV1Input = NothingInput
 QueryCapsuleStatusV1Output = ReportAnswers
 QueryCapsuleUploadV1Input = CapsuleUploadInput
 QueryCapsuleUploadV1Output = Uploaded
@@ -7183,9 +7201,9 @@ QueryCredentialsGetV1Input = CredentialsGetInput
 QueryCredentialsGetV1Output = CredentialSecret
 QueryCredentialsListV1Input = CredentialsListInput
 QueryCredentialsListV1Output = CredentialList
-QueryDeviceListV1Input = CapsuleNothingInput
+QueryDeviceListV1Input = NothingInput
 QueryDeviceListV1Output = Devices
-QueryDoctorCheckV1Input = CapsuleNothingInput
+QueryDoctorCheckV1Input = NothingInput
 QueryDoctorCheckV1Output = Diagnosis
 QueryEventsSubscribeV1Input = SubscribeInput
 QueryEventsSubscribeV1Output = EventPage
@@ -7197,11 +7215,11 @@ QueryExtensionLogsV1Input = InstanceInput
 QueryExtensionLogsV1Output = Logs
 QueryFolderSnapshotsV1Input = FolderListInput
 QueryFolderSnapshotsV1Output = FolderSnapshots
-QueryGenesisShowV1Input = GenesisNothingInput
+QueryGenesisShowV1Input = NothingInput
 QueryGenesisShowV1Output = GenesisShown
-QueryGrantListV1Input = GenesisNothingInput
+QueryGrantListV1Input = NothingInput
 QueryGrantListV1Output = Grants
-QueryHouseShowV1Input = CapsuleNothingInput
+QueryHouseShowV1Input = NothingInput
 QueryHouseShowV1Output = House
 QueryHttpRequestV1Input = HttpRequestInput
 QueryHttpRequestV1Output = HttpAnswer
@@ -7209,21 +7227,21 @@ QueryImageStatusV1Input = ImageInput
 QueryImageStatusV1Output = ImageStatus
 QueryJobsCheckpointV1Input = IdInput
 QueryJobsCheckpointV1Output = JobCheckpoint
-QueryJobsGroupV1Input = NameInput
+QueryJobsGroupV1Input = JobsNameInput
 QueryJobsGroupV1Output = JobGroup
 QueryJobsListV1Input = JobsListInput
 QueryJobsListV1Output = JobPage
 QueryJobsLogsV1Input = JobsLogsInput
 QueryJobsLogsV1Output = JobLogs
-QueryJobsOverviewV1Input = GenesisNothingInput
+QueryJobsOverviewV1Input = NothingInput
 QueryJobsOverviewV1Output = JobsOverview
 QueryJobsPollV1Input = PollInput
 QueryJobsPollV1Output = Polled
-QueryJobsSchedulesV1Input = GenesisNothingInput
+QueryJobsSchedulesV1Input = NothingInput
 QueryJobsSchedulesV1Output = JobSchedules
 QueryJobsShowV1Input = IdInput
 QueryJobsShowV1Output = ShownJob
-QueryJobsTypesV1Input = CapsuleNothingInput
+QueryJobsTypesV1Input = NothingInput
 QueryJobsTypesV1Output = JobTypes
 QueryKvGetV1Input = KvGetInput
 QueryKvGetV1Output = Item
@@ -7237,9 +7255,9 @@ QueryLogExplainV1Input = LogExplainInput
 QueryLogExplainV1Output = ShownExplanation
 QueryLogListV1Input = LogListInput
 QueryLogListV1Output = LogPage
-QueryLogVerifyV1Input = GenesisNothingInput
+QueryLogVerifyV1Input = NothingInput
 QueryLogVerifyV1Output = Verified
-QueryMailAccountsV1Input = AccountsInput
+QueryMailAccountsV1Input = NothingInput
 QueryMailAccountsV1Output = MailAccountList
 QueryMailParseV1Input = ParseInput
 QueryMailParseV1Output = Parsed
@@ -7249,23 +7267,23 @@ QueryMemberListV1Input = MemberListInput
 QueryMemberListV1Output = MemberList
 QueryModelsListV1Input = ListModelsInput
 QueryModelsListV1Output = Models
-QueryMqttShowV1Input = MqttShowInput
+QueryMqttShowV1Input = NothingInput
 QueryMqttShowV1Output = MqttStatus
-QueryNameListV1Input = CapsuleNothingInput
+QueryNameListV1Input = NothingInput
 QueryNameListV1Output = Names
 QueryNodePingV1Input = PingInput
 QueryNodePingV1Output = Pong
-QueryOperationListV1Input = CapsuleNothingInput
+QueryOperationListV1Input = NothingInput
 QueryOperationListV1Output = Descriptors
 QueryPlacementTestV1Input = TestInput
 QueryPlacementTestV1Output = Forecasts
 QueryPolicyGetV1Input = PolicyGetInput
 QueryPolicyGetV1Output = Rule
-QueryPolicyListV1Input = CapsuleNothingInput
+QueryPolicyListV1Input = NothingInput
 QueryPolicyListV1Output = Policies
 QueryProgramDescribeV1Input = DescribeInput
 QueryProgramDescribeV1Output = ProgramDescription
-QueryProgramListV1Input = GenesisNothingInput
+QueryProgramListV1Input = NothingInput
 QueryProgramListV1Output = Programs
 QueryProgramLogsV1Input = ProgramLogsInput
 QueryProgramLogsV1Output = Lines
@@ -7275,27 +7293,27 @@ QueryProgramShowV1Input = ProgramShowInput
 QueryProgramShowV1Output = ProgramShown
 QueryReadingsHistoryV1Input = ReadingsHistoryInput
 QueryReadingsHistoryV1Output = HistoryOutput
-QueryReadingsKeepV1Input = CapsuleNothingInput
+QueryReadingsKeepV1Input = NothingInput
 QueryReadingsKeepV1Output = Keep
 QueryReadingsListV1Input = ReadingsListInput
 QueryReadingsListV1Output = Readings
-QueryRealmStatusV1Input = GenesisNothingInput
+QueryRealmStatusV1Input = NothingInput
 QueryRealmStatusV1Output = Status
-QueryRoleListV1Input = GenesisNothingInput
+QueryRoleListV1Input = NothingInput
 QueryRoleListV1Output = Roles
 QuerySemanticsCheckV1Input = SwitchInput
 QuerySemanticsCheckV1Output = SwitchChecked
-QuerySemanticsShowV1Input = GenesisNothingInput
+QuerySemanticsShowV1Input = NothingInput
 QuerySemanticsShowV1Output = SemanticsShown
 QuerySessionListV1Input = SessionListInput
 QuerySessionListV1Output = ListOutput
-QuerySpokeListV1Input = CapsuleNothingInput
+QuerySpokeListV1Input = NothingInput
 QuerySpokeListV1Output = Standing
-QueryTokenListV1Input = CapsuleNothingInput
+QueryTokenListV1Input = NothingInput
 QueryTokenListV1Output = List
 QueryTrashListV1Input = TrashListInput
 QueryTrashListV1Output = TrashPage
-QueryTrustListV1Input = CapsuleNothingInput
+QueryTrustListV1Input = NothingInput
 QueryTrustListV1Output = Trusted
 QueryVdfsCountUnreadV1Input = UnreadInput
 QueryVdfsCountUnreadV1Output = QueryVdfsCountUnreadV1Unread
@@ -7335,16 +7353,16 @@ ActionCapsuleRemoveV1OutputUnsigned = Unsigned
 ActionCapsuleVerifyV1OutputMember = CheckedAnswer
 ActionCapsuleVerifyV1OutputMemberAnswer = Checked
 ActionCapsuleWriteV1InputCondition = ConditionInput
-ActionCapsuleWriteV1InputFailure = OpInputPut
-ActionCapsuleWriteV1InputFailure1 = OpInputDelete
+ActionCapsuleWriteV1InputFailure = StepInputPut
+ActionCapsuleWriteV1InputFailure1 = StepInputDelete
 ActionCapsuleWriteV1InputFailure1Delete = CapsuleKeyInput
-ActionCapsuleWriteV1InputFailure2 = OpInputGet
+ActionCapsuleWriteV1InputFailure2 = StepInputGet
 ActionCapsuleWriteV1InputFailure2Get = CapsuleKeyInput
 ActionCapsuleWriteV1InputFailurePut = PutStepInput
-ActionCapsuleWriteV1InputSuccess = OpInputPut
-ActionCapsuleWriteV1InputSuccess1 = OpInputDelete
+ActionCapsuleWriteV1InputSuccess = StepInputPut
+ActionCapsuleWriteV1InputSuccess1 = StepInputDelete
 ActionCapsuleWriteV1InputSuccess1Delete = CapsuleKeyInput
-ActionCapsuleWriteV1InputSuccess2 = OpInputGet
+ActionCapsuleWriteV1InputSuccess2 = StepInputGet
 ActionCapsuleWriteV1InputSuccess2Get = CapsuleKeyInput
 ActionCapsuleWriteV1InputSuccessPut = PutStepInput
 ActionCapsuleWriteV1OutputResults = OpOutputPut
@@ -7535,16 +7553,16 @@ ActionKeysImportV1OutputUnsigned = Unsigned
 ActionKeysRotateV1OutputUnsigned = Unsigned
 ActionKvCasV1InputExpected = ExpectedInput
 ActionKvTxnV1InputCondition = ConditionInput
-ActionKvTxnV1InputFailure = OpInputPut
-ActionKvTxnV1InputFailure1 = OpInputDelete
+ActionKvTxnV1InputFailure = StepInputPut
+ActionKvTxnV1InputFailure1 = StepInputDelete
 ActionKvTxnV1InputFailure1Delete = CapsuleKeyInput
-ActionKvTxnV1InputFailure2 = OpInputGet
+ActionKvTxnV1InputFailure2 = StepInputGet
 ActionKvTxnV1InputFailure2Get = CapsuleKeyInput
 ActionKvTxnV1InputFailurePut = PutStepInput
-ActionKvTxnV1InputSuccess = OpInputPut
-ActionKvTxnV1InputSuccess1 = OpInputDelete
+ActionKvTxnV1InputSuccess = StepInputPut
+ActionKvTxnV1InputSuccess1 = StepInputDelete
 ActionKvTxnV1InputSuccess1Delete = CapsuleKeyInput
-ActionKvTxnV1InputSuccess2 = OpInputGet
+ActionKvTxnV1InputSuccess2 = StepInputGet
 ActionKvTxnV1InputSuccess2Get = CapsuleKeyInput
 ActionKvTxnV1InputSuccessPut = PutStepInput
 ActionKvTxnV1OutputResults = OpOutputPut

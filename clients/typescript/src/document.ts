@@ -1113,7 +1113,6 @@ export interface components {
             /** @description The public key, in hexadecimal. Default: the caller's key. */
             key?: string | null;
         };
-        AccountsInput: Record<string, never>;
         /** @description The name to take. */
         AcquireInput: {
             /** @description The name. */
@@ -1150,11 +1149,11 @@ export interface components {
         ActionActorSubscribeV1Output: components["schemas"]["Done"];
         ActionActorUnsubscribeV1Input: components["schemas"]["TopicInput"];
         ActionActorUnsubscribeV1Output: components["schemas"]["Done"];
-        ActionAlarmRemoveV1Input: components["schemas"]["AlarmNamedInput"];
+        ActionAlarmRemoveV1Input: components["schemas"]["AlarmNameInput"];
         ActionAlarmRemoveV1Output: components["schemas"]["AlarmRemoved"];
         ActionAlarmSetV1Input: components["schemas"]["AlarmSetInput"];
         ActionAlarmSetV1Output: components["schemas"]["AlarmShown"];
-        ActionAlarmTryV1Input: components["schemas"]["AlarmNamedInput"];
+        ActionAlarmTryV1Input: components["schemas"]["AlarmNameInput"];
         ActionAlarmTryV1Output: components["schemas"]["AlarmTrial"];
         ActionBackupTakeV1Input: components["schemas"]["BackupTakeInput"];
         ActionBackupTakeV1Output: components["schemas"]["Taken"];
@@ -1170,7 +1169,7 @@ export interface components {
         ActionCapsuleCopyV1Output: components["schemas"]["Concluded"];
         ActionCapsuleDrainV1Input: components["schemas"]["DrainInput"];
         ActionCapsuleDrainV1Output: components["schemas"]["Drained"];
-        ActionCapsuleGcV1Input: components["schemas"]["CapsuleNothingInput"];
+        ActionCapsuleGcV1Input: components["schemas"]["NothingInput"];
         ActionCapsuleGcV1Output: components["schemas"]["CollectedAnswers"];
         ActionCapsuleMoveV1Input: components["schemas"]["CopyInput"];
         ActionCapsuleMoveV1Output: components["schemas"]["Concluded"];
@@ -1198,19 +1197,19 @@ export interface components {
         ActionEventsPublishV1Output: components["schemas"]["EventLogged"];
         ActionExtensionActivateV1Input: components["schemas"]["ExtensionActivateInput"];
         ActionExtensionActivateV1Output: components["schemas"]["Extension"];
-        ActionExtensionDisableV1Input: components["schemas"]["ExtensionNamedInput"];
+        ActionExtensionDisableV1Input: components["schemas"]["ExtensionNameInput"];
         ActionExtensionDisableV1Output: components["schemas"]["Extension"];
-        ActionExtensionDiscardV1Input: components["schemas"]["ExtensionNamedInput"];
+        ActionExtensionDiscardV1Input: components["schemas"]["ExtensionNameInput"];
         ActionExtensionDiscardV1Output: components["schemas"]["Nothing"];
-        ActionExtensionEnableV1Input: components["schemas"]["ExtensionNamedInput"];
+        ActionExtensionEnableV1Input: components["schemas"]["ExtensionNameInput"];
         ActionExtensionEnableV1Output: components["schemas"]["Extension"];
         ActionExtensionGrantV1Input: components["schemas"]["GrantsInput"];
         ActionExtensionGrantV1Output: components["schemas"]["Extension"];
-        ActionExtensionRekeyV1Input: components["schemas"]["CapsuleNothingInput"];
+        ActionExtensionRekeyV1Input: components["schemas"]["NothingInput"];
         ActionExtensionRekeyV1Output: components["schemas"]["Nothing"];
         ActionExtensionReloadV1Input: components["schemas"]["ReloadInput"];
         ActionExtensionReloadV1Output: components["schemas"]["Extension"];
-        ActionExtensionRemoveV1Input: components["schemas"]["ExtensionNamedInput"];
+        ActionExtensionRemoveV1Input: components["schemas"]["ExtensionNameInput"];
         ActionExtensionRemoveV1Output: components["schemas"]["Nothing"];
         ActionExtensionRevokeV1Input: components["schemas"]["GrantsInput"];
         ActionExtensionRevokeV1Output: components["schemas"]["Extension"];
@@ -1250,9 +1249,9 @@ export interface components {
         ActionJobsRetryV1Output: components["schemas"]["JobStatus"];
         ActionJobsScheduleV1Input: components["schemas"]["JobsScheduleInput"];
         ActionJobsScheduleV1Output: components["schemas"]["ShownSchedule"];
-        ActionJobsUnscheduleV1Input: components["schemas"]["NameInput"];
+        ActionJobsUnscheduleV1Input: components["schemas"]["JobsNameInput"];
         ActionJobsUnscheduleV1Output: components["schemas"]["Done"];
-        ActionKeysExportV1Input: components["schemas"]["CapsuleNothingInput"];
+        ActionKeysExportV1Input: components["schemas"]["NothingInput"];
         ActionKeysExportV1Output: components["schemas"]["Export"];
         ActionKeysImportV1Input: components["schemas"]["KeysImportInput"];
         ActionKeysImportV1Output: components["schemas"]["Concluded"];
@@ -1302,9 +1301,9 @@ export interface components {
         ActionMqttRemoveV1Output: components["schemas"]["Concluded"];
         ActionMqttSetV1Input: components["schemas"]["MqttSetInput"];
         ActionMqttSetV1Output: components["schemas"]["Concluded"];
-        ActionNodeAcceptClockV1Input: components["schemas"]["CapsuleNothingInput"];
+        ActionNodeAcceptClockV1Input: components["schemas"]["NothingInput"];
         ActionNodeAcceptClockV1Output: components["schemas"]["ClockAccepted"];
-        ActionNodeLeaveV1Input: components["schemas"]["CapsuleNothingInput"];
+        ActionNodeLeaveV1Input: components["schemas"]["NothingInput"];
         ActionNodeLeaveV1Output: components["schemas"]["Left"];
         ActionPluginPageV1Input: components["schemas"]["PageInput"];
         ActionPluginPageV1Output: components["schemas"]["PageOutput"];
@@ -1333,7 +1332,7 @@ export interface components {
         ActionReadingsImportV1Input: components["schemas"]["ReadingsImportInput"];
         ActionReadingsImportV1Output: components["schemas"]["Imported"];
         ActionReadingsKeepV1Input: components["schemas"]["KeepInput"];
-        ActionReadingsKeepV1Output: components["schemas"]["Kept"];
+        ActionReadingsKeepV1Output: components["schemas"]["KeepOutput"];
         ActionRoleAddV1Input: components["schemas"]["RoleInput"];
         ActionRoleAddV1Output: components["schemas"]["Done"];
         ActionRoleRemoveV1Input: components["schemas"]["RoleInput"];
@@ -1344,9 +1343,9 @@ export interface components {
         ActionSessionCloseV1Output: components["schemas"]["Done"];
         ActionSnapshotSaveV1Input: components["schemas"]["SaveInput"];
         ActionSnapshotSaveV1Output: components["schemas"]["Saved"];
-        ActionTokenCreateV1Input: components["schemas"]["TokenNamedInput"];
+        ActionTokenCreateV1Input: components["schemas"]["TokenInput"];
         ActionTokenCreateV1Output: components["schemas"]["TokenShown"];
-        ActionTokenRevokeV1Input: components["schemas"]["TokenNamedInput"];
+        ActionTokenRevokeV1Input: components["schemas"]["TokenInput"];
         ActionTokenRevokeV1Output: components["schemas"]["Revoked"];
         ActionTokenSealV1Input: components["schemas"]["SealInput"];
         ActionTokenSealV1Output: components["schemas"]["Concluded"];
@@ -1551,7 +1550,7 @@ export interface components {
             stalled: number;
         };
         /** @description Names an alarm. */
-        AlarmNamedInput: {
+        AlarmNameInput: {
             /** @description The alarm's name. */
             name: string;
         };
@@ -2125,7 +2124,6 @@ export interface components {
              */
             recursive?: boolean;
         };
-        CapsuleNothingInput: Record<string, never>;
         /** @description Capsules and folders, each in the order of their paths. */
         CapsulePage: {
             /** @description The capsules. An empty capsule whose path ends with a slash marks a folder, for clients of S3. */
@@ -2367,7 +2365,10 @@ export interface components {
             /** @description The members that have or had a board, and the spokes, by name. */
             machines: components["schemas"]["Target"][];
         };
-        /** @enum {string} */
+        /**
+         * @description How a condition compares.
+         * @enum {string}
+         */
         ComparisonInput: "equal" | "not-equal" | "less" | "greater";
         /** @description How stored chunks are compressed. */
         Compression: "zstd" | "lz4" | "none";
@@ -2584,6 +2585,7 @@ export interface components {
             /** @description The name of the credential. */
             name: string;
         };
+        /** @description The credentials of people, or those of one extension. */
         CredentialsListInput: {
             /** @description List only the credentials that this extension has stored. */
             extension?: string | null;
@@ -2708,6 +2710,11 @@ export interface components {
             findings: components["schemas"]["DoctorFinding"][];
             /** @description Whether the node answered. If not, the command has read the node's data directory. */
             is_running: boolean;
+            /**
+             * @description The background tasks of a running node.
+             * @default []
+             */
+            tasks: components["schemas"]["TaskStatus"][];
         };
         /** @description A step whose replay differs from its record. */
         Difference: {
@@ -3121,7 +3128,7 @@ export interface components {
             version?: string;
         };
         /** @description An extension. */
-        ExtensionNamedInput: {
+        ExtensionNameInput: {
             /** @description Its name. */
             name: string;
         };
@@ -3310,8 +3317,6 @@ export interface components {
             /** @description Null if the name is free. */
             lease: components["schemas"]["ShownLease"] | null;
         };
-        /** @description No input. */
-        GenesisNothingInput: Record<string, never>;
         /** @description The document that founded the realm. */
         GenesisShown: {
             /** @description The genesis, a message in base64. */
@@ -3997,6 +4002,11 @@ export interface components {
             /** @description The number of the job. */
             id: number;
         };
+        /** @description Names a group or a schedule. */
+        JobsNameInput: {
+            /** @description The name. */
+            name: string;
+        };
         /** @description The queue at a glance. */
         JobsOverview: {
             /** @description The jobs that the realm keeps. */
@@ -4129,6 +4139,11 @@ export interface components {
              */
             raw_days?: number | null;
         };
+        /** @description The answer to a change. */
+        KeepOutput: {
+            /** @description Index of the log entry. */
+            index: number;
+        };
         /** @description The chunks of one capsule on one member. */
         Keeper: {
             /** @description The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer. */
@@ -4137,11 +4152,6 @@ export interface components {
             } | null;
             /** @description The id of the member. */
             member: number;
-        };
-        /** @description The answer to a change. */
-        Kept: {
-            /** @description Index of the log entry. */
-            index: number;
         };
         /** @description The rights of a key. */
         KeyAccess: {
@@ -4831,7 +4841,10 @@ export interface components {
             /** @description The member's number, as query:member.list.v1 shows it. */
             id: number;
         };
-        /** @enum {string} */
+        /**
+         * @description The role of a member.
+         * @enum {string}
+         */
         MemberRoleInput: "voter" | "learner";
         /** @description A member, and the semantics that its binary runs. */
         MemberSemantics: {
@@ -4970,7 +4983,6 @@ export interface components {
             /** @description The name of the user at the broker. */
             user?: string | null;
         };
-        MqttShowInput: Record<string, never>;
         /**
          * @description The state of the connection to the broker.
          * @enum {string}
@@ -5003,11 +5015,6 @@ export interface components {
             reason: string;
             /** @description The remedy, as a sentence. */
             remedy: string;
-        };
-        /** @description Names a group or a schedule. */
-        NameInput: {
-            /** @description The name. */
-            name: string;
         };
         /** @description A key with one of its names. */
         Named: {
@@ -5052,6 +5059,7 @@ export interface components {
             };
         };
         Nothing: Record<string, never>;
+        NothingInput: Record<string, never>;
         /** @description The program that a person has registered with a provider. */
         OauthClient: {
             /** @description The provider's authorization endpoint, which the browser opens. */
@@ -5175,14 +5183,6 @@ export interface components {
         };
         /** @description The way out if a path is taken. */
         OnConflictInput: "fail" | "rename";
-        /** @description One operation of a transaction. */
-        OpInput: {
-            put: components["schemas"]["PutStepInput"];
-        } | {
-            delete: components["schemas"]["CapsuleKeyInput"];
-        } | {
-            get: components["schemas"]["CapsuleKeyInput"];
-        };
         /** @description The result of one step of a transaction. */
         OpOutput: {
             put: components["schemas"]["PutOutput"];
@@ -5806,7 +5806,6 @@ export interface components {
             /** @description The endpoint that would get the text now. */
             prompts: components["schemas"]["PromptProvider"];
         };
-        ProvidersInput: Record<string, never>;
         /** @description An event. */
         PublishInput: {
             /**
@@ -5887,21 +5886,21 @@ export interface components {
         QueryAiGenerateEmbeddingV1Output: components["schemas"]["Embedding"];
         QueryAiOcrV1Input: components["schemas"]["OcrInput"];
         QueryAiOcrV1Output: components["schemas"]["OcrOutput"];
-        QueryAiProvidersV1Input: components["schemas"]["ProvidersInput"];
+        QueryAiProvidersV1Input: components["schemas"]["NothingInput"];
         QueryAiProvidersV1Output: components["schemas"]["Providers"];
-        QueryAlarmListV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryAlarmListV1Input: components["schemas"]["NothingInput"];
         QueryAlarmListV1Output: components["schemas"]["AlarmList"];
-        QueryAlarmShowV1Input: components["schemas"]["AlarmNamedInput"];
+        QueryAlarmShowV1Input: components["schemas"]["AlarmNameInput"];
         QueryAlarmShowV1Output: components["schemas"]["AlarmDetails"];
         QueryAuditListV1Input: components["schemas"]["AuditInput"];
         QueryAuditListV1Output: components["schemas"]["AuditPage"];
-        QueryBackupStatusV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryBackupStatusV1Input: components["schemas"]["NothingInput"];
         QueryBackupStatusV1Output: components["schemas"]["BackupStatus"];
         QueryBlobStatV1Input: components["schemas"]["BlobStatInput"];
         QueryBlobStatV1Output: components["schemas"]["Progress"];
         QueryCapsuleExplainV1Input: components["schemas"]["CapsuleExplainInput"];
         QueryCapsuleExplainV1Output: components["schemas"]["Explanation"];
-        QueryCapsuleHealthV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryCapsuleHealthV1Input: components["schemas"]["NothingInput"];
         QueryCapsuleHealthV1Output: components["schemas"]["CapsuleHealth"];
         QueryCapsuleListV1Input: components["schemas"]["CapsuleListInput"];
         QueryCapsuleListV1Output: components["schemas"]["CapsulePage"];
@@ -5909,7 +5908,7 @@ export interface components {
         QueryCapsuleReadV1Output: components["schemas"]["Piece"];
         QueryCapsuleStatV1Input: components["schemas"]["CapsuleStatInput"];
         QueryCapsuleStatV1Output: components["schemas"]["Stat"];
-        QueryCapsuleStatusV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryCapsuleStatusV1Input: components["schemas"]["NothingInput"];
         QueryCapsuleStatusV1Output: components["schemas"]["ReportAnswers"];
         QueryCapsuleUploadV1Input: components["schemas"]["CapsuleUploadInput"];
         QueryCapsuleUploadV1Output: components["schemas"]["Uploaded"];
@@ -5921,9 +5920,9 @@ export interface components {
         QueryCredentialsGetV1Output: components["schemas"]["CredentialSecret"];
         QueryCredentialsListV1Input: components["schemas"]["CredentialsListInput"];
         QueryCredentialsListV1Output: components["schemas"]["CredentialList"];
-        QueryDeviceListV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryDeviceListV1Input: components["schemas"]["NothingInput"];
         QueryDeviceListV1Output: components["schemas"]["Devices"];
-        QueryDoctorCheckV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryDoctorCheckV1Input: components["schemas"]["NothingInput"];
         QueryDoctorCheckV1Output: components["schemas"]["Diagnosis"];
         QueryEventsSubscribeV1Input: components["schemas"]["SubscribeInput"];
         QueryEventsSubscribeV1Output: components["schemas"]["EventPage"];
@@ -5935,11 +5934,11 @@ export interface components {
         QueryExtensionLogsV1Output: components["schemas"]["Logs"];
         QueryFolderSnapshotsV1Input: components["schemas"]["FolderListInput"];
         QueryFolderSnapshotsV1Output: components["schemas"]["FolderSnapshots"];
-        QueryGenesisShowV1Input: components["schemas"]["GenesisNothingInput"];
+        QueryGenesisShowV1Input: components["schemas"]["NothingInput"];
         QueryGenesisShowV1Output: components["schemas"]["GenesisShown"];
-        QueryGrantListV1Input: components["schemas"]["GenesisNothingInput"];
+        QueryGrantListV1Input: components["schemas"]["NothingInput"];
         QueryGrantListV1Output: components["schemas"]["Grants"];
-        QueryHouseShowV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryHouseShowV1Input: components["schemas"]["NothingInput"];
         QueryHouseShowV1Output: components["schemas"]["House"];
         QueryHttpRequestV1Input: components["schemas"]["HttpRequestInput"];
         QueryHttpRequestV1Output: components["schemas"]["HttpAnswer"];
@@ -5958,21 +5957,21 @@ export interface components {
         };
         QueryJobsCheckpointV1Input: components["schemas"]["IdInput"];
         QueryJobsCheckpointV1Output: components["schemas"]["JobCheckpoint"];
-        QueryJobsGroupV1Input: components["schemas"]["NameInput"];
+        QueryJobsGroupV1Input: components["schemas"]["JobsNameInput"];
         QueryJobsGroupV1Output: components["schemas"]["JobGroup"];
         QueryJobsListV1Input: components["schemas"]["JobsListInput"];
         QueryJobsListV1Output: components["schemas"]["JobPage"];
         QueryJobsLogsV1Input: components["schemas"]["JobsLogsInput"];
         QueryJobsLogsV1Output: components["schemas"]["JobLogs"];
-        QueryJobsOverviewV1Input: components["schemas"]["GenesisNothingInput"];
+        QueryJobsOverviewV1Input: components["schemas"]["NothingInput"];
         QueryJobsOverviewV1Output: components["schemas"]["JobsOverview"];
         QueryJobsPollV1Input: components["schemas"]["PollInput"];
         QueryJobsPollV1Output: components["schemas"]["Polled"];
-        QueryJobsSchedulesV1Input: components["schemas"]["GenesisNothingInput"];
+        QueryJobsSchedulesV1Input: components["schemas"]["NothingInput"];
         QueryJobsSchedulesV1Output: components["schemas"]["JobSchedules"];
         QueryJobsShowV1Input: components["schemas"]["IdInput"];
         QueryJobsShowV1Output: components["schemas"]["ShownJob"];
-        QueryJobsTypesV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryJobsTypesV1Input: components["schemas"]["NothingInput"];
         QueryJobsTypesV1Output: components["schemas"]["JobTypes"];
         QueryKvGetV1Input: components["schemas"]["KvGetInput"];
         QueryKvGetV1Output: components["schemas"]["Item"];
@@ -5986,9 +5985,9 @@ export interface components {
         QueryLogExplainV1Output: components["schemas"]["ShownExplanation"];
         QueryLogListV1Input: components["schemas"]["LogListInput"];
         QueryLogListV1Output: components["schemas"]["LogPage"];
-        QueryLogVerifyV1Input: components["schemas"]["GenesisNothingInput"];
+        QueryLogVerifyV1Input: components["schemas"]["NothingInput"];
         QueryLogVerifyV1Output: components["schemas"]["Verified"];
-        QueryMailAccountsV1Input: components["schemas"]["AccountsInput"];
+        QueryMailAccountsV1Input: components["schemas"]["NothingInput"];
         QueryMailAccountsV1Output: components["schemas"]["MailAccountList"];
         QueryMailParseV1Input: components["schemas"]["ParseInput"];
         QueryMailParseV1Output: components["schemas"]["Parsed"];
@@ -5998,23 +5997,23 @@ export interface components {
         QueryMemberListV1Output: components["schemas"]["MemberList"];
         QueryModelsListV1Input: components["schemas"]["ListModelsInput"];
         QueryModelsListV1Output: components["schemas"]["Models"];
-        QueryMqttShowV1Input: components["schemas"]["MqttShowInput"];
+        QueryMqttShowV1Input: components["schemas"]["NothingInput"];
         QueryMqttShowV1Output: components["schemas"]["MqttStatus"];
-        QueryNameListV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryNameListV1Input: components["schemas"]["NothingInput"];
         QueryNameListV1Output: components["schemas"]["Names"];
         QueryNodePingV1Input: components["schemas"]["PingInput"];
         QueryNodePingV1Output: components["schemas"]["Pong"];
-        QueryOperationListV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryOperationListV1Input: components["schemas"]["NothingInput"];
         QueryOperationListV1Output: components["schemas"]["Descriptors"];
         QueryPlacementTestV1Input: components["schemas"]["TestInput"];
         QueryPlacementTestV1Output: components["schemas"]["Forecasts"];
         QueryPolicyGetV1Input: components["schemas"]["PolicyGetInput"];
         QueryPolicyGetV1Output: components["schemas"]["Rule"];
-        QueryPolicyListV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryPolicyListV1Input: components["schemas"]["NothingInput"];
         QueryPolicyListV1Output: components["schemas"]["Policies"];
         QueryProgramDescribeV1Input: components["schemas"]["DescribeInput"];
         QueryProgramDescribeV1Output: components["schemas"]["ProgramDescription"];
-        QueryProgramListV1Input: components["schemas"]["GenesisNothingInput"];
+        QueryProgramListV1Input: components["schemas"]["NothingInput"];
         QueryProgramListV1Output: components["schemas"]["Programs"];
         QueryProgramLogsV1Input: components["schemas"]["ProgramLogsInput"];
         QueryProgramLogsV1Output: components["schemas"]["Lines"];
@@ -6024,27 +6023,27 @@ export interface components {
         QueryProgramShowV1Output: components["schemas"]["ProgramShown"];
         QueryReadingsHistoryV1Input: components["schemas"]["ReadingsHistoryInput"];
         QueryReadingsHistoryV1Output: components["schemas"]["HistoryOutput"];
-        QueryReadingsKeepV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryReadingsKeepV1Input: components["schemas"]["NothingInput"];
         QueryReadingsKeepV1Output: components["schemas"]["Keep"];
         QueryReadingsListV1Input: components["schemas"]["ReadingsListInput"];
         QueryReadingsListV1Output: components["schemas"]["Readings"];
-        QueryRealmStatusV1Input: components["schemas"]["GenesisNothingInput"];
+        QueryRealmStatusV1Input: components["schemas"]["NothingInput"];
         QueryRealmStatusV1Output: components["schemas"]["Status"];
-        QueryRoleListV1Input: components["schemas"]["GenesisNothingInput"];
+        QueryRoleListV1Input: components["schemas"]["NothingInput"];
         QueryRoleListV1Output: components["schemas"]["Roles"];
         QuerySemanticsCheckV1Input: components["schemas"]["SwitchInput"];
         QuerySemanticsCheckV1Output: components["schemas"]["SwitchChecked"];
-        QuerySemanticsShowV1Input: components["schemas"]["GenesisNothingInput"];
+        QuerySemanticsShowV1Input: components["schemas"]["NothingInput"];
         QuerySemanticsShowV1Output: components["schemas"]["SemanticsShown"];
         QuerySessionListV1Input: components["schemas"]["SessionListInput"];
         QuerySessionListV1Output: components["schemas"]["ListOutput"];
-        QuerySpokeListV1Input: components["schemas"]["CapsuleNothingInput"];
+        QuerySpokeListV1Input: components["schemas"]["NothingInput"];
         QuerySpokeListV1Output: components["schemas"]["Standing"];
-        QueryTokenListV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryTokenListV1Input: components["schemas"]["NothingInput"];
         QueryTokenListV1Output: components["schemas"]["List"];
         QueryTrashListV1Input: components["schemas"]["TrashListInput"];
         QueryTrashListV1Output: components["schemas"]["TrashPage"];
-        QueryTrustListV1Input: components["schemas"]["CapsuleNothingInput"];
+        QueryTrustListV1Input: components["schemas"]["NothingInput"];
         QueryTrustListV1Output: components["schemas"]["Trusted"];
         QueryVdfsCountUnreadV1Input: components["schemas"]["UnreadInput"];
         QueryVdfsCountUnreadV1Output: components["schemas"]["QueryVdfsCountUnreadV1Unread"];
@@ -7363,6 +7362,14 @@ export interface components {
             /** @description Of an observer that was meant to run entries: why it no longer does. */
             went_light?: string | null;
         };
+        /** @description One operation of a transaction. */
+        StepInput: {
+            put: components["schemas"]["PutStepInput"];
+        } | {
+            delete: components["schemas"]["CapsuleKeyInput"];
+        } | {
+            get: components["schemas"]["CapsuleKeyInput"];
+        };
         /** @description A secret, and the places that may receive it. */
         StoreInput: {
             /**
@@ -7479,6 +7486,28 @@ export interface components {
             /** @description The name with which its series begin. */
             name: string;
         };
+        /** @description The last error of a background task. */
+        TaskError: {
+            /** @description Like `unavailable`. */
+            kind: string;
+            /** @description It may name a private path, so only a reader of the log gets it. */
+            message?: string | null;
+            /** @description In microseconds since the Unix epoch. */
+            time_us: number;
+        };
+        /** @description A background task of a node. */
+        TaskStatus: {
+            /** @description The feature that has the task. */
+            feature: string;
+            /** @description Whether a panic has ended it. Only a new start of the node brings it back. */
+            has_crashed: boolean;
+            /** @description The task has gone on since this error. */
+            last_error?: components["schemas"]["TaskError"] | null;
+            /** @description Its name within that feature. */
+            name: string;
+            /** @description Its state in a few words, like `runs` or `waits for its lease`. */
+            state: string;
+        };
         /** @description An image, and a page of capsules. */
         TestInput: {
             /** @description The `next` of the page before. */
@@ -7515,7 +7544,8 @@ export interface components {
             /** @description Most timers to return, up to 1,000. Default: 100. */
             limit?: number | null;
         };
-        TokenNamedInput: {
+        /** @description Names a token. */
+        TokenInput: {
             /** @description The caller's name. */
             name: string;
         };
@@ -7742,13 +7772,13 @@ export interface components {
             /** @description Conditions that must all hold. An empty list always holds. */
             conditions?: components["schemas"]["ConditionInput"][];
             /** @description Operations to run if one condition does not hold. */
-            failure?: components["schemas"]["OpInput"][];
+            failure?: components["schemas"]["StepInput"][];
             /** @description The fence that the lease must have. Default: any fence. */
             fence?: number | null;
             /** @description The name of a lease. Unless the caller holds the lease, the call fails with a conflict. */
             lease?: string | null;
             /** @description Operations to run if all conditions hold. */
-            success?: components["schemas"]["OpInput"][];
+            success?: components["schemas"]["StepInput"][];
         };
         /** @description The result of a transaction. */
         TxnOutput: {

@@ -45,6 +45,7 @@ pub struct UnreadInput {
     pub namespace: String,
     /// Endings of names that do not count, in lower case and without the dot.
     #[serde(default)]
+    #[schemars(with = "Vec<String>")]
     pub except: BTreeSet<String>,
 }
 

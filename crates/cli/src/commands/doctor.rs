@@ -157,7 +157,7 @@ fn task_line(TaskStatus { feature, name, state, last_error, .. }: &TaskStatus) -
         let time = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(*time_us));
         format!("; last error at {time}: {}", message.as_ref().unwrap_or(kind))
     });
-    format!("  {feature:16}  {name:28}  {state}{}", error.unwrap_or_default())
+    format!("  {feature:16}  {name:36}  {state}{}", error.unwrap_or_default())
 }
 
 /// A line for each check and each task, then a paragraph for each finding.

@@ -206,8 +206,8 @@ fn a_slip_at_the_border_of_a_private_folder_is_named() {
         ("as ann capsule cp /home/ann/a /photos/b", "/photos/b is not"),
         ("as ann kv put home/ann/diary dear", "if you mean /home/ann/diary"),
         ("as ann kv put /home/Ann/diary dear", "if you mean /home/ann/diary"),
-        ("as ann capsule put ann.token /home/Ann/b", "if you mean /home/ann/b"),
-        ("as ann capsule put ann.token /home//ann/c", "if you mean /home/ann/c"),
+        ("as ann capsule put ann /home/Ann/b", "if you mean /home/ann/b"),
+        ("as ann capsule put ann /home//ann/c", "if you mean /home/ann/c"),
         ("token new tv --role reader", "private folders too"),
     ] {
         let ran = home.run(line);

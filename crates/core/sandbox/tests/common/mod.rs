@@ -167,7 +167,7 @@ impl Host for Memory {
 pub fn world(name: &str) -> (wit_parser::Resolve, wit_parser::WorldId) {
     let mut resolve = wit_parser::Resolve::default();
     let folder = name.rsplit('-').next().unwrap();
-    let wit = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../wit").join(folder);
+    let wit = wit(folder);
     let (package, _) = resolve.push_dir(wit).unwrap();
     let world = resolve.select_world(&[package], Some(name)).unwrap();
     (resolve, world)
@@ -332,4 +332,10 @@ pub fn fails(image: &Image, call: Call<'_>) -> (Error, u64) {
 pub fn halts(image: &Image, call: Call<'_>, failure: HostError) -> Result<Finished, Halt> {
     let host = Memory { failure: Some(failure), ..Memory::default() };
     image.call(host, call).1
+}
+
+/// A folder of `wit/`. Crates at several depths include this file.
+fn wit(folder: &str) -> std::path::PathBuf {
+    let mut above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
+    above.find(|dir| dir.join("wit").is_dir()).unwrap().join("wit").join(folder)
 }

@@ -1,7 +1,6 @@
 //! Guests that import WASI: as much of each interface of preview 2 as the tests call.
 
 use super::{actor::Guest, module};
-use std::path::Path;
 
 /// The version that [`module`] imports.
 pub const VERSION: &str = "0.2.6";
@@ -267,7 +266,7 @@ fn wrapped(version: &str, kind: &str, module: &str) -> Vec<u8> {
     let types = TYPES.replace("VERSION", version) + &world;
 
     let mut resolve = wit_parser::Resolve::default();
-    let wit = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../wit").join(kind);
+    let wit = super::wit(kind);
     resolve.push_dir(wit).unwrap();
     let package = resolve.push_str("guest.wit", &types).unwrap();
     let world = resolve.select_world(&[package], Some("guest")).unwrap();

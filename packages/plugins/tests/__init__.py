@@ -7,7 +7,7 @@ from typing import Any
 
 PLUGINS = Path(__file__).resolve().parent.parent
 
-sys.path.insert(0, str(PLUGINS.parent / "sdk/python"))
+sys.path.insert(0, str(PLUGINS.parents[1] / "sdk/python"))
 
 
 def plugin(name: str) -> Any:

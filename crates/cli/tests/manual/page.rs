@@ -8,7 +8,8 @@
 use crate::common::User;
 use std::{
     collections::BTreeMap,
-    env, fs,
+    env,
+    fs::{self, File},
     net::TcpListener,
     os::unix::fs::symlink,
     path::{Path, PathBuf},
@@ -34,7 +35,8 @@ pub(crate) fn follow(page: &str) {
     symlink(root().join("docs"), user.path("docs")).unwrap();
     fs::copy(root().join("docs/house.png"), user.path("photo.jpg")).unwrap();
     let commands = commands(&read(page)).join("\n");
-    let script = with_free_ports(&format!("{}\n{commands}\n", include_str!("page.sh")));
+    let mut ports = BTreeMap::new();
+    let script = with_free_ports(&format!("{}\n{commands}\n", include_str!("page.sh")), &mut ports);
     user.write("page.sh", &script);
     let ran = shell(&user).arg("page.sh").output().unwrap();
     let (out, err) = (String::from_utf8_lossy(&ran.stdout), String::from_utf8_lossy(&ran.stderr));
@@ -89,19 +91,31 @@ fn command(line: &str) -> String {
 }
 
 /// Puts a free port in the place of each port that the script names: pages run side by side.
-fn with_free_ports(script: &str) -> String {
-    // All are held until the last one is found, so that no two are the same.
-    let mut held = BTreeMap::new();
+fn with_free_ports(script: &str, held: &mut BTreeMap<String, (u16, File)>) -> String {
     ["127.0.0.1:", "0.0.0.0:"].into_iter().fold(script.to_owned(), |script, host| {
         let mut parts = script.split(host);
         let mut text = parts.next().unwrap().to_owned();
         for part in parts {
             let rest = part.trim_start_matches(|c: char| c.is_ascii_digit());
             let port = part[..part.len() - rest.len()].to_owned();
-            let free =
-                held.entry(port).or_insert_with(|| TcpListener::bind("127.0.0.1:0").unwrap());
-            text += &format!("{host}{}{rest}", free.local_addr().unwrap().port());
+            let (free, _) = held.entry(port).or_insert_with(reserve_port);
+            text += &format!("{host}{free}{rest}");
         }
         text
     })
+}
+
+/// A free port, and the lock that keeps other pages from it. From 32,768 on, the kernel could give the port to another
+/// test before the page listens.
+fn reserve_port() -> (u16, File) {
+    let locks = Path::new(env!("CARGO_TARGET_TMPDIR")).join("ports");
+    fs::create_dir_all(&locks).unwrap();
+    let reserve = |port: u16| {
+        let lock = File::create(locks.join(port.to_string())).unwrap();
+        (lock.try_lock().is_ok() && TcpListener::bind(("0.0.0.0", port)).is_ok())
+            .then_some((port, lock))
+    };
+    // Pages begin at different ports, so a port rests for a while after its last connection.
+    let first = 20_000 + (std::process::id() % 10_000) as u16;
+    (first..32_768).find_map(reserve).unwrap()
 }

@@ -4368,7 +4368,7 @@ class Status(TypedDict):
     name: str
     """The realm's name."""
     queued: int
-    """Envelopes between the door and their outcome."""
+    """Envelopes between the intake and their outcome."""
     realm: str
     """The realm's id."""
     result_chain: str

@@ -7337,7 +7337,7 @@ export interface components {
             member: number;
             /** @description The realm's name. */
             name: string;
-            /** @description Envelopes between the door and their outcome. */
+            /** @description Envelopes between the intake and their outcome. */
             queued: number;
             /** @description The realm's id. */
             realm: string;

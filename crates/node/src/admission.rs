@@ -48,12 +48,12 @@ impl Admission {
     /// Takes `cost` of the rate of `author`, who came in with the token of `caller`.
     ///
     /// Who an envelope says it is from is not proven yet. So an author has a rate for each token:
-    /// forging somebody's name uses up one's own door only.
+    /// forging somebody's name uses up one's own rate only.
     pub(crate) fn rate(&self, caller: &Caller, author: &PublicKey, cost: usize) -> Result<()> {
         let cost = u32::try_from(cost).unwrap_or(u32::MAX);
-        let mut door = blake3::Hasher::new_derive_key("althing rate of an author at a door v1");
-        door.update(author.as_bytes()).update(caller.key.as_bytes());
-        self.rate.check(&PublicKey(*door.finalize().as_bytes()), cost).map_err(|refused| Error {
+        let mut pair = blake3::Hasher::new_derive_key("althing rate of an author at a door v1");
+        pair.update(author.as_bytes()).update(caller.key.as_bytes());
+        self.rate.check(&PublicKey(*pair.finalize().as_bytes()), cost).map_err(|refused| Error {
             message: format!(
                 "rate of author {author} with token {}: used up; send less, or raise \
                  limits.rate_per_second of the node",
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn a_forged_author_costs_the_forgers_door_only() {
+    fn a_forged_author_costs_the_forgers_rate_only() {
         let limits = Limits { rate_per_second: 1, burst: 256, ..Limits::default() };
         let admission = Admission::new(&limits);
         let victim = caller(1);

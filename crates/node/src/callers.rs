@@ -1,6 +1,6 @@
 //! Who may come in: names, each with a key the node keeps for it and the hash of its token.
 //!
-//! A token opens the door and says which key signs; what that key may do, the grant table says. The
+//! A token admits a request and says which key signs; what that key may do, the grant table says. The
 //! node's and the founder's keys are never among them. Of a token the node keeps its BLAKE3 only:
 //! it has 256 random bits, so a slow hash would protect nothing more.
 

@@ -185,7 +185,7 @@ impl Host {
         self.metrics.observe(name, run).await
     }
 
-    /// Submits what its author signed, through the door of `caller`.
+    /// Submits what its author signed, within the rate of `caller`.
     pub(crate) async fn accept_envelope(
         &self,
         caller: &Caller,

@@ -6,7 +6,7 @@
 //! sign what lies between. A *local action* changes the node that runs it and nothing else.
 //!
 //! Grants: queries and local actions are checked here, through [`Authority::allow`], before they
-//! run. The instructions of replicated actions are checked at the realm's door and again when they
+//! run. The instructions of replicated actions are checked at the realm's intake and again when they
 //! are applied; the verdict at apply counts.
 
 pub mod actor;

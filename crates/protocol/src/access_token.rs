@@ -46,7 +46,7 @@ const KEY_DOMAIN: &str = "althing key of an access token v1";
 const CHECKSUM: &str = "althing access token v1";
 const CHECKSUM_BYTES: usize = 4;
 
-/// Opens the door of every node of a realm.
+/// Gives access to every node of a realm.
 #[derive(Clone)]
 pub struct AccessToken {
     /// A client sends it as `authorization: Bearer SECRET`.

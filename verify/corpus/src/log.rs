@@ -157,7 +157,7 @@ impl LogBuilder {
         self.submit_signed(v1::Signed { envelope: Some(envelope), ..v1::Signed::default() });
     }
 
-    /// The next entry holds an envelope, and the fields that the door sets.
+    /// The next entry holds an envelope, and the fields that the intake sets.
     pub fn submit_signed(&mut self, signed: v1::Signed) {
         self.entry(v1::entry::Kind::Signed(signed));
     }

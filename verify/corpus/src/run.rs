@@ -141,7 +141,7 @@ impl Node {
         Ok(Ran { lines, state })
     }
 
-    /// Applies an entry as a realm does, whatever its door would have said.
+    /// Applies an entry as a realm does, whatever its intake would have said.
     fn entry(&mut self, entry: &v1::Entry) -> Result<Line> {
         let position = self.tip.applied().clone();
         let index = position.index + 1;

@@ -50,7 +50,7 @@ pub(crate) struct Text {
     pub(crate) sequence: Option<u64>,
     /// What is wrong with the envelope.
     pub(crate) flaw: Option<Flaw>,
-    /// The field `semantics` of the entry, which the door sets for a switch.
+    /// The field `semantics` of the entry, which the intake sets for a switch.
     #[serde(default)]
     pub(crate) field: u32,
     /// Sends the envelope of that step again.

@@ -1,5 +1,5 @@
 //! Known bugs, to see that the simulation finds them. None is in the code that ships: each is made
-//! at the edge where the simulation stands in for disk, door or peer.
+//! at the edge where the simulation stands in for disk, intake or peer.
 
 use std::fmt;
 use std::str::FromStr;

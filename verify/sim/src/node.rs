@@ -8,7 +8,7 @@ use crate::request::{Answer, Request};
 use crate::runtime::Runtime;
 use crate::world::World;
 use althing_log::{Begin, Halt, Log, LogConfig, Refusal};
-use althing_machine::{Admission, Due};
+use althing_machine::{Due, IntakeDecision};
 use althing_protocol::{Batch, Error, v1};
 use bytes::Bytes;
 use futures::StreamExt;
@@ -232,8 +232,8 @@ async fn serve_client(
     world.verified.check(&envelope)?;
     let batch = Batch::decode(&envelope)?;
     let outcomes = match admit(world, machine, node, &batch)? {
-        Admission::Decided(outcomes) => outcomes,
-        Admission::Propose => {
+        IntakeDecision::Decided(outcomes) => outcomes,
+        IntakeDecision::Propose => {
             let semantics = node.replica.machine.semantics_field(&batch);
             let signed = v1::Signed { envelope: Some(envelope), semantics, prepared: None };
             let bytes = entry(world.clock_us(machine), v1::entry::Kind::Signed(signed));
@@ -249,7 +249,7 @@ fn admit(
     machine: usize,
     node: &Running,
     batch: &Batch,
-) -> althing_protocol::Result<Admission> {
+) -> althing_protocol::Result<IntakeDecision> {
     let view = node.replica.store.view();
     let now_us = world.clock_us(machine).max(view.applied().timestamp_us);
     node.replica.machine.admit(&view, batch, now_us).map_err(internal)?

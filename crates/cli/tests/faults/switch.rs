@@ -110,7 +110,7 @@ async fn a_switch_goes_upwards_and_happens_once() {
     let way_back = fs::read(machine.snapshot_before_switch()).unwrap();
     for to in ["2", "1"] {
         machine.refuses_switch(&[to], "conflict", "semantics 2");
-        // The command asks before it acts. The door must refuse without that help.
+        // The command asks before it acts. The intake must refuse without that help.
         let raise = ["ops", "call", "action:semantics.raise.v1", &format!(r#"{{"to":{to}}}"#)];
         assert_eq!(machine.user.fails(&raise).1, "conflict");
     }

@@ -149,7 +149,7 @@ fn nothing_passes_a_refused_command() {
         house.ends(line, 4, "command 1 (kv put /other x) was refused");
     }
     house.says("grant key:phone sys/put --prefix /other");
-    // The door refused the first command. The log refuses the second.
+    // The intake refused the first command. The log refuses the second.
     house.ends(FLUSH, 5, "command 2 ");
     assert_eq!(states(&house), ["refused", "waiting"]);
     house.says("kv put /n 1 --if-value 0");

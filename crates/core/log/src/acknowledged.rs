@@ -1,6 +1,6 @@
 //! Tracks the entries that a follower has acknowledged to this leader.
 
-use crate::types::{Ballot, LogId, Types};
+use crate::types::{LogId, RaftVote, Types};
 use crate::wire::Sent;
 use openraft::AsyncRuntime;
 use openraft::raft::{StreamAppendError, StreamAppendResult};
@@ -14,7 +14,7 @@ pub(crate) struct Acknowledged(Mutex<Word>);
 #[derive(Debug, Default)]
 struct Word {
     /// The leader's vote under which `upto` was acknowledged.
-    vote: Option<Ballot>,
+    vote: Option<RaftVote>,
     upto: Option<LogId>,
     /// Whether the loss of acknowledged entries was logged.
     is_told: bool,
@@ -22,7 +22,7 @@ struct Word {
 
 impl Acknowledged {
     /// The last entry acknowledged under `vote`. Call this before sending an append.
-    pub(crate) fn upto(&self, vote: &Ballot) -> Option<LogId> {
+    pub(crate) fn upto(&self, vote: &RaftVote) -> Option<LogId> {
         let word = self.word();
         word.upto.filter(|_| word.vote == Some(*vote))
     }
@@ -86,7 +86,7 @@ mod tests {
     }
 
     fn sent(term: u64) -> Sent {
-        let vote = Ballot { leader_id: LeaderId { term, node_id: 1 }, committed: true };
+        let vote = RaftVote { leader_id: LeaderId { term, node_id: 1 }, committed: true };
         Sent { vote, prev: None, last: None }
     }
 

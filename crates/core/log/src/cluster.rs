@@ -3,7 +3,7 @@
 use crate::Log;
 use crate::NODE_MAX;
 use crate::config::LogConfig;
-use crate::fault::Fault;
+use crate::fault::FirstFault;
 use crate::log::{LEASE_RETRIES, LEASE_RETRY, no_lease, refusal};
 use crate::refusal::Refusal;
 use crate::replica::Replica;
@@ -65,7 +65,7 @@ pub struct Progress {
 /// Reports changes of the term, the leader or the members.
 pub struct Watch<R: Replica, T: AsyncRuntime> {
     seen: Leadership,
-    fault: Fault,
+    fault: FirstFault,
     metrics: WatchReceiverOf<Config<R, T>, RaftServerMetrics<Config<R, T>>>,
 }
 
@@ -290,7 +290,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
 
 fn standing<A: Send + Sync + 'static, T: AsyncRuntime>(
     seen: &RaftServerMetrics<Types<A, T>>,
-    fault: &Fault,
+    fault: &FirstFault,
 ) -> Leadership {
     let decided = seen.membership_config == seen.committed_membership_config;
     let runs = fault.get().is_none();

@@ -15,9 +15,9 @@ pub(crate) const REMEDY: &str = "restore the node from a snapshot or a backup; i
 
 /// The first failure of the log. Later failures are consequences, and are not kept.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Fault(Arc<OnceLock<String>>);
+pub(crate) struct FirstFault(Arc<OnceLock<String>>);
 
-impl Fault {
+impl FirstFault {
     /// Records the reason, unless there already is one.
     pub(crate) fn set(&self, reason: impl Display) {
         if self.0.set(reason.to_string()).is_ok() {
@@ -47,7 +47,7 @@ impl Fault {
 pub(crate) async fn follow<C: RaftTypeConfig>(
     mut seldom: WatchReceiverOf<C, RaftServerMetrics<C>>,
     metrics: WatchReceiverOf<C, RaftMetrics<C>>,
-    fault: Fault,
+    fault: FirstFault,
 ) {
     // Both channels close with the engine, but `metrics` would wake this task several times for each entry.
     while seldom.changed().await.is_ok() {}

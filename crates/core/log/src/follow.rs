@@ -6,7 +6,7 @@
 use crate::machine::parts;
 use crate::replica::{Replica, SnapshotFile};
 use crate::store::{INDEX_MAX, Id, Record, TERM_MAX, entry, log_id};
-use crate::types::{Ballot, LogId, Snapshot, SnapshotMeta};
+use crate::types::{LogId, RaftVote, Snapshot, SnapshotMeta};
 use crate::{ENTRY_BYTES_MAX, Log, NODE_MAX};
 use althing_protocol::{Error, Result};
 use openraft::AsyncRuntime;
@@ -54,7 +54,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         }
         let Some(end) = end.filter(|_| !entries.is_empty()).map(log_id) else { return Ok(()) };
         let request = AppendEntriesRequest {
-            vote: self.ballot_of(&end),
+            vote: self.vote_of(&end),
             prev_log_id: last.map(log_id),
             leader_commit: Some(end),
             entries,
@@ -78,13 +78,13 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let Some(at) = last_log_id else { return Err(Error::invalid("state: is of no entry")) };
         let meta = SnapshotMeta { last_log_id, last_membership };
         let snapshot = Snapshot { meta, snapshot: file };
-        let taken = self.engine.install_full_snapshot(self.ballot_of(&at), snapshot).await;
+        let taken = self.engine.install_full_snapshot(self.vote_of(&at), snapshot).await;
         taken.map(drop).map_err(|fatal| self.fault.error(fatal))
     }
 
     /// The vote of the leader that proposed `id`, or this node's current vote if that is higher.
-    fn ballot_of(&self, id: &LogId) -> Ballot {
-        let leaders = Ballot { leader_id: id.leader_id, committed: true };
+    fn vote_of(&self, id: &LogId) -> RaftVote {
+        let leaders = RaftVote { leader_id: id.leader_id, committed: true };
         let seen = self.raft_metrics().vote;
         if seen > leaders { seen } else { leaders }
     }

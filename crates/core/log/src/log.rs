@@ -1,7 +1,7 @@
 //! The handle of a running log.
 
 use crate::cluster::Leadership;
-use crate::fault::Fault;
+use crate::fault::FirstFault;
 use crate::machine::Machine;
 use crate::metrics::Metrics;
 use crate::refusal::Refusal;
@@ -41,7 +41,7 @@ pub struct Log<R: Replica, T: AsyncRuntime = TokioRuntime> {
     pub(crate) engine: Engine<R, T>,
     pub(crate) store: Store,
     pub(crate) replica: Arc<R>,
-    pub(crate) fault: Fault,
+    pub(crate) fault: FirstFault,
     pub(crate) config: Arc<LogConfig>,
     /// Held by the compaction that runs.
     pub(crate) compacting: Arc<Mutex<()>>,

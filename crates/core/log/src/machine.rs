@@ -1,6 +1,6 @@
 //! Adapts a [`Replica`] to the engine's state machine traits.
 
-use crate::fault::Fault;
+use crate::fault::FirstFault;
 use crate::membership;
 use crate::replica::{Committed, Halt, Position, Replica, SnapshotFile};
 use crate::store::{Id, log_id};
@@ -19,7 +19,7 @@ const BATCH_BYTES_MAX: usize = 8 << 20;
 
 pub(crate) struct Machine<R> {
     replica: Arc<R>,
-    fault: Fault,
+    fault: FirstFault,
 }
 
 impl<R> Clone for Machine<R> {
@@ -42,7 +42,7 @@ struct Waiting<A: Send + Sync + 'static, T: AsyncRuntime> {
 }
 
 impl<R: Replica> Machine<R> {
-    pub(crate) fn new(replica: Arc<R>, fault: Fault) -> Self {
+    pub(crate) fn new(replica: Arc<R>, fault: FirstFault) -> Self {
         Self { replica, fault }
     }
 

@@ -5,7 +5,7 @@ use crate::acknowledged::Acknowledged;
 use crate::flight::{Flight, Landing};
 use crate::replica::Replica;
 use crate::transport::Transport;
-use crate::types::{Ballot, LogId, Snapshot, Types};
+use crate::types::{LogId, RaftVote, Snapshot, Types};
 use crate::wire::{self, Ask, Offer, Sent};
 use althing_protocol::Error;
 use bytes::Bytes;
@@ -225,7 +225,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         }
     }
 
-    async fn send_snapshot(&self, vote: Ballot, needed: Snapshot) -> Result<Ballot, Error> {
+    async fn send_snapshot(&self, vote: RaftVote, needed: Snapshot) -> Result<RaftVote, Error> {
         let file = self.replica.snapshot_file().await?;
         let needed = needed.meta.last_log_id.map_or(0, |id| id.index);
         if file.position.is_start() || file.position.index < needed {
@@ -282,7 +282,7 @@ impl<R: Replica, X: Transport, T: AsyncRuntime> RaftNetworkV2<Config<R, T>> for 
 
     async fn full_snapshot(
         &mut self,
-        vote: Ballot,
+        vote: RaftVote,
         snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _: RPCOption,

@@ -3,7 +3,7 @@
 use crate::flight::{Flight, Landing};
 use crate::replica::{Position, Replica};
 use crate::store::Id;
-use crate::types::{Ballot, Snapshot, SnapshotMeta};
+use crate::types::{RaftVote, Snapshot, SnapshotMeta};
 use crate::wire::{self, Ask, Offer, Sent};
 use crate::{Log, SnapshotFile, machine};
 use althing_protocol::{Error, Result};
@@ -142,7 +142,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// Whether this node already follows `vote`, and has the entry at `at` and later ones. Then it lacks only the
     /// commit index, and needs no snapshot. The engine could not install one, because its write progress would go
     /// backwards.
-    fn reaches_behind(&self, vote: &Ballot, at: &Position) -> Result<bool> {
+    fn reaches_behind(&self, vote: &RaftVote, at: &Position) -> Result<bool> {
         let last = self.store.state().map_err(|error| self.stopped(error))?.last;
         if self.raft_metrics().vote != *vote || last.is_none_or(|last| last.index <= at.index) {
             return Ok(false);
@@ -171,7 +171,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
 /// Converts the answer to a call into that of a stream. `sent` supplies the log ids that a call's answer lacks.
 fn as_of_stream<C>(answer: AppendEntriesResponse<C>, sent: &Sent) -> StreamAppendResult<C>
 where
-    C: openraft::RaftTypeConfig<LeaderId = crate::types::LeaderId, Vote = crate::types::Ballot>,
+    C: openraft::RaftTypeConfig<LeaderId = crate::types::LeaderId, Vote = crate::types::RaftVote>,
 {
     match (answer, sent.prev) {
         (AppendEntriesResponse::Success, _) => Ok(sent.last),

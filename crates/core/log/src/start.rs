@@ -1,6 +1,6 @@
 //! Starts a log: creates it, opens it, joins a realm, or continues after a snapshot.
 
-use crate::fault::{Fault, REMEDY, follow};
+use crate::fault::{FirstFault, REMEDY, follow};
 use crate::log::Call;
 use crate::machine::{Machine, parts};
 use crate::remote::Remotes;
@@ -125,7 +125,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         start: Start,
     ) -> Result<Self> {
         let engine_config = config.engine()?;
-        let fault = Fault::default();
+        let fault = FirstFault::default();
         let showing = replica.clone();
         let appended = Arc::new(move |index, bytes: &_| showing.appended(index, bytes));
         let store = Store::new(storage, fault.clone(), appended).withholding(config.withheld_upto);
@@ -226,7 +226,7 @@ async fn begin_behind(
     store: &Store,
     config: &LogConfig,
     at: &Position,
-    fault: &Fault,
+    fault: &FirstFault,
 ) -> Result<()> {
     let state = store.state().map_err(|error| fault.error(error))?;
     // A vote without entries is allowed: an interrupted restore leaves one.

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::LogConfig;
-use crate::fault::Fault;
+use crate::fault::FirstFault;
 use crate::machine::Machine;
 use crate::simulated::{Bugs, Disk};
 use crate::store::{Body, Dir, Id, Record, Segments, Storage, Store, Vote, log_id};
@@ -28,7 +28,7 @@ fn segments(dir: &Path) -> Box<dyn Storage> {
 }
 
 fn parts(storage: Box<dyn Storage>) -> (Store, Machine<toy::Toy>) {
-    let fault = Fault::default();
+    let fault = FirstFault::default();
     let machine = Machine::new(Arc::new(toy::Toy::lenient()), fault.clone());
     (Store::new(storage, fault, Arc::new(|_, _| ())), machine)
 }

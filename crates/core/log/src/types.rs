@@ -31,7 +31,7 @@ pub(crate) type LeaderId = leader_id_adv::LeaderId<u64, u64>;
 pub(crate) type LogId = openraft::LogId<LeaderId>;
 pub(crate) type Payload = EntryPayload<Command, u64, BasicNode>;
 pub(crate) type Entry = openraft::Entry<LeaderId, Payload>;
-pub(crate) type Ballot = openraft::Vote<LeaderId>;
+pub(crate) type RaftVote = openraft::Vote<LeaderId>;
 pub(crate) type Membership = openraft::Membership<u64, BasicNode>;
 pub(crate) type StoredMembership = openraft::StoredMembership<LeaderId, u64, BasicNode>;
 pub(crate) type SnapshotMeta = openraft::SnapshotMeta<LeaderId, u64, BasicNode>;
@@ -46,7 +46,7 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftTypeConfig for Types<A, T> {
     type Node = BasicNode;
     type Term = u64;
     type LeaderId = LeaderId;
-    type Vote = Ballot;
+    type Vote = RaftVote;
     type Payload = Payload;
     type Entry = Entry;
     type AsyncRuntime = T;

@@ -9,7 +9,7 @@ use crate::config::APPEND_ENTRIES_MAX;
 use crate::membership::{self, AtMessage};
 use crate::replica::Position;
 use crate::store::{INDEX_MAX, TERM_MAX};
-use crate::types::{Ballot, Command, Entry, LeaderId, LogId, Payload, Types};
+use crate::types::{Command, Entry, LeaderId, LogId, Payload, RaftVote, Types};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use openraft::AsyncRuntime;
@@ -44,9 +44,9 @@ struct AskMessage {
 #[derive(Clone, PartialEq, Oneof)]
 enum AskBody {
     #[prost(message, tag = "1")]
-    Vote(BallotMessage),
+    Vote(VoteRequestMessage),
     #[prost(message, tag = "2")]
-    PreVote(BallotMessage),
+    PreVote(VoteRequestMessage),
     #[prost(message, tag = "3")]
     Append(AppendMessage),
     #[prost(message, tag = "4")]
@@ -57,7 +57,7 @@ enum AskBody {
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
-struct BallotMessage {
+struct VoteRequestMessage {
     #[prost(message, required, tag = "1")]
     vote: VoteMessage,
     #[prost(message, optional, tag = "2")]
@@ -68,7 +68,7 @@ struct BallotMessage {
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
-struct BallotAnswer {
+struct VoteAnswer {
     #[prost(message, required, tag = "1")]
     vote: VoteMessage,
     #[prost(message, optional, tag = "2")]
@@ -163,15 +163,15 @@ pub(crate) enum Ask<A: Send + Sync + 'static, T: AsyncRuntime> {
 /// Announces a snapshot before its file is sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Offer {
-    pub(crate) vote: Ballot,
+    pub(crate) vote: RaftVote,
     pub(crate) position: Position,
 }
 
 impl<A: Send + Sync + 'static, T: AsyncRuntime> Ask<A, T> {
     pub(crate) fn encode(self) -> Bytes {
         let body = match self {
-            Self::Vote(request) => AskBody::Vote(ballot(&request)),
-            Self::PreVote(request) => AskBody::PreVote(ballot(&request)),
+            Self::Vote(request) => AskBody::Vote(vote_request(&request)),
+            Self::PreVote(request) => AskBody::PreVote(vote_request(&request)),
             Self::Append(request) => AskBody::Append(append(request)),
             Self::Transfer(request) => AskBody::Transfer(TransferMessage {
                 vote: vote(request.from_leader()),
@@ -189,8 +189,8 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> Ask<A, T> {
         }
         let ask: AskMessage = parse("a request", bytes)?;
         Ok(match ask.body.ok_or_else(|| malformed("a request", "it asks nothing"))? {
-            AskBody::Vote(message) => Self::Vote(parse_ballot(from, &message)?),
-            AskBody::PreVote(message) => Self::PreVote(parse_ballot(from, &message)?),
+            AskBody::Vote(message) => Self::Vote(parse_vote_request(from, &message)?),
+            AskBody::PreVote(message) => Self::PreVote(parse_vote_request(from, &message)?),
             AskBody::Append(message) => Self::Append(parse_append(from, message)?),
             AskBody::Transfer(TransferMessage { vote, to, last }) => {
                 let vote = leaders_vote(from, &vote)?;
@@ -273,7 +273,7 @@ pub(crate) fn decode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
 /// The facts of an append that are needed to check its answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sent {
-    pub(crate) vote: Ballot,
+    pub(crate) vote: RaftVote,
     pub(crate) prev: Option<LogId>,
     pub(crate) last: Option<LogId>,
 }
@@ -290,7 +290,7 @@ impl Sent {
 pub(crate) fn encode_vote_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     answer: &VoteResponse<Types<A, T>>,
 ) -> Bytes {
-    encode(&BallotAnswer {
+    encode(&VoteAnswer {
         vote: vote(&answer.vote),
         last: answer.last_log_id.as_ref().map(at),
         granted: answer.vote_granted,
@@ -300,7 +300,7 @@ pub(crate) fn encode_vote_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
 pub(crate) fn decode_vote_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     bytes: Bytes,
 ) -> Result<VoteResponse<Types<A, T>>> {
-    let answer: BallotAnswer = parse("the answer to a vote", bytes)?;
+    let answer: VoteAnswer = parse("the answer to a vote", bytes)?;
     Ok(VoteResponse::new(parse_vote(&answer.vote)?, parse_at(answer.last)?, answer.granted))
 }
 
@@ -335,11 +335,11 @@ impl Offer {
     }
 }
 
-pub(crate) fn encode_snapshot_answer(answer: &Ballot) -> Bytes {
+pub(crate) fn encode_snapshot_answer(answer: &RaftVote) -> Bytes {
     encode(&vote(answer))
 }
 
-pub(crate) fn decode_snapshot_answer(bytes: Bytes) -> Result<Ballot> {
+pub(crate) fn decode_snapshot_answer(bytes: Bytes) -> Result<RaftVote> {
     parse_vote(&parse("the answer to a snapshot", bytes)?)
 }
 
@@ -385,18 +385,18 @@ fn leader(term: u64, node_id: u64) -> Result<LeaderId> {
     Ok(LeaderId { term, node_id })
 }
 
-fn vote(vote: &Ballot) -> VoteMessage {
+fn vote(vote: &RaftVote) -> VoteMessage {
     let LeaderId { term, node_id: node } = vote.leader_id;
     VoteMessage { term, node, committed: vote.committed }
 }
 
-fn parse_vote(message: &VoteMessage) -> Result<Ballot> {
+fn parse_vote(message: &VoteMessage) -> Result<RaftVote> {
     let leader_id = leader(message.term, message.node)?;
-    Ok(Ballot { leader_id, committed: message.committed })
+    Ok(RaftVote { leader_id, committed: message.committed })
 }
 
 /// Decodes a vote, and checks that it names `from` as the elected leader.
-fn leaders_vote(from: u64, message: &VoteMessage) -> Result<Ballot> {
+fn leaders_vote(from: u64, message: &VoteMessage) -> Result<RaftVote> {
     let vote = parse_vote(message)?;
     if !vote.committed || vote.leader_id.node_id != from {
         return Err(malformed("a leader's message", "the sender is not the leader it names"));
@@ -404,19 +404,19 @@ fn leaders_vote(from: u64, message: &VoteMessage) -> Result<Ballot> {
     Ok(vote)
 }
 
-fn ballot<A: Send + Sync + 'static, T: AsyncRuntime>(
+fn vote_request<A: Send + Sync + 'static, T: AsyncRuntime>(
     request: &VoteRequest<Types<A, T>>,
-) -> BallotMessage {
-    BallotMessage {
+) -> VoteRequestMessage {
+    VoteRequestMessage {
         vote: vote(&request.vote),
         last: request.last_log_id.as_ref().map(at),
         transfer: request.leadership_transfer,
     }
 }
 
-fn parse_ballot<A: Send + Sync + 'static, T: AsyncRuntime>(
+fn parse_vote_request<A: Send + Sync + 'static, T: AsyncRuntime>(
     from: u64,
-    message: &BallotMessage,
+    message: &VoteRequestMessage,
 ) -> Result<VoteRequest<Types<A, T>>> {
     let vote = parse_vote(&message.vote)?;
     if vote.committed || vote.leader_id.node_id != from {

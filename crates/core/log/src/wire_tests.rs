@@ -50,7 +50,7 @@ fn requests() -> impl Strategy<Value = Request> {
                 .collect();
             let ids = entries.iter().map(|entry| entry.log_id).chain(prev_log_id).chain(commit);
             let leader_id = ids.map(|id| id.leader_id).max().unwrap_or(NOBODY);
-            let vote = Ballot { leader_id, committed: true };
+            let vote = RaftVote { leader_id, committed: true };
             Request { vote, prev_log_id, leader_commit: commit, entries }
         })
 }
@@ -109,7 +109,7 @@ proptest! {
 
     #[test]
     fn votes_survive(leader in leaders(), last in proptest::option::of(ids()), yes: bool) {
-        let vote = Ballot { leader_id: leader, committed: false };
+        let vote = RaftVote { leader_id: leader, committed: false };
         let mut request = VoteRequest::new(vote, last);
         request.leadership_transfer = yes;
         let AnyAsk::Vote(asked) =
@@ -123,7 +123,7 @@ proptest! {
 
     #[test]
     fn an_offer_survives(leader in leaders(), index in 0..=INDEX_MAX) {
-        let vote = Ballot { leader_id: leader, committed: true };
+        let vote = RaftVote { leader_id: leader, committed: true };
         let members = Membership::new_with_defaults(vec![BTreeSet::from([1, 2])], [3]);
         let stored = crate::types::StoredMembership::new(Some(LogId::new(leader, index)), members);
         let membership = membership::encode_stored(&stored);
@@ -139,8 +139,8 @@ proptest! {
 #[test]
 fn answers_fit_what_was_sent() {
     let id = |term, index| LogId::new(LeaderId { term, node_id: 1 }, index);
-    let ballot = |term| Ballot { leader_id: LeaderId { term, node_id: 1 }, committed: true };
-    let sent = Sent { vote: ballot(3), prev: Some(id(2, 4)), last: Some(id(3, 9)) };
+    let raft_vote = |term| RaftVote { leader_id: LeaderId { term, node_id: 1 }, committed: true };
+    let sent = Sent { vote: vote_request(3), prev: Some(id(2, 4)), last: Some(id(3, 9)) };
     let nothing = Sent { prev: None, last: None, ..sent.clone() };
     let cases: [(Answer, &Sent, bool); 9] = [
         (Ok(sent.last), &sent, true),
@@ -150,8 +150,8 @@ fn answers_fit_what_was_sent() {
         (Err(StreamAppendError::Conflict(id(2, 4))), &sent, true),
         (Err(StreamAppendError::Conflict(id(2, 5))), &sent, false),
         (Err(StreamAppendError::Conflict(id(2, 4))), &nothing, false),
-        (Err(StreamAppendError::HigherVote(ballot(4))), &sent, true),
-        (Err(StreamAppendError::HigherVote(ballot(3))), &sent, false),
+        (Err(StreamAppendError::HigherVote(vote_request(4))), &sent, true),
+        (Err(StreamAppendError::HigherVote(vote_request(3))), &sent, false),
     ];
     for (answer, sent, fits) in cases {
         let read = decode_append_answer::<u64, TokioRuntime>(encode_append_answer(&answer), sent);

@@ -24,7 +24,7 @@ pub struct EntryAt<'a> {
     pub index: u64,
     /// The entry.
     pub entry: &'a v1::Entry,
-    /// Whether this node checked its signature before: at its own door, or when it first applied
+    /// Whether this node checked its signature before: at its own intake, or when it first applied
     /// the entry.
     pub is_verified: bool,
 }
@@ -86,7 +86,7 @@ pub(crate) struct EntryRun<'a> {
     scope: Option<Scope>,
     /// Writes of sessions and decided outcomes. They bypass the scope, so an outcome is recorded even if instructions
     /// have used up the write budget.
-    books: Writes,
+    session_writes: Writes,
     pub(crate) logs: Vec<LogLine>,
     granted: Vec<Granted>,
     pub(crate) hooks: HookMemory,
@@ -96,7 +96,7 @@ pub(crate) struct EntryRun<'a> {
 
 impl Machine {
     /// Runs `at` over `view`. Checks the signature, then each instruction's session, grant and route. This verdict is
-    /// final, even if the door's was different.
+    /// final, even if the intake's was different.
     ///
     /// # Errors
     /// When this node cannot go on. A bad instruction is an outcome.
@@ -121,7 +121,7 @@ impl<'a> EntryRun<'a> {
                 _ => None,
             },
             scope: Some(Scope::new(view)),
-            books: Writes::new(),
+            session_writes: Writes::new(),
             logs: Vec::new(),
             granted: Vec::new(),
             hooks: HookMemory::default(),
@@ -143,7 +143,7 @@ impl<'a> EntryRun<'a> {
         }
         let dropped = Dropped::of(&scope, self.timestamp_us);
         let mut writes = scope.into_writes();
-        writes.merge(mem::take(&mut self.books));
+        writes.merge(mem::take(&mut self.session_writes));
         let result = v1::Result { outcomes, writes: writes.digest().0.to_vec() };
         let Self { timestamp_us, logs, granted, notes, .. } = self;
         Ok((Applied { writes, result, timestamp_us, logs, granted, dropped }, notes))
@@ -184,14 +184,14 @@ impl<'a> EntryRun<'a> {
             // If an instruction closed its own session, the session's records are dropped, and the rest of the batch is
             // refused.
             if self.scope()?.writes().get(&key) == Some(None) {
-                self.books = Writes::new();
+                self.session_writes = Writes::new();
                 let closed = sessions::not_open(&batch.author, batch.session);
                 outcomes.resize(batch.instructions.len(), self.failed(&closed));
                 return Ok(outcomes);
             }
         }
-        if !self.books.is_empty() {
-            self.books.put(key, session.encode_to_vec());
+        if !self.session_writes.is_empty() {
+            self.session_writes.put(key, session.encode_to_vec());
         }
         Ok(outcomes)
     }
@@ -221,8 +221,15 @@ impl<'a> EntryRun<'a> {
         }
         session.highest = session.highest.max(sequence);
         session.used = self.index;
-        let (books, digest) = (&mut self.books, digest(instruction));
-        Ok(sessions::decide(books, &batch.author, batch.session, sequence, digest, outcome))
+        let (session_writes, digest) = (&mut self.session_writes, digest(instruction));
+        Ok(sessions::decide(
+            session_writes,
+            &batch.author,
+            batch.session,
+            sequence,
+            digest,
+            outcome,
+        ))
     }
 
     /// The verdict on an instruction. If the instruction may run, each of its grants is noted once.

@@ -122,7 +122,7 @@ pub struct GrantTable {
     to_any: Vec<Held>,
     exclusive: Vec<Held>,
     roles: BTreeMap<PublicKey, BTreeSet<String>>,
-    /// Here because the door and apply hold the table for every entry: the number costs them no read.
+    /// Here because the intake and apply hold the table for every entry: the number costs them no read.
     semantics: u32,
 }
 

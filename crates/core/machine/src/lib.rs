@@ -7,11 +7,11 @@
 //! ```text
 //!   Machine        dispatcher: admits a batch, routes each instruction on its program
 //!     | sessions   exactly once: a window of decided outcomes per session
-//!     | grants     permissions: one table for the door and for apply
+//!     | grants     permissions: one table for the intake and for apply
 //!     | programs   which images run
 //!     | members    which nodes the realm is to have
 //!     | semantics  which number of the rules is in force, and the switch to a higher one
-//!     | proposal   the checks of the door, before an entry exists
+//!     | proposal   the checks of the intake, before an entry exists
 //!     | upkeep     work that no instruction asks for: ticks, and the hooks after instructions
 //!     |-- Native   trait of programs in Rust; `sys` is one, and so is each family of its methods
 //!     |-- actor    a native program: actors, their mail and their history
@@ -68,8 +68,8 @@ pub use grants::{GrantTable, Subject};
 pub use halt::{Fault, Halt};
 pub use machine::{Images, Machine};
 pub use native::{Call, Native};
-pub use proposal::{Admission, Handling, Prerequisite};
+pub use proposal::{Handling, IntakeDecision, Prerequisite};
 pub use query::KvPage;
-pub use recovery::{Heir, Recovery, adoption_writes};
+pub use recovery::{Recovery, SoleMember, adoption_writes};
 pub use sessions::Session;
 pub use upkeep::{Budget, Due, Tick, Upkeep};

@@ -54,7 +54,7 @@ pub(crate) struct Asked<'a> {
     pub(crate) may_switch: bool,
 }
 
-/// The verdict on one instruction, given at the door and again at apply, where it counts.
+/// The verdict on one instruction, given at the intake and again at apply, where it counts.
 pub(crate) enum Verdict {
     /// Run the instruction. Holds the active image if the program is a contract.
     Run(Option<v1::ImageInfo>),

@@ -1,4 +1,4 @@
-//! The checks of the door, before an entry exists. None of them decides an outcome.
+//! The checks of the intake, before an entry exists. None of them decides an outcome.
 
 use crate::{
     Fault, Halt, Machine, Native, actor,
@@ -9,9 +9,9 @@ use crate::{
 use althing_protocol::{Batch, Hash, Result, v1};
 use althing_state::View;
 
-/// The door's decision on a batch.
+/// The intake's decision on a batch.
 #[derive(Debug, PartialEq)]
-pub enum Admission {
+pub enum IntakeDecision {
     /// Propose the batch.
     Propose,
     /// The batch is a retry, and all its instructions are decided. These are their outcomes.
@@ -48,14 +48,14 @@ pub enum Prerequisite {
 }
 
 impl Machine {
-    /// Runs the checks of apply on `view`, before the door proposes a batch with a valid signature. The inner error
+    /// Runs the checks of apply on `view`, before the intake proposes a batch with a valid signature. The inner error
     /// refuses the whole batch.
     pub fn admit(
         &self,
         view: &View,
         batch: &Batch,
         now_us: u64,
-    ) -> Result<Result<Admission>, Halt> {
+    ) -> Result<Result<IntakeDecision>, Halt> {
         let checked = batch.instructions.iter().try_for_each(|one| self.check_proposal(one));
         if let Err(error) = checked.and_then(|()| self.check_realm(batch)) {
             return Ok(Err(error));
@@ -75,9 +75,9 @@ impl Machine {
             }
         }
         if decided.len() == batch.instructions.len() {
-            return Ok(Ok(Admission::Decided(decided)));
+            return Ok(Ok(IntakeDecision::Decided(decided)));
         }
-        Ok(self.admit_switch(table.semantics(), batch).map(|()| Admission::Propose))
+        Ok(self.admit_switch(table.semantics(), batch).map(|()| IntakeDecision::Propose))
     }
 
     fn check_proposal(&self, instruction: &v1::Instruction) -> Result<()> {

@@ -38,7 +38,7 @@ pub struct Recovery {
 
 /// The machine that takes a realm over.
 #[derive(Clone, Copy)]
-pub struct Heir<'a> {
+pub struct SoleMember<'a> {
     /// The member whose place the machine has.
     pub member: u64,
     /// The key of its node.
@@ -49,9 +49,9 @@ pub struct Heir<'a> {
     pub has_image: &'a dyn Fn(&[u8]) -> bool,
 }
 
-impl std::fmt::Debug for Heir<'_> {
+impl std::fmt::Debug for SoleMember<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Heir of member {}", self.member)
+        write!(f, "SoleMember {}", self.member)
     }
 }
 
@@ -61,14 +61,14 @@ impl Recovery {
         view.read(&key())?.map(|bytes| decode_stored("recovery", &bytes)).transpose()
     }
 
-    /// The writes that make `heir` the only member, as of the last entry in `view`, and let its operator do
+    /// The writes that make `sole` the only member, as of the last entry in `view`, and let its operator do
     /// everything. Also gives the record that they store, and the programs that they disable.
     ///
     /// # Errors
     /// When this node's disk fails, or there is no such member.
     pub fn begin(
         view: &View,
-        heir: Heir<'_>,
+        sole: SoleMember<'_>,
         line: String,
         at_us: u64,
     ) -> Result<(Self, Writes, Vec<String>), Halt> {
@@ -77,33 +77,33 @@ impl Recovery {
         let (index, earlier) = (view.applied().index, earlier.unwrap_or_default());
         let mut scope = Scope::new(view.clone());
         let mut write = || -> Result<_, Fault> {
-            let former = dismiss_others(&mut scope, heir)?;
-            let disabled = take_over(&mut scope, heir)?;
-            grant_reserved(&mut scope, heir.operator)?;
+            let former = dismiss_others(&mut scope, sole)?;
+            let disabled = take_over(&mut scope, sole)?;
+            grant_reserved(&mut scope, sole.operator)?;
             for (invite, _) in members::invites(&scope)? {
                 scope.delete(members::invite_key(invite.as_bytes()))?;
             }
             Ok((former, disabled))
         };
         let (former, disabled) = write().map_err(halt)?;
-        let recovery = Self { index, line, member: heir.member, at_us, former, earlier };
+        let recovery = Self { index, line, member: sole.member, at_us, former, earlier };
         let mut writes = scope.into_writes();
         writes.put(key(), recovery.encode_to_vec());
         Ok((recovery, writes, disabled))
     }
 }
 
-/// The writes that put `heir` into the place of its member, and let its operator do everything; none if that
+/// The writes that put `sole` into the place of its member, and let its operator do everything; none if that
 /// node is the member. They are for a realm that comes back from a snapshot on another machine.
 ///
 /// # Errors
 /// When this node's disk fails, or there is no such member.
-pub fn adoption_writes(view: &View, heir: Heir<'_>) -> Result<Option<Writes>, Halt> {
+pub fn adoption_writes(view: &View, sole: SoleMember<'_>) -> Result<Option<Writes>, Halt> {
     let mut scope = Scope::new(view.clone());
-    if member(&scope, heir.member).map_err(halt)?.key == heir.node.0 {
+    if member(&scope, sole.member).map_err(halt)?.key == sole.node.0 {
         return Ok(None);
     }
-    take_over(&mut scope, heir).map_err(halt)?;
+    take_over(&mut scope, sole).map_err(halt)?;
     Ok(Some(scope.into_writes()))
 }
 
@@ -124,11 +124,11 @@ fn member(scope: &Scope, id: u64) -> Result<v1::Member, Fault> {
     Ok(found.ok_or_else(absent)?)
 }
 
-/// Ends all memberships but the heir's. Gives the nodes that were members, with the node that the heir replaces.
-fn dismiss_others(scope: &mut Scope, heir: Heir<'_>) -> Result<Vec<v1::Member>, Fault> {
+/// Ends all memberships but that of `sole`. Gives the nodes that were members, with the node that `sole` replaces.
+fn dismiss_others(scope: &mut Scope, sole: SoleMember<'_>) -> Result<Vec<v1::Member>, Fault> {
     let mut former = members::list(scope)?;
-    former.retain(|member| member.is_current() && member.key != heir.node.0);
-    for member in former.iter().filter(|member| member.id != heir.member) {
+    former.retain(|member| member.is_current() && member.key != sole.node.0);
+    for member in former.iter().filter(|member| member.id != sole.member) {
         let removed = v1::Member { removed: scope.applied().index, ..member.clone() };
         scope.put(members::key(member.id), removed.encode_to_vec())?;
         let key = PublicKey::try_from(member.key.as_slice())?;
@@ -143,19 +143,19 @@ fn dismiss_others(scope: &mut Scope, heir: Heir<'_>) -> Result<Vec<v1::Member>, 
     Ok(former.into_iter().map(contact).collect())
 }
 
-/// Makes the heir a voter, and lets its operator do everything. Gives the programs that are disabled now.
-fn take_over(scope: &mut Scope, heir: Heir<'_>) -> Result<Vec<String>, Fault> {
-    let mut member = member(scope, heir.member)?;
+/// Makes `sole` a voter, and lets its operator do everything. Gives the programs that are disabled now.
+fn take_over(scope: &mut Scope, sole: SoleMember<'_>) -> Result<Vec<String>, Fault> {
+    let mut member = member(scope, sole.member)?;
     let before = PublicKey::try_from(member.key.as_slice())?;
-    if before != *heir.node {
-        (member.key, member.address) = (heir.node.0.to_vec(), String::new());
+    if before != *sole.node {
+        (member.key, member.address) = (sole.node.0.to_vec(), String::new());
         scope.delete(grants::role_key(NODE_ROLE, &before))?;
-        scope.put(grants::role_key(NODE_ROLE, heir.node), Vec::new())?;
+        scope.put(grants::role_key(NODE_ROLE, sole.node), Vec::new())?;
     }
     member.set_role(v1::MemberRole::Voter);
     scope.put(members::key(member.id), member.encode_to_vec())?;
-    give(scope, 0xff, &grant_to(heir.operator, "*", "*"))?;
-    disable_without_image(scope, heir)
+    give(scope, 0xff, &grant_to(sole.operator, "*", "*"))?;
+    disable_without_image(scope, sole)
 }
 
 fn grant_to(operator: &PublicKey, program: &str, method: &str) -> v1::Grant {
@@ -191,12 +191,12 @@ fn grant_reserved(scope: &mut Scope, operator: &PublicKey) -> Result<(), Fault> 
 }
 
 /// Disables programs whose active image is missing. A call would wait for the image and block all later entries.
-fn disable_without_image(scope: &mut Scope, heir: Heir<'_>) -> Result<Vec<String>, Fault> {
+fn disable_without_image(scope: &mut Scope, sole: SoleMember<'_>) -> Result<Vec<String>, Fault> {
     let mut disabled = Vec::new();
     for mut info in programs::list(scope)? {
-        let has_all = info.active.as_ref().is_none_or(|active| (heir.has_image)(&active.image));
+        let has_all = info.active.as_ref().is_none_or(|active| (sole.has_image)(&active.image));
         if !has_all && info.disabled.is_none() {
-            let (index, author) = (scope.applied().index, heir.operator.0.to_vec());
+            let (index, author) = (scope.applied().index, sole.operator.0.to_vec());
             info.disabled = Some(v1::Disabled { index, author, removing: false });
             scope.put(programs::key(&info.program), info.encode_to_vec())?;
             disabled.push(info.program);

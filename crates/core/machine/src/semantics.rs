@@ -3,7 +3,7 @@
 //! The entry of a switch names the new number in the field `Signed.semantics`. A binary that cannot run
 //! the number stops at that entry, before it computes anything. The binary stops even if the switch then
 //! fails, for example because the entry before it revoked the grant: a binary without the field cannot even
-//! read the entry. So the door refuses every switch that would fail on the current state.
+//! read the entry. So the intake refuses every switch that would fail on the current state.
 
 use crate::{
     Applied, Call, Fault, Halt, Machine,
@@ -70,7 +70,7 @@ impl Machine {
         )))
     }
 
-    /// At the door: refuses a switch that would fail, or would stop this node.
+    /// At the intake: refuses a switch that would fail, or would stop this node.
     pub(crate) fn admit_switch(&self, in_force: u32, batch: &Batch) -> Result<()> {
         if !batch.instructions.iter().any(is_switch) {
             return Ok(());

@@ -46,22 +46,27 @@ pub(crate) fn vouch(
     Ok(values.map(|values| (values, values.sign(id, node))))
 }
 
-/// A ballot on the checkpoint at `index` among the current voters.
-pub(crate) fn ballot(id: RealmId, machine: &Machine, store: &Store, index: u64) -> Result<Ballot> {
+/// A signing round for the checkpoint at `index` among the current voters.
+pub(crate) fn signing_round(
+    id: RealmId,
+    machine: &Machine,
+    store: &Store,
+    index: u64,
+) -> Result<SigningRound> {
     let voters = voter_keys(machine, &store.view()).map_err(internal)?;
-    Ok(Ballot { realm: id, index, voters, votes: BTreeMap::new() })
+    Ok(SigningRound { realm: id, index, voters, votes: BTreeMap::new() })
 }
 
 /// The voters' signed values at an index, one vote each.
 #[derive(Debug)]
-pub(crate) struct Ballot {
+pub(crate) struct SigningRound {
     realm: RealmId,
     index: u64,
     voters: BTreeSet<PublicKey>,
     votes: BTreeMap<PublicKey, (CheckpointValues, v1::CheckpointSignature)>,
 }
 
-impl Ballot {
+impl SigningRound {
     /// The index of the checkpoint.
     pub(crate) fn index(&self) -> u64 {
         self.index
@@ -104,7 +109,7 @@ impl Ballot {
 }
 
 /// Lists each voter's result chain and state hash.
-impl fmt::Display for Ballot {
+impl fmt::Display for SigningRound {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (n, (node, (values, _))) in self.votes.iter().enumerate() {
             let CheckpointValues { result_chain, state_hash, .. } = values;
@@ -231,25 +236,25 @@ mod tests {
     }
 
     #[test]
-    fn a_ballot_ends_with_the_values_of_most() {
-        let vote = |ballot: &mut Ballot, n: u8, state: u8| {
-            ballot.add(values(state), values(state).sign(&REALM, &key(n)))
+    fn a_round_ends_with_the_values_of_most() {
+        let vote = |round: &mut SigningRound, n: u8, state: u8| {
+            round.add(values(state), values(state).sign(&REALM, &key(n)))
         };
         let votes = BTreeMap::new();
-        let mut ballot = Ballot { realm: REALM, index: 32_768, voters: voters(5), votes };
-        assert_eq!(vote(&mut ballot, 1, 7), Ok(None), "the one that is wrong");
-        assert_eq!(vote(&mut ballot, 2, 3), Ok(None));
-        assert_eq!(vote(&mut ballot, 2, 3), Ok(None), "the same vote counts once");
-        assert_eq!(vote(&mut ballot, 3, 3), Ok(None));
-        assert_eq!(vote(&mut ballot, 6, 3).unwrap_err().kind, Kind::Denied, "no voter");
-        let forged = ballot.add(values(3), values(7).sign(&REALM, &key(4)));
+        let mut round = SigningRound { realm: REALM, index: 32_768, voters: voters(5), votes };
+        assert_eq!(vote(&mut round, 1, 7), Ok(None), "the one that is wrong");
+        assert_eq!(vote(&mut round, 2, 3), Ok(None));
+        assert_eq!(vote(&mut round, 2, 3), Ok(None), "the same vote counts once");
+        assert_eq!(vote(&mut round, 3, 3), Ok(None));
+        assert_eq!(vote(&mut round, 6, 3).unwrap_err().kind, Kind::Denied, "no voter");
+        let forged = round.add(values(3), values(7).sign(&REALM, &key(4)));
         assert_eq!(forged.unwrap_err().kind, Kind::Denied);
-        assert_eq!(ballot.missing().count(), 2);
-        let checkpoint = vote(&mut ballot, 4, 3).unwrap().expect("three of five");
+        assert_eq!(round.missing().count(), 2);
+        let checkpoint = vote(&mut round, 4, 3).unwrap().expect("three of five");
         let (found, signers) = vouched(&REALM, &checkpoint, &voters(5)).unwrap();
         assert_eq!((found, signers.len()), (values(3), 3));
         let old = CheckpointValues { index: 1, ..values(3) };
-        let old = ballot.add(old, old.sign(&REALM, &key(5)));
+        let old = round.add(old, old.sign(&REALM, &key(5)));
         assert_eq!(old.unwrap_err().kind, Kind::Invalid);
     }
 }

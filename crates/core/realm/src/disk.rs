@@ -67,7 +67,7 @@ impl Disk {
             return Ok(());
         }
         let (dir, mark) = (self.dir.display(), self.low_water_bytes);
-        if !cluster.heirs().is_empty() {
+        if !cluster.successors().is_empty() {
             return Err(Error::unavailable(format!(
                 "disk under {dir}: less than {mark} bytes are free, so this node hands the leadership \
                  over; ask again"

@@ -167,7 +167,7 @@ pub(crate) fn run(core: &Core, mut flusher: Flusher) {
     }
 }
 
-/// At a checkpoint's index, stores the values and hands them to the ballot task.
+/// At a checkpoint's index, stores the values and hands them to the signing task.
 fn record(core: &Core, flushed: &Flushed) -> Result<(), althing_state::StateError> {
     let applied = &flushed.applied;
     if applied.index == 0 || !applied.index.is_multiple_of(limits::CHECKPOINT_INTERVAL) {

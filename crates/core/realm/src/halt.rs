@@ -6,9 +6,9 @@ use std::sync::OnceLock;
 
 /// The reason for the stop. Set once, by the first thread or task that cannot go on.
 #[derive(Debug, Default)]
-pub(crate) struct Stop(OnceLock<String>);
+pub(crate) struct StopReason(OnceLock<String>);
 
-impl Stop {
+impl StopReason {
     /// Stops the realm. The first reason stays: all others are consequences.
     pub(crate) fn set(&self, reason: impl Into<String>) {
         let reason = reason.into();

@@ -1,15 +1,15 @@
 //! One running realm on one node.
 //!
 //! ```text
-//!   submit ──> door ─────────> proposer ──> log ──> apply thread ──> waiters
+//!   submit ──> intake ───────> proposer ──> log ──> apply thread ──> waiters
 //!              signatures in    in order,            machine, tip,     (the proposer's
 //!              batches, session, pipelined           chains, views      response)
 //!              grant, route                             │ freeze
 //!                                                    flusher thread: one sorted transaction
 //! ```
 //!
-//! The door runs the checks of apply on the current state, and proposes no envelope that fails them. The verdict of
-//! apply is final. Slow work stays off the reactor: the door checks large groups on a blocking thread, and the verifier
+//! The intake runs the checks of apply on the current state, and proposes no envelope that fails them. The verdict of
+//! apply is final. Slow work stays off the reactor: the intake checks large groups on a blocking thread, and the verifier
 //! (signatures), apply (guests) and the flusher (disk) have threads of their own.
 
 pub mod access;
@@ -25,7 +25,6 @@ mod cluster;
 mod compaction;
 mod disk;
 mod divergence;
-mod door;
 mod dropped;
 mod examine;
 mod execution;
@@ -78,8 +77,8 @@ pub use althing_state::View;
 pub use backup::{Moment, Rebuild};
 pub use cluster::{Bulk, CatchUp, Identity, OtherHistory, PeerService};
 pub use divergence::{Beginning, ChainsShown, Divergence, ValuesShown};
-pub use door::now_us;
 pub use examine::{AtRest, Examined};
+pub use intake::now_us;
 pub use log_clock::{CLOCK_US_MIN, Lead};
 pub use logs::LoggedLine;
 pub use observe::{FetchImage, FetchResults, Guide};

@@ -5,7 +5,7 @@
 //! If it stood still instead, timers would not fire, and grants would not end, until the machine's clock
 //! had caught up.
 
-use crate::{Realm, door::now_us, halt::internal, tasks::lock};
+use crate::{Realm, halt::internal, intake::now_us, tasks::lock};
 use althing_protocol::{Error, Result};
 use althing_state::Store;
 use std::{sync::Mutex, time::Instant};

@@ -14,7 +14,7 @@ pub struct Options {
     pub identity: Option<Identity>,
     /// Where other members are, if they are elsewhere than the state says.
     pub meet: Vec<Elsewhere>,
-    /// Envelopes between the door and their outcome, at most; one more is `exhausted`.
+    /// Envelopes between the intake and their outcome, at most; one more is `exhausted`.
     pub queue_envelopes_max: usize,
     /// Their bytes, at most.
     pub queue_bytes_max: usize,

@@ -47,7 +47,7 @@ pub(crate) async fn prepare(core: &Arc<Core>, batch: &Batch) -> Result<Option<v1
     Ok(prepared)
 }
 
-/// Fetches the image if it is missing, then verifies and compiles it, without holding up the door or apply.
+/// Fetches the image if it is missing, then verifies and compiles it, without holding up the intake or apply.
 async fn make_ready(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     match cluster::fetch_blob(core, hash).await {
         // `images.here` below reports a missing image.

@@ -71,7 +71,7 @@ impl ApplyProgress {
             && newest.saturating_sub(self.applied()) < REPLAY_HIDDEN_MAX
     }
 
-    /// Hands the index of this node's values to the ballot task. Skipped during a replay: that task does not run yet, and the entry
+    /// Hands the index of this node's values to the signing task. Skipped during a replay: that task does not run yet, and the entry
     /// is in the log already.
     pub(crate) fn checkpoint_found(&self, index: u64) {
         if index > self.replayed_to.load(Ordering::Acquire) {

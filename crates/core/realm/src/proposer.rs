@@ -1,8 +1,8 @@
-//! Hands entries to the log in the order of the door, without waiting for one to be applied before
+//! Hands entries to the log in the order of the intake, without waiting for one to be applied before
 //! the next is proposed.
 
 use crate::{
-    door::{Answer, GROUP_MAX, reply},
+    intake::{Answer, GROUP_MAX, reply},
     replica::{Ran, RealmLog},
 };
 use althing_protocol::{Error, Result};
@@ -23,7 +23,7 @@ pub(crate) struct Proposal {
     pub(crate) _permits: Option<[OwnedSemaphorePermit; 2]>,
 }
 
-/// Runs until the door is gone and all proposals are answered.
+/// Runs until the intake is gone and all proposals are answered.
 pub(crate) async fn run(
     log: RealmLog,
     passed: impl Stream<Item = Vec<Proposal>>,

@@ -6,12 +6,11 @@ use crate::{
     blocking,
     cluster::Cluster,
     disk::Disk,
-    door::{self, Origin},
     execution::Execution,
     flusher::FlusherHandle,
-    halt::{Stop, internal},
+    halt::{StopReason, internal},
     identity,
-    intake::Intake,
+    intake::{self, Intake, Origin},
     light::Observer,
     log_clock::LogClock,
     progress::ApplyProgress,
@@ -58,7 +57,7 @@ impl<T: Clone> Gate<T> {
     }
 }
 
-/// The state that door, apply, flusher and readers share.
+/// The state that intake, apply, flusher and readers share.
 pub(crate) struct Core {
     pub(crate) options: Options,
     pub(crate) genesis: v1::Genesis,
@@ -69,7 +68,7 @@ pub(crate) struct Core {
     pub(crate) blobs: Arc<Blobs>,
     pub(crate) verified: Verified,
     pub(crate) observer: Observer,
-    pub(crate) stop: Stop,
+    pub(crate) stop: StopReason,
     pub(crate) flusher: FlusherHandle,
     pub(crate) disk: Disk,
     pub(crate) clock: LogClock,
@@ -168,7 +167,7 @@ impl Realm {
             format: FORMAT,
             name: founding.name,
             founder: founding.founder.0.to_vec(),
-            created_us: door::now_us(),
+            created_us: intake::now_us(),
             nonce: nonce.to_vec(),
             semantics,
             node: founding.node.0.to_vec(),
@@ -222,7 +221,7 @@ impl Realm {
     /// Submits an envelope that its author signed; returns its outcomes once they are durable.
     ///
     /// # Errors
-    /// The door's refusals; `exhausted` when too much is in flight; `unavailable` when the outcome is unknown. In that
+    /// The intake's refusals; `exhausted` when too much is in flight; `unavailable` when the outcome is unknown. In that
     /// case the same envelope may be sent again, and takes effect once.
     pub async fn submit(&self, envelope: v1::Envelope) -> Result<Vec<v1::Outcome>> {
         self.naming_switch(self.core.route(envelope, &Origin::Elsewhere).await).await

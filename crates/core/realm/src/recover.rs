@@ -16,15 +16,15 @@ pub use survivor::{Stuck, Survived};
 
 use crate::{
     Owner, Realm, cluster,
-    door::now_us,
     halt::internal,
     identity,
+    intake::now_us,
     realm::state_path,
     replica::position,
     snapshot::{RESTORED, has_image},
 };
 use althing_blobs::Blobs;
-use althing_machine::{Heir, Recovery};
+use althing_machine::{Recovery, SoleMember};
 use althing_protocol::{Error, RealmId, Result, realm_id, v1};
 use althing_state::{Applied, Store};
 use data_encoding::HEXLOWER;
@@ -119,12 +119,12 @@ pub(crate) fn alone(dir: &Path, store: &Store, owner: Owner) -> Result<Recovered
 
     let blobs = Blobs::open(dir.join("blobs")).map_err(Error::from)?;
     let has_image = &|image: &[u8]| has_image(&blobs, image);
-    let heir = Heir { member, node: &owner.node, operator: &owner.operator, has_image };
+    let sole = SoleMember { member, node: &owner.node, operator: &owner.operator, has_image };
     let line = HEXLOWER.encode(&rand::random::<[u8; 6]>());
     let mut tip = store.tip();
     tip.set_applied(placed.clone());
     let (recovery, writes, disabled) =
-        Recovery::begin(&tip.view(), heir, line, now_us()).map_err(internal)?;
+        Recovery::begin(&tip.view(), sole, line, now_us()).map_err(internal)?;
     tip.merge(writes);
     tip.set_applied(placed);
     tip.freeze();

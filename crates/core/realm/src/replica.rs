@@ -61,7 +61,7 @@ impl Replica for LogReplica {
             // If the queue is full, the image is loaded only when apply needs it.
             self.staged.try_send(bytes.clone()).ok();
         }
-        // The door has already checked the entries that this node proposed.
+        // The intake has already checked the entries that this node proposed.
         if !self.core.cluster.leads()
             && let Some(appended) = self.appended.get()
         {

@@ -7,7 +7,7 @@ use crate::{
     recover::{self, FormerMember, Recovered},
 };
 use althing_blobs::Blobs;
-use althing_machine::{Heir, adoption_writes, capsules::held_in_row, sys::decode_pair};
+use althing_machine::{SoleMember, adoption_writes, capsules::held_in_row, sys::decode_pair};
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result, SYS, realm_id};
 use althing_state::{View, snapshot};
 use schemars::JsonSchema;
@@ -207,8 +207,8 @@ fn restore_state(
     let blobs = Blobs::open(dir.join("blobs")).map_err(Error::from)?;
     let has_image = &|image: &[u8]| has_image(&blobs, image);
     let adopt = |Owner { node, operator }| {
-        let heir = Heir { member: voter, node: &node, operator: &operator, has_image };
-        adoption_writes(&store.view(), heir)
+        let sole = SoleMember { member: voter, node: &node, operator: &operator, has_image };
+        adoption_writes(&store.view(), sole)
     };
     let adoption = owner.map(adopt).transpose().map_err(internal)?.flatten();
     let is_elsewhere = adoption.is_some();

@@ -5,14 +5,13 @@ use crate::{
     cluster::{self, Cluster},
     disk::Disk,
     divergence::Divergence,
-    door::{self, Arrival},
     execution::Execution,
     flusher::{self, FlusherHandle},
-    halt::{Stop, internal},
+    halt::{StopReason, internal},
     housekeeping::{self, images_in_use},
     identity,
     images::{KeptImages, NodeImages},
-    intake::Intake,
+    intake::{self, Arrival, Intake},
     light::{Light, Observer},
     log_clock::LogClock,
     progress::ApplyProgress,
@@ -106,7 +105,7 @@ impl Parts {
             blobs,
             verified: Verified::new(checked_to),
             observer: Observer::new(light),
-            stop: Stop::default(),
+            stop: StopReason::default(),
             flusher: FlusherHandle::default(),
             disk: Disk::new(options.dir.clone(), options.disk_low_water_bytes),
             clock: LogClock::new(applied.timestamp_us),
@@ -156,7 +155,7 @@ impl Parts {
         core.progress.replay_ends_at(replayed);
         core.verified.check_after(log.last()?.unwrap_or(0));
         core.cluster.log_is(log.clone());
-        let passed = door::passed(Arc::clone(&core), self.arrivals);
+        let passed = intake::passed(Arc::clone(&core), self.arrivals);
         let proposer = task::spawn(proposer::run(log.clone(), passed, self.proposals));
         let housekeeping = task::spawn(housekeeping::run(Arc::clone(&core), log.clone()));
         let queries = core.execution.queries().start()?;
@@ -168,7 +167,7 @@ impl Parts {
             true => Vec::new(),
             false => vec![
                 task::spawn(cluster::compare(Arc::downgrade(&realm))),
-                task::spawn(cluster::hold_ballots(Arc::clone(core))),
+                task::spawn(cluster::sign_checkpoints(Arc::clone(core))),
                 task::spawn(cluster::keep_directory(Arc::clone(core))),
                 task::spawn(cluster::learn_members(Arc::clone(core))),
                 task::spawn(cluster::report(Arc::clone(core))),

@@ -17,7 +17,7 @@ fn waits_for(core: &Core, standing: &Leadership) -> Option<String> {
             None => "a leader; too few voters reach each other".into(),
         });
     }
-    core.unfit().map(|why| format!("being fit to lead: {why}"))
+    core.why_cannot_lead().map(|why| format!("being fit to lead: {why}"))
 }
 
 /// A realm on this node, at one moment.
@@ -73,7 +73,7 @@ pub struct Status {
     pub result_chain: String,
     /// Hash of the state at `durable_index`.
     pub state_hash: String,
-    /// Envelopes between the door and their outcome.
+    /// Envelopes between the intake and their outcome.
     pub queued: u64,
     /// Instructions run since the node started.
     pub instructions: u64,

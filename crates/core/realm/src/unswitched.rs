@@ -1,7 +1,7 @@
 //! Names the switch to a client that asks a realm at semantics 1 for something newer.
 //!
 //! The machine's refusal belongs to number 1 and never changes. So the node that the client asked
-//! replaces the words, after the door has refused. No outcome and no other node sees them.
+//! replaces the words, after the intake has refused. No outcome and no other node sees them.
 
 use crate::{Realm, cluster::left_behind, halt::internal, realm::Core};
 use althing_protocol::{Error, Kind, Result};
@@ -21,7 +21,7 @@ impl Realm {
         check_switched(&self.core, family, view).await
     }
 
-    /// Passes `answer` on, unless the door refused a method that the switch would bring.
+    /// Passes `answer` on, unless the intake refused a method that the switch would bring.
     pub(crate) async fn naming_switch<T>(&self, answer: Result<T>) -> Result<T> {
         if let Some(family) = answer.as_ref().err().and_then(unknown_family) {
             self.check_switched(family, &self.core.store.view()).await?;

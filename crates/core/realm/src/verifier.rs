@@ -1,4 +1,4 @@
-//! Signatures are checked once on each node, in batches, off the apply thread: at the door of the
+//! Signatures are checked once on each node, in batches, off the apply thread: at the intake of the
 //! node that proposes, and on the others when an entry comes into their log.
 
 use crate::{realm::Core, tasks::lock};
@@ -13,9 +13,9 @@ use std::{
     },
 };
 
-/// The most envelopes that are remembered between the door and apply. The queue bounds those in flight, but lost
+/// The most envelopes that are remembered between the intake and apply. The queue bounds those in flight, but lost
 /// proposals pile up. So the older half is dropped to make room.
-const AT_DOOR_MAX: usize = 1 << 16;
+const AT_INTAKE_MAX: usize = 1 << 16;
 /// Entries of other leaders that are checked and not applied yet, at most.
 const APPENDED_MAX: usize = 1 << 16;
 /// Entries that wait to be checked, and their bytes, at most. One more is checked when it is applied.
@@ -36,7 +36,7 @@ pub(crate) struct Verified {
 #[derive(Debug, Default)]
 struct Names {
     /// Two generations, the newer first.
-    at_door: [HashSet<Hash>; 2],
+    at_intake: [HashSet<Hash>; 2],
     /// By index, so that `take` can drop the checks of entries that are already applied.
     appended: BTreeMap<u64, Hash>,
     applied: u64,
@@ -55,11 +55,11 @@ impl Verified {
         index <= self.checked_to.load(Ordering::Acquire)
     }
 
-    /// Records an envelope that the door checked.
+    /// Records an envelope that the intake checked.
     pub(crate) fn add(&self, envelope: &v1::Envelope) {
         let mut names = lock(&self.names);
-        let [newer, older] = &mut names.at_door;
-        if newer.len() >= AT_DOOR_MAX / 2 {
+        let [newer, older] = &mut names.at_intake;
+        if newer.len() >= AT_INTAKE_MAX / 2 {
             *older = std::mem::take(newer);
         }
         newer.insert(name(envelope));
@@ -80,8 +80,8 @@ impl Verified {
         names.applied = names.applied.max(index);
         let later = names.appended.split_off(&index.saturating_add(1));
         let appended = std::mem::replace(&mut names.appended, later);
-        let at_door = names.at_door.iter_mut().any(|checked| checked.remove(&name));
-        at_door || appended.get(&index) == Some(&name)
+        let at_intake = names.at_intake.iter_mut().any(|checked| checked.remove(&name));
+        at_intake || appended.get(&index) == Some(&name)
     }
 }
 
@@ -188,14 +188,14 @@ mod tests {
         let verified = Verified::default();
         let numbered =
             |n: u32| v1::Envelope { body: n.to_le_bytes().to_vec(), signature: vec![1; 64] };
-        let count = 2 * AT_DOOR_MAX as u32;
+        let count = 2 * AT_INTAKE_MAX as u32;
         for n in 0..count {
             verified.add(&numbered(n));
-            let held: usize = lock(&verified.names).at_door.iter().map(HashSet::len).sum();
-            assert!(held <= AT_DOOR_MAX);
+            let held: usize = lock(&verified.names).at_intake.iter().map(HashSet::len).sum();
+            assert!(held <= AT_INTAKE_MAX);
         }
         assert!(!verified.take(1, &numbered(0)), "it was lost long ago");
-        let newest = count - AT_DOOR_MAX as u32 / 2..count;
+        let newest = count - AT_INTAKE_MAX as u32 / 2..count;
         assert!(newest.into_iter().all(|n| verified.take(1, &numbered(n))));
     }
 
@@ -290,7 +290,7 @@ mod tests {
         drop(first);
         // Each of these is in the log already when the node opens.
         let follower = Follower::open(dir.path());
-        assert!(!checks(&follower).await, "its own door did");
+        assert!(!checks(&follower).await, "its own intake did");
         let membership = Some(only_voter(2));
         follower.apply(vec![Committed { membership, ..next(&follower) }]).await;
         assert!(checks(&follower).await, "another node proposes from there on");

@@ -69,12 +69,12 @@ impl Authority for Acting {
 }
 
 impl Acting {
-    /// The door and apply ask the table again. Only the fence is checked here alone.
+    /// The intake and apply ask the table again. Only the fence is checked here alone.
     fn check(&self, caller: &Caller, instructions: &[v1::Instruction]) -> Result<()> {
         let (grants, now_us) = self.realm.grants()?;
         for instruction in instructions {
             fence::needs(instruction)?.iter().try_for_each(|need| self.allow(caller, need))?;
-            // The door would refuse the session of such a key, and not name the grant.
+            // The intake would refuse the session of such a key, and not name the grant.
             if !grants.knows(&caller.key, now_us) {
                 let need = Need::new(&instruction.program_id, &instruction.method);
                 return Err(denial(&self.version, &need));

@@ -80,7 +80,7 @@ pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<Need>> {
         }
         (SYS, jobs::CANCEL | jobs::RETRY) => vec![Need::new(SYS, method)],
         (SYS, _) => return Err(closed(&Need::new(SYS, method))),
-        // No actor reaches `sys`. The door knows the paths of these needs.
+        // No actor reaches `sys`. The intake knows the paths of these needs.
         (ACTOR, _) => Vec::new(),
         _ => vec![Need::new(program_id, method)],
     })

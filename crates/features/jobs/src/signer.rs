@@ -46,7 +46,7 @@ impl Signer {
                     verdicts.extend(outcomes.into_iter().map(v1::Outcome::into_output));
                 }
                 Err(refusal) if part.len() == 1 => verdicts.push(Err(refusal)),
-                // The door refuses a whole envelope for one instruction, and does not name that one.
+                // The intake refuses a whole envelope for one instruction, and does not name that one.
                 Err(_) => {
                     let (first, second) = part.split_at(part.len() / 2);
                     parts.extend([second, first]);

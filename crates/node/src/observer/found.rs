@@ -18,7 +18,7 @@ const GENESIS_BYTES_MAX: usize = 1 << 20;
 pub struct ObserveOptions {
     /// The data directory: nothing is there, or an observer of the same realm.
     pub dir: PathBuf,
-    /// Names the realm and its nodes, and opens their doors.
+    /// Names the realm and its nodes, and gives access to them.
     pub token: Token,
     /// Settings, as `section.key` and a value. A directory that is made now keeps them.
     pub settings: Vec<(String, String)>,

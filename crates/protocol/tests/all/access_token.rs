@@ -1,4 +1,4 @@
-//! An access token comes through whole or is refused, and its secret alone opens a door.
+//! An access token comes through whole or is refused, and its secret alone gives access.
 
 use althing_protocol::{
     AccessToken, CertificateClaim, Contact, Kind, PublicKey, RealmId, SecretKey, limits,

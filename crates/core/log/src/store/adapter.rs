@@ -1,9 +1,9 @@
 //! Adapts a [`Storage`] to the engine's log storage traits.
 
 use super::{Body, FlushStats, Id, Record, State, Storage, Vote};
-use crate::fault::Fault;
+use crate::fault::FirstFault;
 use crate::membership;
-use crate::types::{Ballot, Command, Entry, LeaderId, LogId, Payload, Types};
+use crate::types::{Command, Entry, LeaderId, LogId, Payload, RaftVote, Types};
 use bytes::Bytes;
 use futures::{Stream, stream};
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
@@ -27,7 +27,7 @@ const SLICE_BYTES_MAX: usize = 64 << 10;
 #[derive(Clone)]
 pub(crate) struct Store {
     storage: Arc<RwLock<Option<Box<dyn Storage>>>>,
-    fault: Fault,
+    fault: FirstFault,
     appended: Appended,
     unflushed_bytes: Arc<AtomicUsize>,
     /// The engine treats the entries up to this one as purged.
@@ -38,7 +38,7 @@ pub(crate) struct Store {
 pub(crate) type Appended = Arc<dyn Fn(u64, &Bytes) + Send + Sync>;
 
 impl Store {
-    pub(crate) fn new(storage: Box<dyn Storage>, fault: Fault, appended: Appended) -> Self {
+    pub(crate) fn new(storage: Box<dyn Storage>, fault: FirstFault, appended: Appended) -> Self {
         Self {
             storage: Arc::new(RwLock::new(Some(storage))),
             fault,
@@ -180,7 +180,7 @@ impl Store {
     }
 }
 
-fn flush_failed(fault: &Fault, error: &io::Error) {
+fn flush_failed(fault: &FirstFault, error: &io::Error) {
     fault.set(format_args!("flushing the log to disk failed: {error}"));
 }
 
@@ -266,8 +266,8 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogReader<Types<A, T>> for S
         )
     }
 
-    async fn read_vote(&mut self) -> io::Result<Option<Ballot>> {
-        Ok(self.state()?.vote.map(|vote| Ballot {
+    async fn read_vote(&mut self) -> io::Result<Option<RaftVote>> {
+        Ok(self.state()?.vote.map(|vote| RaftVote {
             leader_id: LeaderId { term: vote.term, node_id: vote.node },
             committed: vote.committed,
         }))
@@ -288,11 +288,11 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
         self.clone()
     }
 
-    async fn save_vote(&mut self, ballot: &Ballot) -> io::Result<()> {
+    async fn save_vote(&mut self, raft_vote: &RaftVote) -> io::Result<()> {
         let vote = Vote {
-            term: ballot.leader_id.term,
-            node: ballot.leader_id.node_id,
-            committed: ballot.committed,
+            term: raft_vote.leader_id.term,
+            node: raft_vote.leader_id.node_id,
+            committed: raft_vote.committed,
         };
         self.durably(|storage| storage.save_vote(vote)).await
     }

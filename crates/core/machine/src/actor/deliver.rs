@@ -4,7 +4,7 @@
 //! step of the actor, and a dead letter.
 
 use super::{
-    Actors, books, history::Happened, mail::Mailbox, running, running::Running, topics, upgrade,
+    Actors, history::Happened, mail::Mailbox, records, running, running::Running, topics, upgrade,
 };
 use crate::{DeliveryExplained, Fault, Halt, Subject};
 use althing_protocol::{ACTOR, Error, Need, PublicKey, Result, limits, v1};
@@ -51,16 +51,16 @@ impl Actors<'_> {
         }
         let served = queue.turn.to_be_bytes();
         let start = Bound::Included(served.as_slice());
-        let page = self.scope.scan(books::READY, start, b"", 1, usize::MAX)?;
+        let page = self.scope.scan(records::READY, start, b"", 1, usize::MAX)?;
         let missing = || Halt::new("state: places in the queue of actors are missing");
         let (key, _) = page.pairs.first().ok_or_else(missing)?;
-        Ok(Some(books::split_ready(key)?.to_owned()))
+        Ok(Some(records::split_ready(key)?.to_owned()))
     }
 
     /// Delivers the actor's next message, and queues the actor again if more mail waits. A paused actor leaves the
     /// queue and keeps its mail.
     fn next_of(&mut self, actor: &str) -> Result<Option<DeliveryExplained>, Fault> {
-        let info = self.info(actor)?.ok_or_else(|| books::missing("info", actor))?;
+        let info = self.info(actor)?.ok_or_else(|| records::missing("info", actor))?;
         let mut mailbox = self.mailbox(info)?;
         self.dequeue(&mut mailbox)?;
         let stands = match running::check_running(&mailbox.info) {

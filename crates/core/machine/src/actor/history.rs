@@ -1,8 +1,9 @@
 //! The history of an actor: a hash chain of steps, and rollbacks to earlier steps.
 
 use super::{
-    Actors, At, books,
+    Actors, At,
     query::no_step,
+    records,
     running::{Running, limits_of},
     upgrade,
 };
@@ -58,7 +59,7 @@ pub(super) fn append(
     info.chain = next_actor_chain(&previous, &bytes).0.to_vec();
     info.step = step;
     info.history_bytes += bytes.len() as u64;
-    scope.put(books::numbered_key(books::STEP, &info.actor, step), bytes)?;
+    scope.put(records::numbered_key(records::STEP, &info.actor, step), bytes)?;
     Ok(record)
 }
 
@@ -79,14 +80,14 @@ fn put_state(
     info.state_hash = hash;
     info.state_step = step;
     info.state_bytes = state.len() as u64;
-    scope.put(books::numbered_key(books::STATE, &info.actor, step), state)?;
+    scope.put(records::numbered_key(records::STATE, &info.actor, step), state)?;
     if stays {
         return Ok(());
     }
     info.kept.push(step);
     if info.kept.len() as u64 > limits::ACTOR_STATES_KEPT {
         let oldest = info.kept.remove(0);
-        scope.delete(books::numbered_key(books::STATE, &info.actor, oldest))?;
+        scope.delete(records::numbered_key(records::STATE, &info.actor, oldest))?;
     }
     Ok(())
 }
@@ -111,7 +112,7 @@ impl Actors<'_> {
     ) -> Result<v1::ActorDone, Fault> {
         let (info, running) = self.standing(&args.actor)?;
         let mut info = upgrade::adopt(self.scope, info)?;
-        let step = books::step(self.scope, &info.actor, args.to)?;
+        let step = records::step(self.scope, &info.actor, args.to)?;
         let step = step.ok_or_else(|| no_step(&info, args.to))?;
         let state = match args.state {
             Some(state) => given(&info.actor, &step, state)?,
@@ -165,18 +166,18 @@ pub(super) fn kept(
     actor: &str,
     step: &v1::ActorStep,
 ) -> Result<Result<Value, Gone>, Halt> {
-    let end = books::numbered(actor, step.step);
-    let prefix = books::of_actor(actor);
+    let end = records::numbered(actor, step.step);
+    let prefix = records::of_actor(actor);
     let (end, order) = (Bound::Included(end.as_slice()), Order::Descending);
     let range = Range { end, order, ..Range::of_prefix(&prefix) };
-    let newest = scope.range(books::STATE, range, 1, usize::MAX)?.pairs.pop();
+    let newest = scope.range(records::STATE, range, 1, usize::MAX)?.pairs.pop();
     let mut from = 1;
     if let Some((key, state)) = newest {
         // If the hashes differ, a later step changed the state, and that state was evicted.
         if Hash::of(&state).0[..] == step.after[..] {
             return Ok(Ok(state));
         }
-        from = books::number_of(&key)? + 1;
+        from = records::number_of(&key)? + 1;
     }
     Ok(Err(Gone { actor: actor.to_owned(), step: step.step, from }))
 }

@@ -1,8 +1,9 @@
 //! Spawning, stopping and removing actors.
 
 use super::{
-    Actors, books,
+    Actors,
     history::Happened,
+    records,
     running::{check_running, check_upgrade, unknown},
 };
 use crate::Fault;
@@ -62,7 +63,7 @@ impl Actors<'_> {
         self.append(&mut info, &running, happened)?;
         of.actors += 1;
         queue.actors += 1;
-        self.scope.put(books::of_key(&info.program, &info.actor), *b"")?;
+        self.scope.put(records::of_key(&info.program, &info.actor), *b"")?;
         self.put_info(&info)?;
         self.put_program(&of)?;
         self.put_queue(&queue)?;
@@ -117,9 +118,9 @@ impl Actors<'_> {
 
     /// Deletes states and steps, up to the limits of one instruction. The inbox is empty and takes no mail.
     fn clear(&mut self, info: &v1::ActorInfo, removed: &mut v1::ActorRemoved) -> Result<(), Fault> {
-        let prefix = books::of_actor(&info.actor);
+        let prefix = records::of_actor(&info.actor);
         let (mut keys, mut bytes) = (limits::REMOVE_KEYS_MAX, limits::REMOVE_BYTES_MAX);
-        for keyspace in [books::STATE, books::STEP] {
+        for keyspace in [records::STATE, records::STEP] {
             if keys == 0 || bytes == 0 {
                 removed.more = true;
                 break;
@@ -144,8 +145,8 @@ impl Actors<'_> {
         queue.actors = queue.actors.saturating_sub(1);
         self.put_program(&of)?;
         self.put_queue(&queue)?;
-        self.scope.delete(books::shadow_key(&info.actor))?;
-        self.scope.delete(books::of_key(&info.program, &info.actor))?;
-        Ok(self.scope.delete(books::info_key(&info.actor))?)
+        self.scope.delete(records::shadow_key(&info.actor))?;
+        self.scope.delete(records::of_key(&info.program, &info.actor))?;
+        Ok(self.scope.delete(records::info_key(&info.actor))?)
     }
 }

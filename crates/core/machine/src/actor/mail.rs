@@ -11,7 +11,7 @@
 //!   few      f/1                          comes while 4 is served: it does not wait for all of them
 //! ```
 
-use super::{Actors, books, running};
+use super::{Actors, records, running};
 use crate::{Fault, Halt};
 use althing_protocol::{ActorId, Error, PublicKey, Result, limits, v1};
 use prost::Message;
@@ -133,7 +133,7 @@ impl Actors<'_> {
         mailbox.check_room(mail.len() as u64)?;
         let number = mailbox.info.next_mail;
         mailbox.came(mail.len() as u64);
-        self.scope.put(books::numbered_key(books::INBOX, to, number), mail)?;
+        self.scope.put(records::numbered_key(records::INBOX, to, number), mail)?;
         self.enqueue(&mut mailbox)?;
         self.put_mailbox(&mailbox)?;
         Ok(mailbox.info.waiting)
@@ -179,13 +179,13 @@ impl Actors<'_> {
         info.turn = share.turn;
         queue.placed += 1;
         queue.ready += 1;
-        Ok(self.scope.put(books::ready_key(info.turn, &info.actor), *b"")?)
+        Ok(self.scope.put(records::ready_key(info.turn, &info.actor), *b"")?)
     }
 
     /// Removes the actor from the queue, and marks its turn as served. The caller writes the records.
     pub(super) fn dequeue(&mut self, mailbox: &mut Mailbox) -> Result<(), Fault> {
         let Mailbox { info, queue, .. } = mailbox;
-        self.scope.delete(books::ready_key(info.turn, &info.actor))?;
+        self.scope.delete(records::ready_key(info.turn, &info.actor))?;
         queue.turn = queue.turn.max(info.turn);
         queue.ready = queue.ready.saturating_sub(1);
         info.turn = 0;
@@ -197,9 +197,9 @@ impl Actors<'_> {
     pub(super) fn take(&mut self, mailbox: &mut Mailbox) -> Result<v1::ActorMail, Fault> {
         let info = &mailbox.info;
         let number = info.next_mail.saturating_sub(info.waiting);
-        let mail = books::mail(self.scope, &info.actor, number)?
-            .ok_or_else(|| books::missing("mail", &info.actor))?;
-        self.scope.delete(books::numbered_key(books::INBOX, &info.actor, number))?;
+        let mail = records::mail(self.scope, &info.actor, number)?
+            .ok_or_else(|| records::missing("mail", &info.actor))?;
+        self.scope.delete(records::numbered_key(records::INBOX, &info.actor, number))?;
         self.wake_timer(&mailbox.info.actor, number, &mail)?;
         mailbox.went(mail.encoded_len() as u64);
         Ok(mail)
@@ -226,8 +226,8 @@ impl Actors<'_> {
             timestamp_us: self.at.timestamp_us,
             program,
         };
-        self.put(books::letter_key(letter), &record)?;
-        self.scope.put(books::letter_of_key(&record.program, letter), *b"")?;
+        self.put(records::letter_key(letter), &record)?;
+        self.scope.put(records::letter_of_key(&record.program, letter), *b"")?;
         queue.next_letter += 1;
         queue.letters += 1;
         share.letters += 1;
@@ -247,21 +247,22 @@ impl Actors<'_> {
         let (mut queue, mut share) = (self.queue()?, self.share(program)?);
         // The scans start at `first_letter`, to skip the deleted rows at the front.
         let number = if share.letters >= limits::PROGRAM_LETTERS_MAX {
-            let start = books::numbered(program, share.first_letter);
-            let number = self.first_number(books::LETTER_OF, &start, &books::of_actor(program))?;
+            let start = records::numbered(program, share.first_letter);
+            let number =
+                self.first_number(records::LETTER_OF, &start, &records::of_actor(program))?;
             share.first_letter = number + 1;
             self.put_share(program, &share)?;
             number
         } else if queue.letters >= limits::ACTOR_LETTERS_MAX {
             let start = queue.first_letter.to_be_bytes();
-            let number = self.first_number(books::LETTER, &start, b"")?;
+            let number = self.first_number(records::LETTER, &start, b"")?;
             queue.first_letter = number + 1;
             self.put_queue(&queue)?;
             number
         } else {
             return Ok(());
         };
-        let letter = books::letter(self.scope, number)?;
+        let letter = records::letter(self.scope, number)?;
         self.drop_letter(&letter.ok_or_else(|| Halt::new("state: a dead letter is missing"))?)
     }
 
@@ -269,13 +270,13 @@ impl Actors<'_> {
         let page = self.scope.scan(keyspace, Bound::Included(start), prefix, 1, usize::MAX)?;
         let first =
             page.pairs.first().ok_or_else(|| Halt::new("state: dead letters are missing"))?;
-        books::number_of(&first.0)
+        records::number_of(&first.0)
     }
 
     fn drop_letter(&mut self, letter: &v1::ActorLetter) -> Result<(), Fault> {
         let (program, number) = (&letter.program, letter.letter);
-        self.scope.delete(books::letter_key(number))?;
-        self.scope.delete(books::letter_of_key(program, number))?;
+        self.scope.delete(records::letter_key(number))?;
+        self.scope.delete(records::letter_of_key(program, number))?;
         let (mut queue, mut share) = (self.queue()?, self.share(program)?);
         queue.letters = queue.letters.saturating_sub(1);
         share.letters = share.letters.saturating_sub(1);
@@ -294,7 +295,7 @@ impl Actors<'_> {
 
     /// Sends a dead letter again, with its original sender.
     pub(super) fn retry(&mut self, args: &v1::ActorRetry) -> Result<v1::ActorSent, Fault> {
-        let found = books::letter(self.scope, args.letter)?;
+        let found = records::letter(self.scope, args.letter)?;
         let letter = found.filter(|letter| letter.actor == args.actor).ok_or_else(|| {
             Error::not_found(format!(
                 "dead letter {} of actor {1}: is not kept; `althing actor letters {1}` lists them",

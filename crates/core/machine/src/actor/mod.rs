@@ -12,20 +12,20 @@
 //!     | tell       events and changed keys become messages to subscribers (news)
 //!     | upgrade    another version takes over all actors of a program, or none
 //!     | tick       due timers, deliveries and upgrades
-//!     `-- books    the keys and records below all of them
+//!     `-- records  the keys and values below all of them
 //! ```
 //!
 //! A message is handled atomically. The new state and the sent messages are written to the entry's scope only after all
 //! contracts of the actor have passed.
 
 mod args;
-pub(crate) mod books;
 mod deliver;
 mod history;
 mod life;
 mod mail;
 mod news;
 mod query;
+pub(crate) mod records;
 mod replay;
 mod running;
 mod subscribers;
@@ -179,10 +179,10 @@ impl Actors<'_> {
 
 /// Whether the writes of `scope` queued an actor. Reads no state unless they changed the queue's record.
 fn has_mail(scope: &Scope) -> Result<bool, Halt> {
-    if scope.writes().get(&books::queue_key()).is_none() {
+    if scope.writes().get(&records::queue_key()).is_none() {
         return Ok(false);
     }
-    Ok(books::queue(scope)?.placed > books::queue(scope.view())?.placed)
+    Ok(records::queue(scope)?.placed > records::queue(scope.view())?.placed)
 }
 
 /// Turns an error into a halt, because no instruction could report it. Such an error is a defect: a failed message

@@ -1,6 +1,6 @@
 //! Reads the actors of a view, for queries.
 
-use super::{books, history, running, upgrade};
+use super::{history, records, running, upgrade};
 use crate::{Fault, Halt, Machine, grants::decode_stored, programs};
 use althing_protocol::{Error, limits, v1};
 use althing_sandbox::{ActorLimits, Deadline};
@@ -43,7 +43,7 @@ pub struct ActorLetters {
 /// The actor's current record, and a scope for reading its other rows. The scope has the migrated state of a finished
 /// upgrade, even if no entry has stored that state yet. The scope is never merged.
 pub(super) fn now(view: &View, actor: &str) -> Result<(v1::ActorInfo, Scope), Fault> {
-    let info = books::info(view, actor)?.ok_or_else(|| running::unknown(actor))?;
+    let info = records::info(view, actor)?.ok_or_else(|| running::unknown(actor))?;
     as_of_now(view, info)
 }
 
@@ -81,7 +81,7 @@ impl Machine {
     ) -> Result<ActorState, Fault> {
         let (info, scope) = whole(view, actor)?;
         let step = step.unwrap_or(info.step);
-        let record = books::step(&scope, actor, step)?.ok_or_else(|| no_step(&info, step))?;
+        let record = records::step(&scope, actor, step)?.ok_or_else(|| no_step(&info, step))?;
         let state = history::kept(&scope, actor, &record)?.map_err(|gone| gone.from);
         Ok(ActorState { info, step, hash: record.after, state })
     }
@@ -99,14 +99,14 @@ impl Machine {
         limit: usize,
     ) -> Result<ActorPage<v1::ActorInfo>, Fault> {
         let Some(program) = program else {
-            let page = page(view, books::INFO, prefix.as_bytes(), after.map(Vec::from), limit)?;
+            let page = page(view, records::INFO, prefix.as_bytes(), after.map(Vec::from), limit)?;
             let ActorPage { items, more } = decoded("actor", page)?;
             let items = items.into_iter().map(|info| Ok(as_of_now(view, info)?.0));
             return Ok(ActorPage { items: items.collect::<Result<_, Fault>>()?, more });
         };
-        let of = |actor: &str| books::of_key(program, actor).key().to_vec();
-        let page = page(view, books::OF, &of(prefix), after.map(of), limit)?;
-        let info = |(key, _): &(Vec<u8>, Value)| Ok(now(view, books::actor_of(key)?)?.0);
+        let of = |actor: &str| records::of_key(program, actor).key().to_vec();
+        let page = page(view, records::OF, &of(prefix), after.map(of), limit)?;
+        let info = |(key, _): &(Vec<u8>, Value)| Ok(now(view, records::actor_of(key)?)?.0);
         let items = page.pairs.iter().map(info).collect::<Result<_, Fault>>()?;
         Ok(ActorPage { items, more: page.more })
     }
@@ -124,15 +124,15 @@ impl Machine {
         limit: usize,
     ) -> Result<ActorPage<v1::ActorStep>, Fault> {
         let (_, scope) = whole(view, actor)?;
-        let prefix = books::of_actor(actor);
-        let after = after.map(|step| books::numbered(actor, step));
+        let prefix = records::of_actor(actor);
+        let after = after.map(|step| records::numbered(actor, step));
         let bound = after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
         let range = match order {
             Order::Ascending => Range { start: bound, ..Range::of_prefix(&prefix) },
             Order::Descending => Range { end: bound, order, ..Range::of_prefix(&prefix) },
         };
         let pairs = limit.min(limits::SCAN_PAIRS_MAX);
-        let page = scope.range(books::STEP, range, pairs, limits::SCAN_BYTES_MAX)?;
+        let page = scope.range(records::STEP, range, pairs, limits::SCAN_BYTES_MAX)?;
         Ok(decoded("step", page)?)
     }
 
@@ -147,7 +147,7 @@ impl Machine {
         let after = after.map(|letter| letter.to_be_bytes().to_vec());
         let of = |letter: &v1::ActorLetter| actor.is_none_or(|actor| letter.actor == actor);
         // Letters of other actors are read too, and count against the scan's limit.
-        let page = page(view, books::LETTER, b"", after, limits::SCAN_PAIRS_MAX)?;
+        let page = page(view, records::LETTER, b"", after, limits::SCAN_PAIRS_MAX)?;
         let ActorPage { items, mut more } = decoded::<v1::ActorLetter>("dead letter", page)?;
         let mut letters = Vec::new();
         let mut last = None;
@@ -165,7 +165,7 @@ impl Machine {
     /// The dead letter with the highest number.
     pub fn newest_actor_letter(&self, view: &View) -> Result<Option<v1::ActorLetter>, Halt> {
         let range = Range { order: Order::Descending, ..Range::of_prefix(b"") };
-        let page = view.range(books::LETTER, range, 1, limits::SCAN_BYTES_MAX)?;
+        let page = view.range(records::LETTER, range, 1, limits::SCAN_BYTES_MAX)?;
         Ok(decoded::<v1::ActorLetter>("dead letter", page)?.items.pop())
     }
 
@@ -177,8 +177,8 @@ impl Machine {
         after: Option<&str>,
         limit: usize,
     ) -> Result<ActorPage<v1::ActorTimer>, Halt> {
-        let after = after.map(|timer| books::timer_key(actor, timer).key().to_vec());
-        let page = page(view, books::TIMER, &books::of_actor(actor), after, limit)?;
+        let after = after.map(|timer| records::timer_key(actor, timer).key().to_vec());
+        let page = page(view, records::TIMER, &records::of_actor(actor), after, limit)?;
         let ActorPage { mut items, mut more } = decoded::<v1::ActorTimer>("timer", page)?;
         let mut bytes = 0;
         let mut fits = |timer: &v1::ActorTimer| {
@@ -189,7 +189,7 @@ impl Machine {
         more |= count < items.len();
         items.truncate(count);
         for timer in &mut items {
-            timer.message = books::timer_message(view, timer)?;
+            timer.message = records::timer_message(view, timer)?;
         }
         Ok(ActorPage { items, more })
     }
@@ -202,11 +202,11 @@ impl Machine {
         after: Option<&v1::ActorTopic>,
         limit: usize,
     ) -> Result<ActorPage<v1::ActorSubscription>, Halt> {
-        let after = after.map(|topic| books::subscribed_key(topic).key().to_vec());
-        let page = page(view, books::SUBSCRIBED, &books::of_actor(actor), after, limit)?;
+        let after = after.map(|topic| records::subscribed_key(topic).key().to_vec());
+        let page = page(view, records::SUBSCRIBED, &records::of_actor(actor), after, limit)?;
         let subscription = |(key, _): &(Vec<u8>, Value)| {
-            let missing = || books::missing("a subscription", actor);
-            let topic = books::topic_of_subscribed(key).ok_or_else(missing)?;
+            let missing = || records::missing("a subscription", actor);
+            let topic = records::topic_of_subscribed(key).ok_or_else(missing)?;
             let bytes = view.get(&topic)?.ok_or_else(missing)?;
             decode_stored("subscription", &bytes)
         };
@@ -216,7 +216,7 @@ impl Machine {
 
     /// The actor count and the upgrade status of a program.
     pub fn actor_program(&self, view: &View, program: &str) -> Result<v1::ActorProgram, Halt> {
-        books::program(view, program)
+        records::program(view, program)
     }
 
     /// The active version's description of its messages and states, as canonical JSON, if it has one. The guest runs
@@ -239,7 +239,7 @@ impl Machine {
 
     /// The realm's counts of actors, waiting mail, timers, subscriptions and dead letters.
     pub fn actor_queue(&self, view: &View) -> Result<v1::ActorQueue, Halt> {
-        books::queue(view)
+        records::queue(view)
     }
 }
 
@@ -278,6 +278,6 @@ pub(crate) fn upgrading_to(
     if program.active.as_ref().is_none_or(|active| active.kind() != Kind::Actor) {
         return Ok(None);
     }
-    let upgrade = books::program(view, &program.program)?.upgrade;
+    let upgrade = records::program(view, &program.program)?.upgrade;
     Ok(upgrade.and_then(|upgrade| upgrade.image).map(|image| image.image))
 }

@@ -10,8 +10,9 @@
 //! it follows rollbacks to their targets, and reruns the steps that first produced the state.
 
 use super::{
-    books, history,
+    history,
     query::{no_step, whole},
+    records,
 };
 use crate::{Fault, Halt, Machine, grants::decode_stored, programs};
 use althing_protocol::{
@@ -207,8 +208,8 @@ impl Replayer<'_> {
     /// Checks the actor's stored chain and state against the end of the replayed history.
     fn end(&self, chain: &Hash, state: &Value) -> Result<Option<ActorDifference>, Fault> {
         let v1::ActorInfo { actor, step, state_step, .. } = &self.info;
-        let stored = books::state(&self.scope, actor, *state_step)?;
-        let stored = stored.ok_or_else(|| books::missing("the state", actor))?;
+        let stored = records::state(&self.scope, actor, *state_step)?;
+        let stored = stored.ok_or_else(|| records::missing("the state", actor))?;
         let checked =
             same_hash(*step, "chain after it", &self.info.chain, &chain.0).and_then(|()| {
                 same_hash(*step, "state in force", &Hash::of(&stored).0, &Hash::of(state).0)
@@ -301,7 +302,7 @@ impl Replayer<'_> {
     }
 
     fn record(&self, step: u64) -> Result<(v1::ActorStep, Value), Fault> {
-        let key = books::numbered_key(books::STEP, &self.info.actor, step);
+        let key = records::numbered_key(records::STEP, &self.info.actor, step);
         let bytes = self.scope.get(&key)?.ok_or_else(|| no_step(&self.info, step))?;
         Ok((decode_stored("step of an actor", &bytes)?, bytes))
     }
@@ -359,15 +360,15 @@ impl Replayer<'_> {
 
     /// The first step after `step` at which a replay can start: its component and its starting state are kept.
     fn start_behind(&self, step: u64) -> Result<Option<u64>, Fault> {
-        let prefix = books::of_actor(&self.info.actor);
+        let prefix = records::of_actor(&self.info.actor);
         let mut at = step;
         // Apart from the most recent states, only migrated states are stored.
         for _ in 0..limits::SCAN_PAIRS_MAX {
-            let start = books::numbered(&self.info.actor, at);
+            let start = records::numbered(&self.info.actor, at);
             let start = Bound::Included(start.as_slice());
-            let kept = self.scope.scan(books::STATE, start, &prefix, 1, usize::MAX)?.pairs.pop();
+            let kept = self.scope.scan(records::STATE, start, &prefix, 1, usize::MAX)?.pairs.pop();
             let Some((key, _)) = kept else { break };
-            at = books::number_of(&key)? + 1;
+            at = records::number_of(&key)? + 1;
             if at > self.info.step {
                 break;
             }

@@ -1,6 +1,6 @@
 //! The active version of an actor's program, and its limits.
 
-use super::{Actors, books};
+use super::{Actors, records};
 use crate::{Fault, Halt, LogLine, grants::Read, programs};
 use althing_protocol::{Error, Result, v1};
 use althing_sandbox::{ActorLimits, Image, Turn};
@@ -127,7 +127,7 @@ pub(crate) fn check_running(info: &v1::ActorInfo) -> Result<()> {
 /// # Errors
 /// `conflict`, while the actors of `program` are being upgraded.
 pub(super) fn check_upgrade(state: &impl Read, program: &str) -> Result<(), Fault> {
-    if books::program(state, program)?.upgrade.is_none() {
+    if records::program(state, program)?.upgrade.is_none() {
         return Ok(());
     }
     Err(Error::conflict(format!(

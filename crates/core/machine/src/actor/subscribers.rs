@@ -3,7 +3,7 @@
 //! A prefix matches a key by whole segments. So a look-up tries only the prefixes that end at a segment boundary of the
 //! key. Prefixes are sorted so that the descendants of a prefix follow it directly.
 
-use super::{books, topics};
+use super::{records, topics};
 use crate::{
     Halt,
     grants::{Read, decode_stored},
@@ -41,7 +41,7 @@ pub(crate) struct Topics(BTreeMap<String, BTreeMap<String, Subscribers>>);
 impl Topics {
     pub(super) fn load(state: &impl Read) -> Result<Self, Halt> {
         let mut topics = Self::default();
-        for (_, bytes) in state.pairs(books::TOPIC, b"", usize::MAX)? {
+        for (_, bytes) in state.pairs(records::TOPIC, b"", usize::MAX)? {
             topics.insert(Subscriber::new(&decode_stored("subscription", &bytes)?)?);
         }
         Ok(topics)

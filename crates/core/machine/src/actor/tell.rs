@@ -8,9 +8,9 @@
 //! A subscription ends with one dead letter when its actor has stopped, or its author has lost a needed grant.
 
 use super::{
-    Actors, books,
+    Actors,
     news::{self, News},
-    settled,
+    records, settled,
     subscribers::{Subscriber, Subscribers},
     topics,
 };
@@ -92,7 +92,7 @@ impl Told {
 
     /// Remembers the subscriptions that `changes` add to ended topics.
     fn came(&mut self, changes: &[Change]) -> Result<(), Halt> {
-        let topics = changes.iter().filter(|change| change.key.keyspace() == books::TOPIC);
+        let topics = changes.iter().filter(|change| change.key.keyspace() == records::TOPIC);
         for bytes in topics.filter_map(|change| change.new.as_deref()) {
             let subscriber = Subscriber::new(&decode_stored("subscription", bytes)?)?;
             let v1::ActorTopic { program, topic, .. } = &subscriber.topic;
@@ -285,14 +285,14 @@ impl Actors<'_> {
     /// Reports a missed notification in a dead letter without data: at most once an entry, and only if no earlier such
     /// letter is kept. The subscription may have ended earlier in the same instruction.
     fn note(&mut self, to: &Subscriber, told: &mut Told) -> Result<(), Fault> {
-        let key = books::subscribed_key(&to.topic);
+        let key = records::subscribed_key(&to.topic);
         if told.noted.contains(&key) {
             return Ok(());
         }
         let Some(noted) = self.scope.get(&key)? else { return Ok(()) };
         told.noted.insert(key.clone());
-        if let Some(letter) = books::noted(&noted)?
-            && self.scope.get(&books::letter_key(letter))?.is_some()
+        if let Some(letter) = records::noted(&noted)?
+            && self.scope.get(&records::letter_key(letter))?.is_some()
         {
             return Ok(());
         }

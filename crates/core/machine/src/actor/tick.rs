@@ -4,14 +4,14 @@
 //! work stays due, and a tick without work changes nothing. Timers, deliveries and upgrades each have their own write
 //! budget. Deliveries and upgrades share the fuel of the [`Budget`], and may exceed it by one run.
 
-use super::{Actors, books, timers};
+use super::{Actors, records, timers};
 use crate::{Budget, DeliveryExplained, Due, Fault, Halt, context::Events};
 use althing_state::View;
 
 /// When a tick has work for actors. After [`Due::Now`] a tick always makes progress, because paused actors leave the
 /// queue.
 pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
-    let queue = books::queue(view)?;
+    let queue = records::queue(view)?;
     if queue.ready > 0 || queue.upgrading > 0 {
         return Ok(Due::Now);
     }

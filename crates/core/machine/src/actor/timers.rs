@@ -8,7 +8,7 @@
 //! A timer ends after its only firing, when its actor has stopped, or when its author may no longer send. In the last
 //! two cases its message becomes a dead letter with the reason.
 
-use super::{Actors, args, books, mail::Room, running};
+use super::{Actors, args, mail::Room, records, running};
 use crate::{
     Fault, Halt,
     grants::{Read, decode_stored},
@@ -82,7 +82,7 @@ impl Actors<'_> {
     ) -> Result<v1::ActorTimer, Fault> {
         let info = self.info(&actor)?.ok_or_else(|| running::unknown(&actor))?;
         running::check_running(&info)?;
-        let before = books::timer(self.scope, &actor, &timer)?;
+        let before = records::timer(self.scope, &actor, &timer)?;
         if let Some(before) = &before {
             self.end_timer(before)?;
         }
@@ -102,7 +102,7 @@ impl Actors<'_> {
             self.check_timer_room(&info.program, &timer)?;
         }
         self.count_timer(&info.program, &timer)?;
-        self.scope.put(books::timer_message_key(&timer), message)?;
+        self.scope.put(records::timer_message_key(&timer), message)?;
         self.put_timer(&timer)?;
         Ok(timer)
     }
@@ -110,7 +110,7 @@ impl Actors<'_> {
     fn check_timer_room(&self, program: &str, timer: &v1::ActorTimer) -> Result<(), Fault> {
         let v1::ActorTimer { actor, timer: name, message_bytes, .. } = timer;
         let most = limits::ACTOR_TIMERS_EACH_MAX;
-        if self.scope.pairs(books::TIMER, &books::of_actor(actor), most)?.len() == most {
+        if self.scope.pairs(records::TIMER, &records::of_actor(actor), most)?.len() == most {
             return Err(Error::exhausted(format!(
                 "timer {name} of {actor}: the actor has {most} others, which is the limit; `althing actor \
                  cancel` makes room"
@@ -142,14 +142,14 @@ impl Actors<'_> {
     /// Stores a timer, and schedules it unless its message still waits.
     fn put_timer(&mut self, timer: &v1::ActorTimer) -> Result<(), Fault> {
         if timer.sent.is_none() {
-            self.scope.put(books::due_key(timer), Vec::new())?;
+            self.scope.put(records::due_key(timer), Vec::new())?;
         }
-        self.put(books::timer_key(&timer.actor, &timer.timer), timer)
+        self.put(records::timer_key(&timer.actor, &timer.timer), timer)
     }
 
     pub(super) fn cancel(&mut self, args: &v1::ActorTimerName) -> Result<(), Fault> {
         let v1::ActorTimerName { actor, timer: name } = args;
-        let Some(timer) = books::timer(self.scope, actor, name)? else {
+        let Some(timer) = records::timer(self.scope, actor, name)? else {
             return Err(Error::not_found(format!(
                 "timer {name} of {actor}: is not there, or has fired; `althing actor timers {actor}` \
                  lists them"
@@ -161,7 +161,7 @@ impl Actors<'_> {
 
     /// Ends up to `max` timers of an actor; gives how many it ended.
     pub(super) fn forget_timers(&mut self, actor: &str, max: usize) -> Result<usize, Fault> {
-        let timers = self.scope.pairs(books::TIMER, &books::of_actor(actor), max)?;
+        let timers = self.scope.pairs(records::TIMER, &records::of_actor(actor), max)?;
         for (_, bytes) in &timers {
             self.end_timer(&decode_stored("timer of an actor", bytes)?)?;
         }
@@ -170,12 +170,12 @@ impl Actors<'_> {
 
     fn end_timer(&mut self, timer: &v1::ActorTimer) -> Result<(), Fault> {
         if timer.sent.is_none() {
-            self.scope.delete(books::due_key(timer))?;
+            self.scope.delete(records::due_key(timer))?;
         }
-        self.scope.delete(books::timer_message_key(timer))?;
-        self.scope.delete(books::timer_key(&timer.actor, &timer.timer))?;
+        self.scope.delete(records::timer_message_key(timer))?;
+        self.scope.delete(records::timer_key(&timer.actor, &timer.timer))?;
         let program =
-            self.info(&timer.actor)?.ok_or_else(|| books::missing("info", &timer.actor))?.program;
+            self.info(&timer.actor)?.ok_or_else(|| records::missing("info", &timer.actor))?.program;
         let (mut queue, mut share) = (self.queue()?, self.share(&program)?);
         queue.timers = queue.timers.saturating_sub(1);
         queue.timer_bytes = queue.timer_bytes.saturating_sub(timer.message_bytes);
@@ -193,12 +193,12 @@ impl Actors<'_> {
         }
         let beyond = self.at.timestamp_us.saturating_add(1).to_be_bytes();
         let due = Range { end: Bound::Excluded(&beyond), ..Range::of_prefix(b"") };
-        let page = self.scope.range(books::DUE, due, limits::TICK_TIMERS_MAX, usize::MAX)?;
+        let page = self.scope.range(records::DUE, due, limits::TICK_TIMERS_MAX, usize::MAX)?;
         let bytes_before = self.scope.writes().bytes();
         for (key, _) in page.pairs {
             let (_, actor, name) = split_due(&key)?;
-            let timer = books::timer(self.scope, actor, name)?;
-            self.fire(timer.ok_or_else(|| books::missing("a timer", actor))?)?;
+            let timer = records::timer(self.scope, actor, name)?;
+            self.fire(timer.ok_or_else(|| records::missing("a timer", actor))?)?;
             let written = self.scope.writes().bytes().saturating_sub(bytes_before);
             if written >= limits::TICK_TIMERS_BYTES_MAX {
                 break;
@@ -209,7 +209,8 @@ impl Actors<'_> {
 
     /// Sends the message of a timer, and ends the timer after its last firing.
     fn fire(&mut self, mut timer: v1::ActorTimer) -> Result<(), Fault> {
-        let info = self.info(&timer.actor)?.ok_or_else(|| books::missing("info", &timer.actor))?;
+        let info =
+            self.info(&timer.actor)?.ok_or_else(|| records::missing("info", &timer.actor))?;
         let mail = self.mail_of(&timer)?;
         let may = self.check_sender(&info, &mail)?;
         let runs = running::check_running(&info).is_ok();
@@ -223,7 +224,7 @@ impl Actors<'_> {
                 Err(error) => self.letter(&timer.actor, mail, &error),
             };
         };
-        self.scope.delete(books::due_key(&timer))?;
+        self.scope.delete(records::due_key(&timer))?;
         match Fault::outcome(self.post(&timer.actor, &mail))? {
             Ok(_waiting) => timer.sent = Some(info.next_mail),
             Err(_no_room) => timer.due_us = retry_us,
@@ -244,7 +245,7 @@ impl Actors<'_> {
             return Ok(());
         };
         // Another timer of the same name may have replaced the sender.
-        let timer = books::timer(self.scope, actor, &of.timer)?;
+        let timer = records::timer(self.scope, actor, &of.timer)?;
         let Some(mut timer) = timer.filter(|timer| timer.sent == Some(number)) else {
             return Ok(());
         };
@@ -257,7 +258,7 @@ impl Actors<'_> {
     fn mail_of(&self, timer: &v1::ActorTimer) -> Result<v1::ActorMail, Halt> {
         let of = v1::ActorTimerOf { timer: timer.timer.clone(), author: timer.author.clone() };
         let from = Some(v1::ActorSender { sender: Some(Sender::Timer(of)) });
-        let message = books::timer_message(self.scope, timer)?;
+        let message = records::timer_message(self.scope, timer)?;
         Ok(v1::ActorMail { from, message, index: self.at.index, ..Default::default() })
     }
 }
@@ -268,7 +269,7 @@ fn next_us(timer: &v1::ActorTimer, now_us: u64) -> Option<u64> {
     timer.period_us.checked_mul(missed + 1)?.checked_add(timer.due_us)
 }
 
-/// Splits a key of [`books::DUE`] into time, actor and timer name.
+/// Splits a key of [`records::DUE`] into time, actor and timer name.
 pub(super) fn split_due(key: &[u8]) -> Result<(u64, &str, &str), Halt> {
     let parts = || {
         let (due_us, name) = key.split_first_chunk::<8>()?;
@@ -280,7 +281,7 @@ pub(super) fn split_due(key: &[u8]) -> Result<(u64, &str, &str), Halt> {
 
 /// The time of the next timer.
 pub(super) fn next_due(state: &View) -> Result<Option<u64>, Halt> {
-    let page = state.scan(books::DUE, Bound::Unbounded, b"", 1, usize::MAX)?;
+    let page = state.scan(records::DUE, Bound::Unbounded, b"", 1, usize::MAX)?;
     page.pairs.first().map(|(key, _)| Ok(split_due(key)?.0)).transpose()
 }
 

@@ -3,7 +3,7 @@
 //! The grants that subscribing needs are checked again at each notification.
 
 use super::{
-    Actors, books, running,
+    Actors, records, running,
     subscribers::{Subscriber, Topics},
 };
 use crate::{
@@ -30,7 +30,7 @@ pub(crate) fn topics_of(cache: &TopicCache, state: &impl Read) -> Result<Arc<Top
 }
 
 fn version_key() -> Key {
-    Key::new(books::META, b"topics")
+    Key::new(records::META, b"topics")
 }
 
 fn is_kv(topic: &v1::ActorTopic) -> bool {
@@ -89,14 +89,14 @@ impl Actors<'_> {
             let found = programs::find(self.scope, program)?;
             check_emits(&found.ok_or_else(|| programs::unknown(program))?)?;
         }
-        if self.scope.get(&books::topic_key(&topic))?.is_none() {
+        if self.scope.get(&records::topic_key(&topic))?.is_none() {
             self.check_reach(&topic)?;
             self.count_subscription(&topic)?;
-            self.scope.put(books::subscribed_key(&topic), *b"")?;
+            self.scope.put(records::subscribed_key(&topic), *b"")?;
         }
         let (author, index) = (author.0.to_vec(), self.at.index);
         let subscription = v1::ActorSubscription { topic: Some(topic.clone()), author, index };
-        self.put(books::topic_key(&topic), &subscription)?;
+        self.put(records::topic_key(&topic), &subscription)?;
         let subscriber = Subscriber::new(&subscription)?;
         self.amend_topics(&subscription, |topics| topics.insert(subscriber))?;
         Ok(subscription)
@@ -134,7 +134,7 @@ impl Actors<'_> {
     }
 
     pub(super) fn unsubscribe(&mut self, topic: &v1::ActorTopic) -> Result<(), Fault> {
-        if self.scope.get(&books::topic_key(topic))?.is_none() {
+        if self.scope.get(&records::topic_key(topic))?.is_none() {
             return Err(Error::not_found(format!(
                 "topic {} of {}: {2} is not subscribed to it; `althing actor subscriptions {2}` \
                  lists those that are",
@@ -147,10 +147,10 @@ impl Actors<'_> {
 
     /// Ends up to `max` subscriptions of an actor; gives how many it ended.
     pub(super) fn forget_subscriptions(&mut self, actor: &str, max: usize) -> Result<usize, Fault> {
-        let prefix = books::of_actor(actor);
-        let subscribed = self.scope.pairs(books::SUBSCRIBED, &prefix, max)?;
+        let prefix = records::of_actor(actor);
+        let subscribed = self.scope.pairs(records::SUBSCRIBED, &prefix, max)?;
         for (key, _) in &subscribed {
-            self.end_subscription(&books::split_subscribed(key)?)?;
+            self.end_subscription(&records::split_subscribed(key)?)?;
         }
         Ok(subscribed.len())
     }
@@ -160,8 +160,8 @@ impl Actors<'_> {
         queue.subscriptions = queue.subscriptions.saturating_sub(1);
         queue.kv_subscriptions = queue.kv_subscriptions.saturating_sub(u64::from(is_kv(topic)));
         self.put_queue(&queue)?;
-        self.scope.delete(books::subscribed_key(topic))?;
-        self.scope.delete(books::topic_key(topic))?;
+        self.scope.delete(records::subscribed_key(topic))?;
+        self.scope.delete(records::topic_key(topic))?;
         let gone = v1::ActorSubscription { topic: Some(topic.clone()), ..Default::default() };
         self.amend_topics(&gone, |topics| topics.remove(topic))
     }

@@ -1,6 +1,6 @@
 //! One message to one actor: its turn.
 
-use super::{Actors, books, history::Happened, mail, running::Running, upgrade};
+use super::{Actors, history::Happened, mail, records, running::Running, upgrade};
 use crate::Fault;
 use althing_protocol::{Error, Hash, PublicKey, Result, limits, v1};
 use althing_sandbox::{Next, Sent};
@@ -34,8 +34,8 @@ impl Actors<'_> {
         running: &Running,
         mail: v1::ActorMail,
     ) -> Result<Answer, Fault> {
-        let state = books::state(self.scope, &info.actor, info.state_step)?
-            .ok_or_else(|| books::missing("the state", &info.actor))?;
+        let state = records::state(self.scope, &info.actor, info.state_step)?
+            .ok_or_else(|| records::missing("the state", &info.actor))?;
         let (actor, limits) = (&info.actor, &running.limits);
         let turn = running.compiled.actor_turn(actor, &mail.message, &state, limits)?;
         let fuel = self.used(info, &turn);
@@ -118,7 +118,7 @@ impl Actors<'_> {
         let mut overtakes = info.waiting <= limits::ACTOR_REQUEST_WAITING_MAX;
         let mut numbers = first..info.next_mail;
         while overtakes && let Some(number) = numbers.next() {
-            let mail = books::mail(self.scope, &info.actor, number)?;
+            let mail = records::mail(self.scope, &info.actor, number)?;
             overtakes = !mail.is_some_and(|mail| own(&mail));
         }
         if overtakes {

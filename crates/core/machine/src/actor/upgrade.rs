@@ -12,8 +12,9 @@
 //! number. Numbers are never reused, so no actor adopts the shadow of a discarded upgrade.
 
 use super::{
-    Actors, At, books,
+    Actors, At,
     history::{Happened, append},
+    records,
     running::{Running, limits_of},
 };
 use crate::{
@@ -35,12 +36,12 @@ const RETRY_MS: u64 = 500;
 
 /// Brings an actor to its program's generation: the migrated state, if any, becomes the current state.
 pub(super) fn adopt(scope: &mut Scope, mut info: v1::ActorInfo) -> Result<v1::ActorInfo, Fault> {
-    let of = books::program(scope, &info.program)?;
+    let of = records::program(scope, &info.program)?;
     if info.generation == of.generation {
         return Ok(info);
     }
     // A stopped actor was not migrated. An actor that is being removed gets no further step.
-    let shadow = books::shadow(scope, &info.actor)?
+    let shadow = records::shadow(scope, &info.actor)?
         .filter(|shadow| shadow.generation == of.generation && info.status() != Status::Removing);
     if let Some(shadow) = shadow {
         let flip = of.last.unwrap_or_default();
@@ -57,12 +58,12 @@ pub(super) fn adopt(scope: &mut Scope, mut info: v1::ActorInfo) -> Result<v1::Ac
     }
     info.generation = of.generation;
     drop_shadow(scope, &info.actor)?;
-    scope.put(books::info_key(&info.actor), info.encode_to_vec())?;
+    scope.put(records::info_key(&info.actor), info.encode_to_vec())?;
     Ok(info)
 }
 
 fn drop_shadow(scope: &mut Scope, actor: &str) -> Result<(), Fault> {
-    let key = books::shadow_key(actor);
+    let key = records::shadow_key(actor);
     match scope.get(&key)? {
         Some(_) => Ok(scope.delete(key)?),
         None => Ok(()),
@@ -137,7 +138,7 @@ impl Actors<'_> {
             self.count_upgrading(-1)?;
         }
         self.forget_share(program)?;
-        let key = books::program_key(program);
+        let key = records::program_key(program);
         match self.scope.get(&key)? {
             Some(_) => Ok(self.scope.delete(key)?),
             None => Ok(()),
@@ -161,7 +162,7 @@ impl Actors<'_> {
         if queue.upgrading == 0 {
             return Ok(());
         }
-        let mut programs = self.scope.pairs(books::PROGRAM, b"", limits::PROGRAMS_MAX)?;
+        let mut programs = self.scope.pairs(records::PROGRAM, b"", limits::PROGRAMS_MAX)?;
         let behind = programs.partition_point(|(key, _)| **key <= *queue.upgraded.as_bytes());
         programs.rotate_left(behind);
         let mut budget = Budget::new(self, fuel_max);
@@ -200,7 +201,7 @@ impl Actors<'_> {
                 return self.put_program(&of);
             }
             budget.actors -= 1;
-            let info = self.info(&actor)?.ok_or_else(|| books::missing("info", &actor))?;
+            let info = self.info(&actor)?.ok_or_else(|| records::missing("info", &actor))?;
             // A stopped actor never runs again, so it keeps its state.
             if info.status() == Status::Running {
                 if let Err(error) = self.migrate(&info, &from, &next, upgrade.generation)? {
@@ -223,8 +224,8 @@ impl Actors<'_> {
         generation: u32,
     ) -> Result<Result<()>, Fault> {
         // The previous upgrade's sweep has ended, so the stored state is current.
-        let state = books::state(self.scope, &info.actor, info.state_step)?
-            .ok_or_else(|| books::missing("the state", &info.actor))?;
+        let state = records::state(self.scope, &info.actor, info.state_step)?
+            .ok_or_else(|| records::missing("the state", &info.actor))?;
         let from_version = from.manifest.as_ref().map_or("", |manifest| &manifest.version);
         let (actor, limits) = (&info.actor, &next.limits);
         let turn = next.compiled.actor_migrate(actor, &state, from_version, limits)?;
@@ -236,7 +237,7 @@ impl Actors<'_> {
         let (from_version, from_image) = (from_version.to_owned(), from.image.clone());
         let migrated = Some(v1::ActorMigrated { from_version, from_image });
         let shadow = v1::ActorShadow { generation, state, fuel, migrated };
-        self.put(books::shadow_key(actor), &shadow)?;
+        self.put(records::shadow_key(actor), &shadow)?;
         Ok(Ok(()))
     }
 
@@ -292,7 +293,7 @@ impl Actors<'_> {
                 return self.put_program(&of);
             }
             budget.actors -= 1;
-            let info = self.info(&actor)?.ok_or_else(|| books::missing("info", &actor))?;
+            let info = self.info(&actor)?.ok_or_else(|| records::missing("info", &actor))?;
             let info = adopt(self.scope, info)?;
             // A discarded upgrade may have left a shadow.
             drop_shadow(self.scope, &actor)?;
@@ -315,11 +316,11 @@ impl Actors<'_> {
 
     /// The first actor of `program` whose id sorts after `after`.
     fn actor_after(&self, program: &str, after: &str) -> Result<Option<String>, Halt> {
-        let prefix = books::of_actor(program);
+        let prefix = records::of_actor(program);
         let after = [&prefix, after.as_bytes()].concat();
         let start = Bound::Excluded(after.as_slice());
-        let page = self.scope.scan(books::OF, start, &prefix, 1, usize::MAX)?;
-        page.pairs.first().map(|(key, _)| Ok(books::actor_of(key)?.to_owned())).transpose()
+        let page = self.scope.scan(records::OF, start, &prefix, 1, usize::MAX)?;
+        page.pairs.first().map(|(key, _)| Ok(records::actor_of(key)?.to_owned())).transpose()
     }
 }
 

@@ -113,7 +113,7 @@ pub(crate) fn with_value<T>(
     Ok(Some(look(decode_pair(&stored)?.value)))
 }
 
-/// At the door: the leader reads each named record, and writes each id into the entry.
+/// At the intake: the leader reads each named record, and writes each id into the entry.
 pub(crate) fn check_envelope(batch: &Batch) -> Result<()> {
     let calls = batch.instructions.iter().filter_map(capsules::called);
     let count = calls.map(|call| call.capsules.len()).sum();

@@ -1,4 +1,4 @@
-//! The door's checks for the methods of `sys`.
+//! The intake's checks for the methods of `sys`.
 
 use super::Args;
 use crate::{Fault, Handling, Prerequisite, members, programs, semantics::SWITCH};
@@ -33,7 +33,7 @@ pub(super) fn footprint(args: Args) -> Option<Vec<Vec<u8>>> {
     })
 }
 
-/// Apply takes a session's label of any length, and a log may have long labels. So only the door refuses them.
+/// Apply takes a session's label of any length, and a log may have long labels. So only the intake refuses them.
 pub(super) fn check(method: &str, args: &[u8]) -> Result<()> {
     const BYTES_MAX: usize = limits::SESSION_LABEL_BYTES_MAX;
     if method != "session_open" {

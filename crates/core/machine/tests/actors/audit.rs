@@ -11,15 +11,15 @@ use std::{
 
 /// Panics if a count, a queue place or an index disagrees with the rows.
 pub fn audit(world: &World) {
-    let books = Books::read(world);
-    books.actors();
-    books.mail();
-    books.places(world);
-    books.letters();
-    books.timers();
-    books.subscriptions();
-    books.upgrades();
-    books.orphans();
+    let records = Records::read(world);
+    records.actors();
+    records.mail();
+    records.places(world);
+    records.letters();
+    records.timers();
+    records.subscriptions();
+    records.upgrades();
+    records.orphans();
 }
 
 /// All pairs of a keyspace.
@@ -35,7 +35,7 @@ pub fn records<M: Message + Default>(world: &World, keyspace: &str) -> Vec<(Vec<
 
 type Keys = BTreeSet<Vec<u8>>;
 
-struct Books<'a> {
+struct Records<'a> {
     world: &'a World,
     queue: v1::ActorQueue,
     actors: Vec<v1::ActorInfo>,
@@ -43,7 +43,7 @@ struct Books<'a> {
     shares: BTreeMap<String, v1::ActorShare>,
 }
 
-impl<'a> Books<'a> {
+impl<'a> Records<'a> {
     fn read(world: &'a World) -> Self {
         let named = |key: Vec<u8>| String::from_utf8(key).unwrap();
         Self {

@@ -23,7 +23,7 @@ fn are_not_called_directly() {
     assert!(error.message.contains("althing actor send"), "{error}");
     let session = bank.world.open(&founder());
     let envelope = bank.world.envelope(&founder(), session, 1, vec![call]);
-    assert_eq!(bank.world.admit(&envelope).unwrap_err(), error, "the door says the same");
+    assert_eq!(bank.world.admit(&envelope).unwrap_err(), error, "the intake says the same");
     let deadline = Deadline::after_ms(60_000);
     let (view, author) = (bank.world.view(), key(1).public());
     let asked = bank.world.machine.query(view, author, PROGRAM, "state", b"", deadline);

@@ -386,7 +386,7 @@ fn check(versions: &Versions, entries: &[Entry]) {
 }
 
 #[test]
-fn money_is_conserved_and_the_books_agree() {
+fn money_is_conserved_and_the_records_agree() {
     let versions = Versions::new();
     let config =
         ProptestConfig { cases: 20, failure_persistence: None, ..ProptestConfig::default() };

@@ -109,7 +109,7 @@ fn overtakes_little_of_what_others_sent() {
 }
 
 #[test]
-fn what_is_no_message_is_refused_at_the_door() {
+fn what_is_no_message_is_refused_at_the_intake() {
     let mut bank = Bank::new(&["a"]);
     for message in [&b"{\"a\": 1}"[..], b"", b"NaN", b"\"\\ud800\"", b"{\"a\":1,\"a\":1}"] {
         for instruction in [actor::send("a", message), actor::request("a", message)] {

@@ -92,7 +92,7 @@ fn check(error: &Error, kind: Kind, words: &[&str]) {
     }
 }
 
-/// Refused by apply, and by the door before it.
+/// Refused by apply, and by the intake before it.
 fn refused(
     world: &mut World,
     author: &SecretKey,
@@ -176,11 +176,11 @@ fn who_may_grant_manages_every_program() {
     deploy(&mut world, &owner, 1);
     output(&world.run(&founder(), sys::disable("p")));
     // If the owner's key is lost, a holder of `sys/grant` can transfer the program.
-    let heir = manager(&mut world, 4);
-    let given = v1::ProgramRules { owner: Some(heir.public().0.to_vec()), ..rules() };
+    let successor = manager(&mut world, 4);
+    let given = v1::ProgramRules { owner: Some(successor.public().0.to_vec()), ..rules() };
     output(&world.run(&founder(), sys::program_rules(&given)));
     refused(&mut world, &owner, sys::enable("p"), Kind::Denied, &["belongs to"]);
-    output(&world.run(&heir, sys::enable("p")));
+    output(&world.run(&successor, sys::enable("p")));
     // A `sys/grant` that is limited to a prefix does not make a manager.
     let some = manager(&mut world, 5);
     world.grant(grant(&some, "sys", "grant", "/somewhere"));
@@ -315,7 +315,7 @@ fn publishers_must_sign_what_is_staged() {
     let other_key = sys::stage(&signed(image, "1", &stranger, claim));
     refused_at_apply(&mut world, &owner, other_key, Kind::Denied, "none of its publishers");
 
-    // The door already refuses an invalid signature.
+    // The intake already refuses an invalid signature.
     let other_program = signed(image, "1", &publisher, ImageClaim { program: "q", ..claim });
     let other_image = signed(image, "1", &publisher, ImageClaim { image: &one, ..claim });
     let other_version = signed(image, "1", &publisher, ImageClaim { version: "2", ..claim });

@@ -1,4 +1,4 @@
-//! The checks of the door, before an entry exists.
+//! The checks of the intake, before an entry exists.
 
 use crate::common::{World, first_node, founder, output};
 use althing_machine::Prerequisite;
@@ -84,7 +84,7 @@ fn a_transaction_or_a_contract_never_counts_as_a_call_of_one_key() {
 }
 
 #[test]
-fn only_the_door_refuses_a_long_label() {
+fn only_the_intake_refuses_a_long_label() {
     let mut world = World::founded_at(1);
     let open = sys::session_open("x".repeat(limits::SESSION_LABEL_BYTES_MAX + 1));
     let envelope = world.envelope(&founder(), 0, 1, vec![open]);

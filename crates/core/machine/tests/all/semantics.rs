@@ -1,7 +1,7 @@
 //! The switch to a higher number of the semantics.
 
 use crate::common::{World, failure, founder, grant, key, output};
-use althing_machine::{Admission, EntryAt, check_genesis};
+use althing_machine::{EntryAt, IntakeDecision, check_genesis};
 use althing_protocol::{Batch, Kind, SEMANTICS, sys, v1};
 use althing_state::Writes;
 use prost::Message;
@@ -29,13 +29,13 @@ fn next<'a>(world: &World, entry: &'a v1::Entry) -> EntryAt<'a> {
 fn a_realm_switches_once_and_only_upwards() {
     let mut world = World::founded_at(1);
     let envelope = switch(&mut world, 2);
-    assert_eq!((number(&world), world.admit(&envelope)), (1, Ok(Admission::Propose)));
+    assert_eq!((number(&world), world.admit(&envelope)), (1, Ok(IntakeDecision::Propose)));
     assert_eq!(world.machine.semantics_field(&Batch::decode(&envelope).unwrap()), 2);
     let outcome = world.apply_with_field(&envelope, 2);
     assert_eq!((number(&world), outcome.events[0].topic.as_str()), (2, "semantics.raised"));
 
     assert_eq!(world.apply_with_field(&envelope, 2), outcome, "a retry");
-    assert_eq!(world.admit(&envelope), Ok(Admission::Decided(vec![outcome])));
+    assert_eq!(world.admit(&envelope), Ok(IntakeDecision::Decided(vec![outcome])));
     for to in [2, 1] {
         let again = switch(&mut world, to);
         let refused = world.admit(&again).unwrap_err();
@@ -45,7 +45,7 @@ fn a_realm_switches_once_and_only_upwards() {
 }
 
 #[test]
-fn the_door_refuses_a_switch_that_would_fail_or_stop_the_node() {
+fn the_intake_refuses_a_switch_that_would_fail_or_stop_the_node() {
     let mut world = World::founded_at(1);
     world.grant(grant(&key(2), "sys", "put", ""));
     let to = |to| sys::semantics(to, false);
@@ -89,11 +89,11 @@ fn the_field_on_any_other_envelope_runs_nothing() {
 }
 
 #[test]
-fn a_switch_that_loses_its_grant_behind_the_door_leaves_the_number() {
+fn a_switch_that_loses_its_grant_behind_the_intake_leaves_the_number() {
     let mut world = World::founded_at(1);
     let id = world.grant(grant(&key(2), "sys", "semantics", ""));
     let envelope = world.first_envelope(&key(2), vec![sys::semantics(2, false)]);
-    assert_eq!(world.admit(&envelope), Ok(Admission::Propose));
+    assert_eq!(world.admit(&envelope), Ok(IntakeDecision::Propose));
     output(&world.run(&founder(), sys::revoke(id)));
     assert_eq!(failure(&world.apply_with_field(&envelope, 2)).kind, Kind::Denied);
     assert_eq!(number(&world), 1);

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, failure, founder, output};
-use althing_machine::Admission;
+use althing_machine::IntakeDecision;
 use althing_protocol::{Kind, Result, limits, sys, v1};
 use proptest::prelude::*;
 
@@ -18,7 +18,7 @@ fn a_retry_gets_the_recorded_outcome_and_runs_nothing() {
     let outcome = world.apply(&first);
     let second = put(&world, session, 2, "two");
     world.apply(&second);
-    assert_eq!(world.admit(&first), Ok(Admission::Decided(outcome.clone())));
+    assert_eq!(world.admit(&first), Ok(IntakeDecision::Decided(outcome.clone())));
     // Even a replay that reaches the log changes nothing.
     let replay = world.apply_all(&first);
     assert_eq!(replay.result.outcomes, outcome);
@@ -46,7 +46,7 @@ fn a_failed_instruction_uses_up_its_number() {
     assert_eq!(
         world.admit(&bad).unwrap_err().kind,
         Kind::NotFound,
-        "the door proposes no such thing"
+        "the intake proposes no such thing"
     );
     let outcome = world.apply(&bad);
     assert_eq!(failure(&outcome[0]).kind, Kind::NotFound);
@@ -151,7 +151,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     /// For any order and any repetition of envelopes, each number takes effect at most once, and all its outcomes are
-    /// equal. The door agrees with apply.
+    /// equal. The intake agrees with apply.
     #[test]
     fn each_number_takes_effect_once(sent in proptest::collection::vec((1_u64..40, 1_usize..4), 1..60)) {
         let mut world = World::new();
@@ -162,10 +162,10 @@ proptest! {
                 .map(|n| sys::put(format!("/n/{}", sequence + n), "x"))
                 .collect();
             let envelope = world.envelope(&founder(), session, sequence, instructions);
-            let door: Result<Admission> = world.admit(&envelope);
+            let intake: Result<IntakeDecision> = world.admit(&envelope);
             let outcomes = world.apply(&envelope);
             let all_old = (0..count as u64).all(|n| decided.contains_key(&(sequence + n)));
-            prop_assert_eq!(matches!(door, Ok(Admission::Decided(_))), all_old);
+            prop_assert_eq!(matches!(intake, Ok(IntakeDecision::Decided(_))), all_old);
             for (number, outcome) in (sequence..).zip(outcomes) {
                 let first = decided.entry(number).or_insert_with(|| outcome.clone());
                 prop_assert_eq!(&*first, &outcome);

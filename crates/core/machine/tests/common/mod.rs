@@ -1,7 +1,7 @@
 //! A machine over a state in memory, driven entry by entry.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
-use althing_machine::{Admission, Applied, EntryAt, Halt, Images, Machine, genesis_writes};
+use althing_machine::{Applied, EntryAt, Halt, Images, IntakeDecision, Machine, genesis_writes};
 use althing_protocol::{
     Batch, Error, FORMAT, Hash, RealmId, Result, SEMANTICS, SecretKey, realm_id, sign, sys, v1,
 };
@@ -116,13 +116,13 @@ impl World {
         sign(key, Batch { realm, author, session, sequence, instructions })
     }
 
-    /// The door's decision on `envelope`.
-    pub fn admit(&self, envelope: &v1::Envelope) -> Result<Admission> {
+    /// The intake's decision on `envelope`.
+    pub fn admit(&self, envelope: &v1::Envelope) -> Result<IntakeDecision> {
         let batch = Batch::decode(envelope).unwrap();
         self.machine.admit(&self.view(), &batch, self.now_us).unwrap()
     }
 
-    /// Applies an entry as the realm does, without the checks of the door.
+    /// Applies an entry as the realm does, without the checks of the intake.
     pub fn apply(&mut self, envelope: &v1::Envelope) -> Vec<v1::Outcome> {
         self.apply_all(envelope).result.outcomes
     }

@@ -49,14 +49,15 @@ async fn notes_outlast_a_restart_and_agree_with_a_replay() {
     let (wide, narrow) = (grant(&realm, "/a").await, grant(&realm, "/a/b").await);
     let three = puts(["/a/1", "/a/b/1", "/a/2"].map(String::from));
     realm.submit_as(&key(2), vec![sys::put("/a/b/c", ""), three]).await.unwrap();
-    // The founder passes the door, and gives up its own grant in the middle of the entry.
-    let heir = v1::Grant {
+    // The founder passes the intake, and gives up its own grant in the middle of the entry.
+    let successor = v1::Grant {
         subject: format!("key:{}", key(3).public()),
         program: "*".into(),
         method: "*".into(),
         ..v1::Grant::default()
     };
-    let last = vec![sys::grant(&heir), sys::revoke(narrow), sys::revoke(1), sys::put("/late", "")];
+    let last =
+        vec![sys::grant(&successor), sys::revoke(narrow), sys::revoke(1), sys::put("/late", "")];
     realm.submit_as(&key(1), last).await.unwrap();
 
     let (records, _) = all(&realm, Search::default()).await;

@@ -2,7 +2,7 @@
 
 use super::session::is_refusal;
 use crate::{
-    door::{Answer, reply},
+    intake::{Answer, reply},
     realm::Core,
 };
 use althing_protocol::{Result, limits, v1};
@@ -42,7 +42,7 @@ pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<MergedCalls> {
     let (mut written, mut bytes) = (HashSet::new(), 0);
     for call in calls {
         let (keys, size) = match call.instructions.as_slice() {
-            // If the state cannot be read, the door says so.
+            // If the state cannot be read, the intake says so.
             [only] => (core.machine.footprint(&view, only).ok().flatten(), only.args.len()),
             _ => (None, 0),
         };

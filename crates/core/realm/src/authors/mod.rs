@@ -6,7 +6,7 @@
 mod merged_calls;
 mod session;
 
-use crate::{door::reply, halt::internal, realm::Core, tasks::lock};
+use crate::{halt::internal, intake::reply, realm::Core, tasks::lock};
 use althing_operations::task::spawn;
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey, limits, v1};
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
@@ -23,7 +23,7 @@ use tokio::{
 };
 
 /// Instructions of one caller in flight: half the window, so that numbers lost to refusals at the
-/// door never push the rest out of it.
+/// intake never push the rest out of it.
 const IN_FLIGHT_MAX: usize = (limits::SESSION_WINDOW / 2) as usize;
 
 /// Callers that have submitted something.
@@ -110,8 +110,8 @@ impl Author {
 
     /// Sends merged batches in their order. Gives the calls that found their entry full.
     ///
-    /// The next merged batch goes only when the door can no longer refuse this one, so calls that are sent again keep their
-    /// place. The door of this node says so early. Another node says so only with its answer.
+    /// The next merged batch goes only when the intake can no longer refuse this one, so calls that are sent again keep their
+    /// place. The intake of this node says so early. Another node says so only with its answer.
     async fn round(
         self: &Arc<Self>,
         core: &Arc<Core>,
@@ -147,7 +147,7 @@ impl Author {
     fn send_apart(self: &Arc<Self>, core: &Arc<Core>, key: &SecretKey, merged_calls: MergedCalls) {
         let (author, core, key) = (Arc::clone(self), Arc::clone(core), key.clone());
         let mut sending = async move { author.send(&core, &key, merged_calls, None).await }.boxed();
-        // The first poll takes the merged batch to the door, ahead of the later calls.
+        // The first poll takes the merged batch to the intake, ahead of the later calls.
         if unconstrained(&mut sending).now_or_never().is_none() {
             spawn(sending);
         }

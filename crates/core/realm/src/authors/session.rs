@@ -1,7 +1,7 @@
 //! The sessions in which this node numbers the instructions of a caller.
 
 use super::merged_calls::MergedCalls;
-use crate::{door::Origin, realm::Core};
+use crate::{intake::Origin, realm::Core};
 use althing_protocol::{Batch, Error, Kind, Result, SecretKey, limits, sign, sys, v1};
 use prost::Message;
 use rand::Rng;

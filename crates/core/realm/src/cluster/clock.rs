@@ -109,7 +109,7 @@ mod tests {
     use crate::{
         Realm,
         cluster::{health::Health, kind},
-        door::now_us,
+        intake::now_us,
         testing::{
             invite, key,
             three::{end, found, until},
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn no_heir_has_a_clock_that_the_majority_does_not_share() {
+    fn no_successor_has_a_clock_that_the_majority_does_not_share() {
         // Member 1 hands over. Each pair is a voter and the offset of its clock from member 1.
         for (clocks_s, off) in [
             (&[(1, 0), (2, 100), (3, 0)][..], &[2][..]),

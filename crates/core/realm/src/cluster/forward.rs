@@ -10,7 +10,7 @@ use super::{
     message::Outcomes,
     semantics::name_old_leader,
 };
-use crate::{door::Origin, halt::internal, realm::Core};
+use crate::{halt::internal, intake::Origin, realm::Core};
 use althing_log::Leadership;
 use althing_protocol::{Error, Kind, Result, decode, v1};
 use bytes::Bytes;
@@ -48,7 +48,7 @@ pub(super) enum Leader {
 enum Failed {
     /// The envelope was not proposed. Another node may take it, or this node later.
     NotBegun(Error),
-    /// An error of the door or the connection. After `unavailable`, the envelope may have taken effect.
+    /// An error of the intake or the connection. After `unavailable`, the envelope may have taken effect.
     Said(Error),
 }
 
@@ -106,7 +106,7 @@ impl Core {
     /// Brings an envelope into the log, through whichever node leads, and waits for its outcomes.
     ///
     /// # Errors
-    /// The refusals of the leader's door; `unavailable` when the outcome is unknown.
+    /// The refusals of the leader's intake; `unavailable` when the outcome is unknown.
     pub(crate) async fn route(
         self: &Arc<Self>,
         envelope: v1::Envelope,
@@ -147,7 +147,7 @@ impl Core {
         }
     }
 
-    /// Takes an envelope to this node's door. A refusal rests on this node's state, so it counts only if this node
+    /// Takes an envelope to this node's intake. A refusal rests on this node's state, so it counts only if this node
     /// still leads. Otherwise a newer state may allow the envelope.
     async fn enter_as_leader(
         self: &Arc<Self>,
@@ -155,7 +155,7 @@ impl Core {
         origin: &Origin,
     ) -> Result<Vec<v1::Outcome>, Failed> {
         self.cluster.prepare_to_lead(&self.progress).await.map_err(Failed::NotBegun)?;
-        let entered = self.queue_at_door(envelope, origin).await;
+        let entered = self.queue_at_intake(envelope, origin).await;
         if entered.as_ref().is_err_and(is_by_the_state) {
             // Only a majority can confirm that this node leads.
             let leads = async { Ok(self.cluster.log()?.read_index().await?) };

@@ -8,7 +8,7 @@
 
 use super::{Cluster, clock, kind};
 use crate::{
-    door::now_us,
+    intake::now_us,
     realm::Core,
     tasks::{every, lock},
 };
@@ -151,7 +151,7 @@ fn ms_since(since: &Mutex<Option<Instant>>) -> Option<u64> {
 
 impl Core {
     /// Why this node should not lead, if there is a reason.
-    pub(crate) fn unfit(&self) -> Option<String> {
+    pub(crate) fn why_cannot_lead(&self) -> Option<String> {
         let fault = || self.cluster.log().ok()?.fault();
         if let Some(reason) = self.why_stopped().or_else(fault) {
             return Some(format!("its realm stopped: {reason}"));
@@ -166,7 +166,7 @@ impl Core {
         Health {
             now_us: now_us(),
             applied: self.progress.applied(),
-            unfit: self.unfit().unwrap_or_default(),
+            unfit: self.why_cannot_lead().unwrap_or_default(),
             semantics: SEMANTICS,
             version: env!("CARGO_PKG_VERSION").into(),
         }
@@ -194,7 +194,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             // A node that hears a leader is not refused.
             core.cluster.pulse.refusal_is(None);
         }
-        let unfit = core.unfit();
+        let unfit = core.why_cannot_lead();
         // Alone there is nobody to hand over to.
         let may = unfit.is_none() || standing.members.voters.len() <= 1;
         if may != campaigns {
@@ -248,7 +248,7 @@ pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<i64> {
 
 impl Cluster {
     /// The other voters that report no problem and have a good clock, by descending priority.
-    pub(crate) fn heirs(&self) -> Vec<u64> {
+    pub(crate) fn successors(&self) -> Vec<u64> {
         let fresh = self.pulse.fresh();
         let directory = self.links.directory();
         let voters: Vec<&v1::Member> =
@@ -261,8 +261,8 @@ impl Cluster {
             fresh.get(&member.id).is_some_and(|heard| heard.health.unfit.is_empty())
                 && !clock::is_off(member.id, &clocks, quorum)
         };
-        let mut heirs: Vec<&v1::Member> = voters.into_iter().filter(is_fit).collect();
-        heirs.sort_by_key(|member| (std::cmp::Reverse(member.priority), member.id));
-        heirs.into_iter().map(|member| member.id).collect()
+        let mut successors: Vec<&v1::Member> = voters.into_iter().filter(is_fit).collect();
+        successors.sort_by_key(|member| (std::cmp::Reverse(member.priority), member.id));
+        successors.into_iter().map(|member| member.id).collect()
     }
 }

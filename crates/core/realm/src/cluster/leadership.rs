@@ -70,9 +70,9 @@ impl Cluster {
         }
         let mut failed =
             Error::conflict("leadership: no other voter is fit to take it; see `althing members`");
-        for heir in self.heirs() {
-            match log.transfer_leader(heir).await {
-                Ok(()) => return Ok(heir),
+        for successor in self.successors() {
+            match log.transfer_leader(successor).await {
+                Ok(()) => return Ok(successor),
                 Err(error) => failed = error.into(),
             }
         }

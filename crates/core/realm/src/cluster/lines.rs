@@ -1,11 +1,11 @@
 //! Lines of history. A recovery begins a line, and nodes of different lines must never share a log.
 //!
 //! The keys keep the lines apart: a recovery removes all other members, and a machine that joins has a new key. This
-//! module lets both sides say so. A recovered node refuses its former members with the reason. It also knocks at
+//! module lets both sides say so. A recovered node refuses its former members with the reason. It also probes
 //! their addresses, because two survivors that have removed each other would never meet.
 
 use super::{health::Health, kind, peer, service::UNKNOWN};
-use crate::{Realm, door::now_us, realm::Core, tasks::lock};
+use crate::{Realm, intake::now_us, realm::Core, tasks::lock};
 use althing_machine::Recovery;
 use althing_peers::Peers;
 use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey, decode, v1};
@@ -23,12 +23,12 @@ use tokio::{sync::Notify, time::timeout};
 const MARK: &str = "has another history";
 /// Timeout for a former member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
-/// Between two rounds of knocks.
-const KNOCK_AGAIN: Duration = Duration::from_secs(10);
+/// Between two rounds of probes.
+const PROBE_AGAIN: Duration = Duration::from_secs(10);
 /// A node with another history counts for this long after it was last heard.
 const KNOWN_FOR: Duration = Duration::from_secs(30);
-/// Knocks end this long after the recovery, in microseconds: 30 days.
-const KNOCKS_US_MAX: u64 = 30 * 86_400 * 1_000_000;
+/// Probes end this long after the recovery, in microseconds: 30 days.
+const PROBES_US_MAX: u64 = 30 * 86_400 * 1_000_000;
 
 /// A node that runs, and has another history of this realm.
 #[derive(Clone, Debug)]
@@ -43,7 +43,7 @@ pub struct OtherHistory {
     pub is_former: bool,
 }
 
-/// The answer of a node to a knock.
+/// The answer of a node to a probe.
 pub(crate) enum Answer {
     /// It takes this node for a member, and has applied this entry.
     Applied(u64),
@@ -130,12 +130,12 @@ impl Realm {
     }
 }
 
-/// Knocks at the former members. Runs until it is aborted.
+/// Probes the former members. Runs until it is aborted.
 pub(crate) async fn run(core: Arc<Core>) {
     let (lines, Some(identity)) = (&core.cluster.lines, &core.cluster.identity) else { return };
     loop {
-        let former = to_knock_at(&core);
-        match knock(&identity.key, &core.id, &former).await {
+        let former = to_probe(&core);
+        match probe(&identity.key, &core.id, &former).await {
             Ok(answers) => {
                 for (member, answer) in former.iter().zip(answers) {
                     match answer {
@@ -148,14 +148,14 @@ pub(crate) async fn run(core: Arc<Core>) {
             Err(error) => tracing::warn!(%error, "asking the former members failed"),
         }
         // Either way it is time for the next round.
-        let _ = timeout(KNOCK_AGAIN, lines.came.notified()).await;
+        let _ = timeout(PROBE_AGAIN, lines.came.notified()).await;
     }
 }
 
-/// Only the member that recovered knocks: the former members know no other key of this line.
-fn to_knock_at(core: &Core) -> Vec<v1::Member> {
+/// Only the member that recovered probes: the former members know no other key of this line.
+fn to_probe(core: &Core) -> Vec<v1::Member> {
     let Some(own) = core.cluster.lines.own.load_full() else { return Vec::new() };
-    if own.member != core.cluster.me || now_us().saturating_sub(own.at_us) > KNOCKS_US_MAX {
+    if own.member != core.cluster.me || now_us().saturating_sub(own.at_us) > PROBES_US_MAX {
         return Vec::new();
     }
     let directory = core.cluster.links.directory();
@@ -167,7 +167,7 @@ fn to_knock_at(core: &Core) -> Vec<v1::Member> {
 ///
 /// # Errors
 /// When `key` cannot prove this node.
-pub(crate) async fn knock(
+pub(crate) async fn probe(
     key: &SecretKey,
     realm: &RealmId,
     nodes: &[v1::Member],

@@ -6,8 +6,8 @@
 //!   links      how the others are reached          forward    instructions and questions for the leader
 //!   reconcile  the leader makes the log's members those of the state, and hands over
 //!   quorum     whether a voter may be removed      live       the liveness of the members
-//!   ballot     collects signatures on checkpoints  divergence where nodes differ
-//!   reseed     the state for a node that lost its own
+//!   signing    collects signatures on checkpoints  divergence where nodes differ
+//!   repair_source  the state for a node that lost its own
 //!   semantics  whether the members can run a number of the semantics
 //!   ticks      work that is due without an instruction
 //!   bulk       pipes for data that is too large for the log
@@ -16,7 +16,6 @@
 //!   readiness  checks before a leader proposes     clock      compares the voters' clocks
 //! ```
 
-mod ballot;
 mod bulk;
 mod catch_up;
 mod clock;
@@ -38,15 +37,15 @@ mod prefetch;
 mod quorum;
 mod readiness;
 mod reconcile;
+pub(crate) mod repair_source;
 mod report;
-pub(crate) mod reseed;
 mod roster;
 mod semantics;
 mod service;
+mod signing;
 mod snapshots;
 mod ticks;
 
-pub(crate) use ballot::run as hold_ballots;
 pub use bulk::Bulk;
 pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
@@ -56,7 +55,7 @@ pub(crate) use health::run as watch_health;
 pub(crate) use images::{fetch_blob, fetch_images, quorum_has};
 pub(crate) use join::begin;
 pub use lines::OtherHistory;
-pub(crate) use lines::{Answer, knock, run as watch_lines};
+pub(crate) use lines::{Answer, probe, run as watch_lines};
 pub(crate) use links::Links;
 pub(crate) use live::{InLog, Live, LiveMember, SILENT_MS_MAX};
 pub use peer_service::PeerService;
@@ -67,6 +66,7 @@ pub(crate) use report::run as report;
 pub(crate) use roster::{keep as keep_directory, learn as learn_members};
 pub use semantics::MemberSemantics;
 pub(crate) use semantics::{left_behind, old_leader};
+pub(crate) use signing::run as sign_checkpoints;
 pub(crate) use ticks::run as tick;
 
 use crate::{
@@ -125,7 +125,7 @@ pub(crate) struct Cluster {
     /// Signalled when an entry may have changed the members, or another member sent a newer list.
     pub(crate) members_changed: watch::Sender<()>,
     /// An unknown key has sent a Raft message.
-    knocked: AtomicBool,
+    heard_unknown_peer: AtomicBool,
     /// One blob is fetched at a time, beside the image that apply waits for.
     pub(crate) fetching: Mutex<()>,
     /// One snapshot is received at a time.
@@ -171,7 +171,7 @@ impl Cluster {
             changing: std::sync::Mutex::default(),
             links: Links::new(realm, directory, outbox),
             members_changed: watch::Sender::new(()),
-            knocked: AtomicBool::new(false),
+            heard_unknown_peer: AtomicBool::new(false),
             fetching: Mutex::new(()),
             receiving: Mutex::new(()),
             received: watch::Sender::new(None),

@@ -1,11 +1,11 @@
 //! Two checks before a leader proposes in a term: it has applied all earlier decided entries, and the majority does not
 //! contradict its clock.
 //!
-//! With a stale state, the door would refuse authors that hold a grant. Entries get the leader's time, which never goes
+//! With a stale state, the intake would refuse authors that hold a grant. Entries get the leader's time, which never goes
 //! back: one entry from a clock far ahead would expire grants and invitations early.
 
 use super::{Cluster, clock::DIFFERENCE_US_MAX, forward::no_leader};
-use crate::{door::now_us, log_clock::LogClock, progress::ApplyProgress, tasks::lock};
+use crate::{intake::now_us, log_clock::LogClock, progress::ApplyProgress, tasks::lock};
 use althing_log::Leadership;
 use althing_protocol::{Error, Result};
 use futures::FutureExt;
@@ -69,7 +69,7 @@ impl LeaderReadiness {
 }
 
 impl Cluster {
-    /// The time for an entry. An envelope waits at the door after [`Self::prepare_to_lead`], and the clock may jump
+    /// The time for an entry. An envelope waits at the intake after [`Self::prepare_to_lead`], and the clock may jump
     /// meanwhile. No entry gets the new time until the voters were asked about it.
     pub(crate) fn entry_time_us(&self, clock: &LogClock) -> u64 {
         // In this order, no jump falls between the check and the reading.

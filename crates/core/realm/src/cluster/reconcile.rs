@@ -26,22 +26,22 @@ const STEADY: Duration = Duration::from_secs(10);
 pub(crate) async fn run(core: Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
     let mut ticks = every(TICK);
-    let mut heir = Heir::default();
+    let mut successor = Successor::default();
     loop {
         tokio::select! {
             _ = ticks.tick() => {}
             told = changed.changed() => if told.is_err() { return },
         }
-        if let Err(error) = step(&core, &mut heir).await {
+        if let Err(error) = step(&core, &mut successor).await {
             tracing::warn!(%error, "updating the members of the log failed");
         }
     }
 }
 
-async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
+async fn step(core: &Arc<Core>, successor: &mut Successor) -> Result<()> {
     let Ok(log) = core.cluster.log() else { return Ok(()) };
     if !log.standing().leads {
-        *heir = Heir::default();
+        *successor = Successor::default();
         return Ok(());
     }
     // Until `prepare_to_lead` succeeds, the state may be stale.
@@ -65,7 +65,9 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
         log.change_members(wanted.voters, wanted.learners).await?;
         return Ok(());
     }
-    if let Some(to) = heir.after(&standing, &members, &progress, last, me, &core.cluster.heirs()) {
+    if let Some(to) =
+        successor.after(&standing, &members, &progress, last, me, &core.cluster.successors())
+    {
         tracing::info!(to, "handing the leadership to a voter of higher priority");
         log.transfer_leader(to).await?;
     }
@@ -144,9 +146,9 @@ fn wanted(
 
 /// The candidate for the leadership, and since when it has qualified.
 #[derive(Debug, Default)]
-struct Heir(Option<(u64, Instant)>);
+struct Successor(Option<(u64, Instant)>);
 
-impl Heir {
+impl Successor {
     /// The voter to hand over to now. It has the highest priority among the `fit` voters that have caught up, outranks
     /// this node, and has qualified for `STEADY`.
     fn after(
@@ -292,28 +294,28 @@ mod tests {
     }
 
     #[test]
-    fn the_heir_is_steady_before_it_gets_anything() {
+    fn the_successor_is_steady_before_it_gets_anything() {
         let mut members: Vec<_> = (1..=3).map(|id| member(id, v1::MemberRole::Voter)).collect();
         let progress = BTreeMap::from([(2, at(9, 1)), (3, at(9, 1))]);
         let now = standing(&[1, 2, 3], &[]);
-        let mut heir = Heir::default();
-        let steady = |id| Heir(Some((id, Instant::now() - STEADY)));
-        let after = |heir: &mut Heir, members: &[_], progress, fit: &[u64]| {
-            heir.after(&now, members, progress, 9, 1, fit)
+        let mut successor = Successor::default();
+        let steady = |id| Successor(Some((id, Instant::now() - STEADY)));
+        let after = |successor: &mut Successor, members: &[_], progress, fit: &[u64]| {
+            successor.after(&now, members, progress, 9, 1, fit)
         };
-        assert_eq!(after(&mut heir, &members, &progress, &[2, 3]), None, "all are alike");
+        assert_eq!(after(&mut successor, &members, &progress, &[2, 3]), None, "all are alike");
         members[2].priority = 200;
-        assert_eq!(after(&mut heir, &members, &progress, &[2, 3]), None, "not yet");
-        assert!(heir.0.is_some());
-        heir = steady(3);
-        assert_eq!(after(&mut heir, &members, &progress, &[2, 3]), Some(3));
+        assert_eq!(after(&mut successor, &members, &progress, &[2, 3]), None, "not yet");
+        assert!(successor.0.is_some());
+        successor = steady(3);
+        assert_eq!(after(&mut successor, &members, &progress, &[2, 3]), Some(3));
         let silent = BTreeMap::from([(3, at(9, 60_000))]);
         for (progress, fit, why) in
             [(&silent, &[2, 3][..], "it fell silent"), (&progress, &[2], "it cannot lead")]
         {
-            heir = steady(3);
-            assert_eq!(after(&mut heir, &members, progress, fit), None, "{why}");
-            assert!(heir.0.is_none(), "{why}");
+            successor = steady(3);
+            assert_eq!(after(&mut successor, &members, progress, fit), None, "{why}");
+            assert!(successor.0.is_none(), "{why}");
         }
     }
 }

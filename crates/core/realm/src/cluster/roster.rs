@@ -58,10 +58,10 @@ pub(crate) async fn learn(core: Arc<Core>) {
     loop {
         ticks.tick().await;
         let Ok(standing) = core.cluster.standing() else { continue };
-        let has_knocked = core.cluster.knocked.swap(false, Ordering::Relaxed);
+        let heard_unknown = core.cluster.heard_unknown_peer.swap(false, Ordering::Relaxed);
         // A leader has the newest list.
         let is_lost =
-            core.cluster.leader_in_reach(&standing).is_none() || (has_knocked && !standing.leads);
+            core.cluster.leader_in_reach(&standing).is_none() || (heard_unknown && !standing.leads);
         if is_lost {
             ask_for_members(&core).await;
         }

@@ -1,10 +1,10 @@
 //! Dispatches the requests of other nodes.
 
 use super::{
-    Cluster, ballot, bulk, divergence, images, join,
+    Cluster, bulk, divergence, images, join,
     kind::{self, FOR_STRANGERS, OF_THE_LOG},
     links::exchange_here,
-    peer_service, reseed, roster, snapshots,
+    peer_service, repair_source, roster, signing, snapshots,
 };
 use crate::realm::Core;
 use althing_peers::{Handler, Kind, PeerRole, Pipe};
@@ -41,7 +41,7 @@ impl Handler for Service {
             // The key may be a member that joined while this node was away. Only removed members are refused for good.
             PeerRole::Stranger => {
                 if OF_THE_LOG.contains(&kind) {
-                    self.0.cluster.knocked.store(true, Ordering::Relaxed);
+                    self.0.cluster.heard_unknown_peer.store(true, Ordering::Relaxed);
                 }
                 // Only the leader knows all members.
                 let parted = self.0.cluster.lines.refuse_stranger(from);
@@ -114,9 +114,9 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
         kind::BLOB => images::part(core, &body).await,
         kind::READINESS => images::readiness(core, &body).await,
         kind::FINGERPRINT => divergence::chains(core, &body),
-        kind::VOUCH => ballot::vote(core, &from, &body),
-        kind::SEED => reseed::seed(core).await,
-        kind::SEED_PART => reseed::part(core, &body).await,
+        kind::VOUCH => signing::vote(core, &from, &body),
+        kind::SEED => repair_source::seed(core).await,
+        kind::SEED_PART => repair_source::part(core, &body).await,
         kind::HEALTH => Ok(core.health().encode_to_vec().into()),
         kind::LIVE => Ok(core.cluster.live_told(Some(core.health()))?.encode_to_vec().into()),
         kind::TRANSFER => core.cluster.hand_over_for(&body).await,
@@ -157,14 +157,15 @@ mod tests {
         let says = |node: u8, kind| {
             service.admits(&key(node).public(), &id, kind).map_err(|error| error.kind)
         };
-        let has_knocked = || follower.core.cluster.knocked.swap(false, Ordering::Relaxed);
+        let heard_unknown =
+            || follower.core.cluster.heard_unknown_peer.swap(false, Ordering::Relaxed);
         for kind in (0..=u8::MAX).map(Kind) {
             assert_eq!(says(2, kind), Err(ErrorKind::Denied), "{kind:?}");
             assert_eq!(says(3, kind), Ok(()), "{kind:?}");
-            assert!(!has_knocked(), "{kind:?}");
+            assert!(!heard_unknown(), "{kind:?}");
             let to_stranger = if kind == kind::JOIN { Ok(()) } else { Err(ErrorKind::Unavailable) };
             assert_eq!(says(4, kind), to_stranger, "{kind:?}");
-            assert_eq!(has_knocked(), OF_THE_LOG.contains(&kind), "{kind:?}");
+            assert_eq!(heard_unknown(), OF_THE_LOG.contains(&kind), "{kind:?}");
         }
         drop(service);
         follower.close();

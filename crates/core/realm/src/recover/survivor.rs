@@ -75,7 +75,7 @@ impl Opening {
         let stuck = crate::blocking(move || run_rest(&running)).await?;
         let mut others = core.members()?;
         others.retain(|member| member.is_current() && member.id != core.cluster.me);
-        let answers = cluster::knock(&key, &core.id, &others).await?;
+        let answers = cluster::probe(&key, &core.id, &others).await?;
         let answering = check_lost(&core, &others, answers)?;
         let (owner, snapshot) = (Owner { node: key.public(), operator }, snapshot.to_owned());
         crate::blocking(move || {

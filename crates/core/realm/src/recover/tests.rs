@@ -92,10 +92,10 @@ async fn a_backup_that_is_restored_twice_gives_two_lines_that_refuse_each_other(
         Realm::recover(&options.dir, owner).unwrap()
     };
 
-    let mut heir = options(dir.path(), 9);
-    let one = restore(&heir);
+    let mut successor = options(dir.path(), 9);
+    let one = restore(&successor);
     assert!(one.is_elsewhere && one.member == 1, "{one:?}");
-    let realm = Realm::open(heir.clone()).await.unwrap();
+    let realm = Realm::open(successor.clone()).await.unwrap();
     assert!(has(&realm, "/kept/2") && !has(&realm, "/dropped/0"));
     assert_eq!(realm.verify(|_, _| {}).await.unwrap().from, VerifyRange::Genesis);
     assert_eq!(realm.decided(0, 1, 0, false).await.unwrap_err().kind, Kind::NotFound);
@@ -109,10 +109,11 @@ async fn a_backup_that_is_restored_twice_gives_two_lines_that_refuse_each_other(
 
     let address = realm.peer_address();
     end(realm).await;
-    assert_ne!(restore(&heir).line, one.line);
+    assert_ne!(restore(&successor).line, one.line);
     let listen = Some(address.parse().unwrap());
-    heir.identity = heir.identity.map(|identity| Identity { listen, address, ..identity });
-    let realm = Realm::open(heir).await.unwrap();
+    successor.identity =
+        successor.identity.map(|identity| Identity { listen, address, ..identity });
+    let realm = Realm::open(successor).await.unwrap();
     until("the second says so", async || !second.other_histories().is_empty()).await;
     put(&realm, "other", 1).await;
     assert!(!has(&second, "/other/0"));

@@ -6,7 +6,7 @@ use crate::{
     cluster::{
         divergence::{self, ANSWER_WAIT},
         kind, peer,
-        reseed::{Seed, SeedPart},
+        repair_source::{Seed, SeedPart},
     },
     transfer::{Offer, Receiver},
 };

@@ -1,4 +1,4 @@
-//! Images that need semantics 2, at the door of a realm that runs semantics 1.
+//! Images that need semantics 2, at the intake of a realm that runs semantics 1.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::{
@@ -9,7 +9,7 @@ use althing_protocol::{Kind, sys, v1};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_door_names_the_switch_and_writes_no_entry() {
+async fn the_intake_names_the_switch_and_writes_no_entry() {
     let dir = tempfile::tempdir().unwrap();
     let realm = found_at(dir.path(), 1).await;
     // Opens the session, which is an entry of its own.

@@ -1,13 +1,13 @@
-//! Ballots on checkpoints. The leader asks each voter for its values, and proposes those of the majority with their
+//! Signing rounds for checkpoints. The leader asks each voter for its values, and proposes those of the majority with their
 //! signatures.
 //!
-//! A ballot ends when this node applies an entry with its checkpoint. If the leadership moves first, the next leader
-//! repeats the ballot. After a restart, the leader repeats the ballot on its newest checkpoint. That is harmless: two
+//! A round ends when this node applies an entry with its checkpoint. If the leadership moves first, the next leader
+//! repeats the round. After a restart, the leader repeats the round for its newest checkpoint. That is harmless: two
 //! entries about one checkpoint have the same values.
 
 use super::{Cluster, kind};
 use crate::{
-    checkpoint::{self, Ballot, is_copied, voter_keys, vouch},
+    checkpoint::{self, SigningRound, is_copied, voter_keys, vouch},
     halt::internal,
     realm::Core,
 };
@@ -26,8 +26,8 @@ const ANSWER_WAIT: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(200);
 /// Timeout for a proposed checkpoint to be applied.
 const DECIDE_WAIT: Duration = Duration::from_secs(10);
-/// A ballot that has taken so long is left to the next leader, or the next checkpoint.
-const BALLOT_WAIT: Duration = Duration::from_secs(120);
+/// A round that has taken so long is left to the next leader, or the next checkpoint.
+const ROUND_WAIT: Duration = Duration::from_secs(120);
 
 /// Runs until it is aborted, or the log ends.
 pub(crate) async fn run(core: Arc<Core>) {
@@ -37,12 +37,12 @@ pub(crate) async fn run(core: Arc<Core>) {
     loop {
         let newest = *found.borrow();
         let undecided = if standing.now().leads { undecided(&core, newest) } else { None };
-        let ballot = async {
+        let round = async {
             if let Some(index) = undecided {
-                match timeout(BALLOT_WAIT, hold_ballot(&core, index)).await {
+                match timeout(ROUND_WAIT, run_round(&core, index)).await {
                     Ok(Ok(())) => {}
                     Ok(Err(error)) => {
-                        tracing::error!(index, %error, "the ballot on a checkpoint failed")
+                        tracing::error!(index, %error, "the signing round for a checkpoint failed")
                     }
                     Err(_) => tracing::warn!(index, "too few voters signed the checkpoint in time"),
                 }
@@ -51,7 +51,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         };
         // A newer checkpoint takes the place of the one that is voted on.
         tokio::select! {
-            () = ballot => {}
+            () = round => {}
             changed = standing.changed() => if changed.is_none() { return },
             changed = found.changed() => if changed.is_err() { return },
         }
@@ -64,7 +64,7 @@ fn undecided(core: &Core, found: Option<u64>) -> Option<u64> {
     (newest > *core.cluster.decided.borrow()).then_some(newest)
 }
 
-/// The newest checkpoint computed before the restart. A realm's only voter does not repeat the ballot.
+/// The newest checkpoint computed before the restart. A realm's only voter does not repeat the round.
 fn found_before(core: &Core) -> Option<u64> {
     if voter_keys(&core.machine, &core.store.view()).ok()?.len() <= 1 {
         return None;
@@ -75,12 +75,12 @@ fn found_before(core: &Core) -> Option<u64> {
 }
 
 /// Returns when the checkpoint is decided.
-async fn hold_ballot(core: &Core, index: u64) -> Result<()> {
+async fn run_round(core: &Core, index: u64) -> Result<()> {
     let mut decided = core.cluster.decided.subscribe();
     loop {
         // A checkpoint entry has a timestamp too, so the leader's clock must be checked first.
         if let Err(error) = core.cluster.prepare_to_lead(&core.progress).await {
-            tracing::debug!(index, %error, "a ballot waits");
+            tracing::debug!(index, %error, "a signing round waits");
             sleep(PAUSE).await;
             continue;
         }
@@ -95,20 +95,20 @@ async fn hold_ballot(core: &Core, index: u64) -> Result<()> {
 
 /// Asks until most voters agree.
 async fn collect(core: &Core, index: u64) -> Result<v1::Checkpoint> {
-    let mut ballot = checkpoint::ballot(core.id, &core.machine, &core.store, index)?;
-    if ballot.is_of_one() {
+    let mut round = checkpoint::signing_round(core.id, &core.machine, &core.store, index)?;
+    if round.is_of_one() {
         let values = core.store.checkpoint_get(index).map_err(internal)?;
         let values = values.ok_or_else(|| internal("a checkpoint is not kept any more"))?;
         return Ok(values.with(Vec::new()));
     }
     loop {
-        if let Some(decided) = ask_voters(core, &mut ballot).await {
+        if let Some(decided) = ask_voters(core, &mut round).await {
             return Ok(decided);
         }
-        if ballot.missing().next().is_none() {
+        if round.missing().next().is_none() {
             return Err(Error::internal(format!(
                 "checkpoint {index}: no majority of the voters agrees, so nobody knows which \
-                 nodes are wrong: {ballot}; compare them with `althing status`"
+                 nodes are wrong: {round}; compare them with `althing status`"
             )));
         }
         sleep(PAUSE).await;
@@ -116,13 +116,13 @@ async fn collect(core: &Core, index: u64) -> Result<v1::Checkpoint> {
 }
 
 /// Asks the voters that have not voted.
-async fn ask_voters(core: &Core, ballot: &mut Ballot) -> Option<v1::Checkpoint> {
-    let index = ballot.index();
-    let asked = ballot.missing().map(|voter| ask_voter(core, *voter, index));
+async fn ask_voters(core: &Core, round: &mut SigningRound) -> Option<v1::Checkpoint> {
+    let index = round.index();
+    let asked = round.missing().map(|voter| ask_voter(core, *voter, index));
     let mut asked: FuturesUnordered<_> = asked.collect();
     while let Some((voter, answer)) = asked.next().await {
         let counted = match answer {
-            Ok(Some((values, signature))) => ballot.add(values, signature),
+            Ok(Some((values, signature))) => round.add(values, signature),
             Ok(None) => continue,
             Err(error) => {
                 tracing::debug!(index, %voter, %error, "asking a voter for a checkpoint");

@@ -1,4 +1,4 @@
-//! The door's refusals, and their cost.
+//! The intake's refusals, and their cost.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, key, options, output};

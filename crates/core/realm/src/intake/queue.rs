@@ -1,9 +1,9 @@
 //! The ways into the log on this node, and their bounds.
 
+use super::{Answer, Arrival};
 use crate::{
     Options,
     authors::Authors,
-    door::{Answer, Arrival},
     halt::internal,
     proposer::Proposal,
     realm::{Core, Gate},
@@ -12,14 +12,14 @@ use althing_protocol::{Error, Result, SecretKey, v1};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-/// Envelopes between the queue's permits and the door.
+/// Envelopes between the queue's permits and the checks.
 const ARRIVALS_MAX: usize = 1_024;
 /// Ticks and checkpoints that wait for the proposer.
 const OWN_PROPOSALS_MAX: usize = 64;
 /// The retry delay for callers when the queue is full, in milliseconds.
 const QUEUE_RETRY_MS: u64 = 50;
 
-/// Bounds the number and bytes of the envelopes between the door and their outcome. A closed way never opens again.
+/// Bounds the number and bytes of the envelopes between the intake and their outcome. A closed way never opens again.
 pub(crate) struct Intake {
     envelopes: Arc<Semaphore>,
     bytes: Arc<Semaphore>,
@@ -30,7 +30,7 @@ pub(crate) struct Intake {
 }
 
 impl Intake {
-    /// Also gives the ends that the door and the proposer read.
+    /// Also gives the ends that the checks and the proposer read.
     pub(crate) fn new(
         options: &Options,
     ) -> (Self, mpsc::Receiver<Arrival>, mpsc::Receiver<Proposal>) {
@@ -64,7 +64,7 @@ impl Intake {
         self.envelopes_max.saturating_sub(self.envelopes.available_permits())
     }
 
-    /// The way to the door; none once the realm shuts down.
+    /// The way to the checks; none once the realm shuts down.
     pub(crate) fn arrivals(&self) -> Option<mpsc::Sender<Arrival>> {
         self.arrivals.get()
     }

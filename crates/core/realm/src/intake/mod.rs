@@ -1,10 +1,14 @@
-//! The door: the checks that an envelope passes before it is proposed.
+//! The intake: the checks that an envelope passes before it is proposed.
 //!
-//! The door takes the envelopes that wait, checks their signatures as one batch, and asks the machine. The proposer
+//! The intake takes the envelopes that wait, checks their signatures as one batch, and asks the machine. The proposer
 //! gets those that passed, in the order in which they came. Under load the groups grow by themselves.
 
+mod queue;
+
+pub(crate) use queue::Intake;
+
 use crate::{halt::internal, prepare::prepare, proposer::Proposal, realm::Core};
-use althing_machine::Admission;
+use althing_machine::IntakeDecision;
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{Batch, Error, Result, v1, verify, verify_all};
 use futures::{FutureExt, Stream, stream};
@@ -20,7 +24,7 @@ use tokio::time::{Instant, timeout_at};
 
 /// Signatures checked at once: beyond this a batch gains nothing.
 pub(crate) const GROUP_MAX: usize = 64;
-/// The door aims at this many groups between itself and apply, and waits at most this long to fill one.
+/// The intake aims at this many groups between itself and apply, and waits at most this long to fill one.
 const GROUPS_IN_FLIGHT: usize = 3;
 const GATHER_WAIT: Duration = Duration::from_millis(1);
 /// A group within both limits is checked in place: that takes less time than a change of threads and back.
@@ -33,7 +37,7 @@ pub(crate) type Answer = oneshot::Sender<Result<Vec<v1::Outcome>>>;
 /// The signer of an envelope.
 #[derive(Clone)]
 pub(crate) enum Origin {
-    /// This node signed a moment ago, so the signature needs no check. The door tells `passed` when it lets the
+    /// This node signed a moment ago, so the signature needs no check. The intake tells `passed` when it lets the
     /// envelope in.
     ThisNode {
         passed: Option<Arc<Notify>>,
@@ -73,14 +77,14 @@ pub(crate) fn passed(
             spawn_blocking(move || check(&core, group)).await.ok()
         };
         if checked.is_none() {
-            core.stop.set("the door panicked: a defect; see the node's log".to_owned());
+            core.stop.set("the intake panicked: a defect; see the node's log".to_owned());
         }
         Some((checked?, (core, arrivals)))
     })
 }
 
 /// Takes the next group. If many envelopes are in flight, more will come soon, and each group costs a check of
-/// signatures and a flush. So the door then waits briefly, until the group has a part of them.
+/// signatures and a flush. So the intake then waits briefly, until the group has a part of them.
 async fn gather(core: &Core, arrivals: &mut mpsc::Receiver<Arrival>) -> Option<Vec<Arrival>> {
     let mut group = vec![arrivals.recv().await?];
     if core.intake.waiting() > 1 {
@@ -110,8 +114,8 @@ fn check(core: &Core, group: Vec<Arrival>) -> Vec<Proposal> {
     let mut passed = Vec::with_capacity(group.len());
     for (arrival, verdict) in check_signatures(group) {
         match verdict.and_then(|()| admit(core, &arrival.batch)) {
-            Ok(Admission::Propose) => passed.push(let_in(core, arrival)),
-            Ok(Admission::Decided(outcomes)) => reply(arrival.answer, Ok(outcomes)),
+            Ok(IntakeDecision::Propose) => passed.push(let_in(core, arrival)),
+            Ok(IntakeDecision::Decided(outcomes)) => reply(arrival.answer, Ok(outcomes)),
             Err(error) => reply(arrival.answer, Err(error)),
         }
     }
@@ -134,7 +138,7 @@ fn check_signatures(group: Vec<Arrival>) -> Vec<(Arrival, Result<()>)> {
         .collect()
 }
 
-fn admit(core: &Core, batch: &Batch) -> Result<Admission> {
+fn admit(core: &Core, batch: &Batch) -> Result<IntakeDecision> {
     core.stop.check()?;
     // A batch that only frees space passes until the disk is full.
     let frees = |instruction| core.machine.handling(instruction).frees_space;
@@ -178,8 +182,8 @@ impl Core {
         v1::Entry { timestamp_us, seed: seed.to_vec(), kind: Some(kind) }.encode_to_vec()
     }
 
-    /// Brings an envelope to the door, and waits for its outcomes.
-    pub(crate) async fn queue_at_door(
+    /// Brings an envelope to the intake, and waits for its outcomes.
+    pub(crate) async fn queue_at_intake(
         self: &Arc<Self>,
         envelope: v1::Envelope,
         origin: &Origin,
@@ -200,7 +204,7 @@ impl Core {
             if origin.needs_check() {
                 verify(&envelope, &batch.author)?;
             }
-            if let Admission::Decided(outcomes) = admit(self, &batch)? {
+            if let IntakeDecision::Decided(outcomes) = admit(self, &batch)? {
                 return Ok(outcomes);
             }
             // Boxed: few envelopes need preparation, and the future of the others should stay small.

@@ -96,17 +96,21 @@ impl Inspected {
         }
     }
 
-    /// Whether it is a plain module. The report counts the parts of components, so it has none of these.
     pub(super) fn is_transform(&self) -> bool {
         self.plugin.as_ref().is_some_and(|plugin| plugin.kind == "transform")
+    }
+
+    /// Whether it is a transform, or an extension with the raw ABI. The report counts no parts of these.
+    fn is_plain(&self) -> bool {
+        self.is_transform() || (self.installer().is_some() && self.report.modules == 0)
     }
 
     /// For programs.
     pub(super) fn document(&self) -> Value {
         let Self { report, hash, plugin } = self;
-        if self.is_transform() {
+        if let Some(plugin) = plugin.as_ref().filter(|_| self.is_plain()) {
             return json!({
-                "kind": "transform", "hash": hash.to_string(),
+                "kind": plugin.kind, "hash": hash.to_string(),
                 "bytes": report.bytes, "accepted": self.is_accepted(), "refusals": report.refusals,
             });
         }
@@ -153,7 +157,7 @@ impl Inspected {
             ("hash", self.hash.to_string()),
             ("size", output::size(report.bytes)),
         ];
-        if self.is_transform() {
+        if self.is_plain() {
             return pairs;
         }
         let functions = output::number(report.functions.into());

@@ -1,7 +1,7 @@
 //! The package of an extension: the files of a program's package, with another manifest.
 
 use crate::{signature::Signature, values::Source};
-use althing_extensions::{Manifest, check_is_component};
+use althing_extensions::Manifest;
 use althing_packaging::{Plugin, read_manifest};
 use althing_protocol::{Error, Hash, ImageClaim, Result, limits::IMAGE_BYTES_MAX};
 use std::path::Path;
@@ -46,10 +46,12 @@ impl Package {
 }
 
 fn check(file: &Path, image: &[u8]) -> Result<()> {
-    check_is_component(image)?;
     let fault = match Plugin::read(image).filter(Plugin::is_extension) {
         Some(plugin) if plugin.refusals.is_empty() => return Ok(()),
         Some(plugin) => plugin.refusals.join("; "),
+        None if image.starts_with(b"\0asm\x01") => {
+            "is a core module without `plugin_init`; export that, or use althing-sdk".to_owned()
+        }
         None if althing_sandbox::report(image).kind.is_some() => {
             "is a program, and no extension; use `althing deploy`".to_owned()
         }

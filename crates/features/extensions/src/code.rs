@@ -4,6 +4,7 @@ use crate::{
     Extensions, Limits, Manifest,
     gate::{self, Gate},
     letter::Interests,
+    raw,
     record::{Record, Version},
 };
 use althing_capsules::collect;
@@ -14,15 +15,22 @@ use althing_realm::blocking;
 use serde_json::json;
 use std::{num::NonZeroU32, sync::Arc};
 use tokio::sync::OwnedSemaphorePermit;
-use wasmtime::component::ComponentExportIndex;
+use wasmtime::component::ComponentExportIndex as Export;
 
 const REMEDY: &str = "build it with althing-sdk: `althing extension new NAME` makes a project";
+const RAW_REMEDY: &str = "see \"The raw ABI\" in docs/writing-extensions.md";
+/// A guest needs a component. A core module joins the store of this one, so thread and limits are those of a component.
+const EMPTY_COMPONENT: &[u8] = b"\0asm\x0d\0\x01\0";
 
 pub(crate) struct Compiled {
     pub(crate) program: Program<Gate>,
-    pub(crate) init: ComponentExportIndex,
-    pub(crate) cleanup: Option<ComponentExportIndex>,
-    pub(crate) on_event: Option<ComponentExportIndex>,
+    pub(crate) exports: Exports,
+}
+
+#[derive(Clone)]
+pub(crate) enum Exports {
+    Component { init: Export, cleanup: Option<Export>, on_event: Option<Export> },
+    Raw(raw::Linked),
 }
 
 pub(crate) struct Code {
@@ -76,32 +84,49 @@ impl Extensions {
         turn.map_err(|closed| Error::internal(closed.to_string()))
     }
 
-    /// Compiles a component, or takes it from the cache.
+    /// Compiles a component or a core module, or takes it from the cache.
     pub(crate) async fn compile(
         &self,
         turn: OwnedSemaphorePermit,
         manifest: &Manifest,
         bytes: Vec<u8>,
     ) -> Result<Compiled> {
-        check_is_component(&bytes)?;
         let dir = self.cache_dir.clone();
         let engine =
             self.engine.get_or_try_init(|| blocking(move || Engine::new(&dir).map(Arc::new)));
         let engine = Arc::clone(engine.await?);
+        let hears = !Interests::of(manifest).is_empty();
         let compiled = blocking(move || {
             let _turn = turn;
-            link(&engine, &bytes).map_err(|error| {
-                Error::new(error.kind, format!("component: {}; {REMEDY}", error.message))
+            let (form, compiled, remedy) = match bytes.starts_with(b"\0asm\x01") {
+                true => ("module", link_raw(&engine, &bytes), RAW_REMEDY),
+                false => ("component", link(&engine, &bytes), REMEDY),
+            };
+            compiled.map_err(|error| {
+                Error::new(error.kind, format!("{form}: {}; {remedy}", error.message))
             })
         });
         let compiled = compiled.await?;
-        if compiled.on_event.is_none() && !Interests::of(manifest).is_empty() {
-            return Err(Error::invalid(
-                "component: does not export on-event; add it, or take events and topics out of the manifest",
-            ));
-        }
-        Ok(compiled)
+        let fault = match &compiled.exports {
+            Exports::Component { on_event: None, .. } if hears => {
+                "component: does not export on-event"
+            }
+            Exports::Raw(linked)
+                if hears && linked.module().get_export(raw::ON_EVENT).is_none() =>
+            {
+                "module: does not export plugin_on_event"
+            }
+            _ => return Ok(compiled),
+        };
+        Err(Error::invalid(format!(
+            "{fault}; add it, or take events and topics out of the manifest"
+        )))
     }
+}
+
+fn link_raw(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
+    let exports = Exports::Raw(raw::link(engine, bytes)?);
+    Ok(Compiled { program: engine.load(EMPTY_COMPONENT, &engine.linker())?, exports })
 }
 
 fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
@@ -118,22 +143,5 @@ fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     let init = export("start", "init")
         .ok_or_else(|| Error::invalid("does not export althing:extension/start"))?;
     let (cleanup, on_event) = (export("stop", "cleanup"), export("events", "on-event"));
-    Ok(Compiled { program, init, cleanup, on_event })
-}
-
-/// Tells a component from other files, before any work is spent on it.
-///
-/// # Errors
-/// `invalid`, pointing to the SDK.
-pub fn check_is_component(bytes: &[u8]) -> Result<()> {
-    const RAW_ABI: &[u8] = b"spacedrive";
-    let fault = match bytes.strip_prefix(b"\0asm") {
-        Some([_, _, 1, 0, ..]) => return Ok(()),
-        Some(module) if module.windows(RAW_ABI.len()).any(|name| name == RAW_ABI) => {
-            "is a module for the raw ABI `spacedrive`, which Althing does not run"
-        }
-        Some(_) => "is a core module, and no component",
-        None => "is no WebAssembly",
-    };
-    Err(Error::invalid(format!("extension: {fault}; {REMEDY}")))
+    Ok(Compiled { program, exports: Exports::Component { init, cleanup, on_event } })
 }

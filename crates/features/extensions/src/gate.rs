@@ -4,6 +4,7 @@ use crate::{
     Called, Extensions,
     acting::Acting,
     code::Code,
+    raw::RawState,
     shared_state::SharedState,
     signer::{self, Signer},
 };
@@ -36,7 +37,8 @@ const TARGETS: [&str; 7] = ["entry", "path", "key", "prefix", "actor", "program"
 
 /// The host's side of one instance. It lives on the guest's thread.
 pub(crate) struct Gate {
-    extensions: Arc<Extensions>,
+    pub(crate) raw: RawState,
+    pub(crate) extensions: Arc<Extensions>,
     shared_state: Arc<SharedState>,
     code: Arc<Code>,
     acting: RefCell<Option<Arc<Acting>>>,
@@ -53,21 +55,31 @@ type Store<'a> = StoreContextMut<'a, State<Gate>>;
 /// The texts stay in the guest's memory until their size is checked.
 pub(crate) fn define(linker: &mut Linker<State<Gate>>) -> wasmtime::Result<()> {
     let mut host = linker.instance("althing:extension/host@1.0.0")?;
-    host.func_wrap("call", |store: Store<'_>, (method, realm, payload): (WasmStr, Option<WasmStr>, WasmStr)| {
-        let text = |text: &WasmStr| text.to_str(&store).map_err(|_| Error::invalid("call: has a text that is no Unicode; send bytes in base64"));
-        let state = store.data();
-        let reply = text(&method).and_then(|method| {
-            let realm = realm.as_ref().map(text).transpose()?;
-            state.data.call(&method, realm.as_deref(), &text(&payload)?, state.yields())
-        });
-        Ok((reply.map_err(|Error { kind, message, retry_after_ms }| {
-            json!({"error": {"kind": kind, "message": message, "retry_after_ms": retry_after_ms}}).to_string()
-        }),))
-    })?;
+    host.func_wrap(
+        "call",
+        |store: Store<'_>, (method, realm, payload): (WasmStr, Option<WasmStr>, WasmStr)| {
+            let text = |text: &WasmStr| {
+                text.to_str(&store).map_err(|_| {
+                    Error::invalid("call: has a text that is no Unicode; send bytes in base64")
+                })
+            };
+            let state = store.data();
+            let reply = text(&method).and_then(|method| {
+                let realm = realm.as_ref().map(text).transpose()?;
+                state.data.call(&method, realm.as_deref(), &text(&payload)?, state.yields())
+            });
+            Ok((reply.map_err(error_json),))
+        },
+    )?;
     host.func_wrap("log", |store: Store<'_>, (level, text): (Level, WasmStr)| {
         store.data().lines.add(level, &text.to_str(&store)?);
         Ok(())
     })
+}
+
+pub(crate) fn error_json(Error { kind, message, retry_after_ms }: Error) -> String {
+    json!({"error": {"kind": kind, "message": message, "retry_after_ms": retry_after_ms}})
+        .to_string()
 }
 
 impl Gate {
@@ -79,6 +91,7 @@ impl Gate {
         ended: CancellationToken,
     ) -> Self {
         Self {
+            raw: RawState::default(),
             extensions: Arc::clone(extensions),
             shared_state: Arc::clone(shared_state),
             code: Arc::clone(code),
@@ -91,7 +104,7 @@ impl Gate {
         }
     }
 
-    fn call(
+    pub(crate) fn call(
         &self,
         method: &str,
         realm: Option<&str>,

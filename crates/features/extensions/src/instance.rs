@@ -2,10 +2,11 @@
 
 use crate::{
     Extensions,
-    code::Code,
+    code::{Code, Exports},
     gate::Gate,
     letter::Letter,
     limits::{DRAIN_MAX, INIT_MAX},
+    raw,
     shared_state::SharedState,
 };
 use althing_plugins::{Bounds, Ended, Guest, Level, Run, State};
@@ -20,7 +21,7 @@ use std::{
 use tokio::{sync::oneshot, time::timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use wasmtime::{
-    Store,
+    AsContextMut, Store,
     component::{self, ComponentExportIndex, ComponentNamedList, ComponentType, Lift, Lower},
 };
 
@@ -63,10 +64,16 @@ impl Instance {
         let gate = Gate::new(extensions, shared_state, &code, ended.clone());
         let guest =
             Guest::start(bounds, "althing-ext", &code.compiled.program, &shared_state.lines, gate)?;
-        let (init, config) = (code.compiled.init, code.config.clone());
+        let (exports, config) = (code.compiled.exports.clone(), code.config.clone());
         let instance = Self { code, guest, _ends_calls: ended.drop_guard() };
-        let (started,): (Result<(), String>,) =
-            instance.run("init", INIT_MAX, typed(init, (config,))).await?;
+        let init =
+            move |store: &mut Store<State<Gate>>, instance: &component::Instance| match exports {
+                Exports::Component { init, .. } => {
+                    typed(init, (config,))(store, instance).map(|(started,)| started)
+                }
+                Exports::Raw(linked) => raw::init(store.as_context_mut(), &linked, &config),
+            };
+        let started: Result<(), String> = instance.run("init", INIT_MAX, init).await?;
         started.map_err(|reason| Error::guest_failed(format!("init: {reason}")))?;
         Ok(instance)
     }
@@ -80,22 +87,34 @@ impl Instance {
         letters: Vec<Arc<Letter>>,
         done: Arc<AtomicUsize>,
     ) -> Result<Result<Handled, String>> {
-        let Some(export) = self.code.compiled.on_event else {
-            done.store(letters.len(), Ordering::Relaxed);
-            return Ok(Ok(Handled::Done));
+        let export = match self.code.compiled.exports {
+            Exports::Component { on_event: None, .. } => {
+                done.store(letters.len(), Ordering::Relaxed);
+                return Ok(Ok(Handled::Done));
+            }
+            Exports::Component { on_event, .. } => on_event,
+            Exports::Raw(_) => None,
         };
         let limits = self.code.limits();
         let tightest = Duration::from_millis(limits.cpu_ms_max.min(limits.wall_ms_max).into());
         let span = BATCH_MAX.min(tightest / BATCH_SHARE);
         let run = move |store: &mut Store<State<Gate>>, instance: &component::Instance| {
-            let on_event = instance
-                .get_typed_func::<(&str, &str), (Result<Handled, String>,)>(&mut *store, export)?;
-            let begun = Instant::now();
+            let on_event = export.map(|export| {
+                instance
+                    .get_typed_func::<(&str, &str), (Result<Handled, String>,)>(&mut *store, export)
+            });
+            let (on_event, begun) = (on_event.transpose()?, Instant::now());
             for letter in &letters {
-                match on_event.call(&mut *store, (letter.topic(), &letter.payload))? {
-                    (Ok(Handled::Done),) => done.fetch_add(1, Ordering::Relaxed),
-                    (answer,) => return Ok(answer),
+                let (answer,) = match &on_event {
+                    Some(on_event) => {
+                        on_event.call(&mut *store, (letter.topic(), &*letter.payload))?
+                    }
+                    None => (raw::on_event(store.as_context_mut(), letter)?,),
                 };
+                if answer != Ok(Handled::Done) {
+                    return Ok(answer);
+                }
+                done.fetch_add(1, Ordering::Relaxed);
                 if begun.elapsed() >= span {
                     break;
                 }
@@ -107,9 +126,17 @@ impl Instance {
 
     /// No code of the guest runs after its `cleanup`.
     pub(crate) async fn clean_up(self, shared_state: &SharedState) {
-        if let Some(export) = self.code.compiled.cleanup
-            && let Err(error) = self.run::<()>("cleanup", DRAIN_MAX, typed(export, ())).await
+        let export = match self.code.compiled.exports {
+            Exports::Component { cleanup: None, .. } => return,
+            Exports::Component { cleanup, .. } => cleanup,
+            Exports::Raw(_) => None,
+        };
+        let run = move |store: &mut Store<State<Gate>>, instance: &component::Instance| match export
         {
+            Some(export) => typed(export, ())(store, instance),
+            None => raw::clean_up(store.as_context_mut()),
+        };
+        if let Err(error) = self.run("cleanup", DRAIN_MAX, run).await {
             shared_state.note(Level::Warn, &error.message);
         }
     }

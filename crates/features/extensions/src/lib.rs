@@ -9,6 +9,7 @@
 //!                  └─> reader ─> letter ─> queue ──┴─> operations/events: subscribers
 //!
 //!   manifest, permit    the wishes of a package, and the grants that they come to
+//!   raw                 a core module in place of a component, between instance and gate
 //! ```
 //!
 //! Does not know: any other operation, HTTP, tokens.
@@ -33,6 +34,7 @@ mod peer_service;
 mod permit;
 mod placement;
 mod queue;
+mod raw;
 mod reader;
 mod record;
 mod runner;
@@ -42,7 +44,6 @@ mod signer;
 mod supervisor;
 mod topic;
 
-pub use code::check_is_component;
 pub use extensions::Extensions;
 pub use instances::InstanceShown;
 pub use journal::{Audit, Called, LogLine, Logs};

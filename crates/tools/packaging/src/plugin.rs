@@ -22,6 +22,10 @@ const TRANSFORM: &str = "transform";
 const EXTENSION_START: &str = "althing:extension/start@1.";
 /// Beside WASI, an extension may import only the interface with this prefix.
 const EXTENSION_HOST: &str = "althing:extension/host@1.";
+/// An extension with the raw ABI is a core module with this export.
+const RAW_INIT: &str = "plugin_init";
+/// Such a module may import only these functions.
+const RAW_IMPORTS: [&str; 2] = ["spacedrive_call of spacedrive", "spacedrive_log of spacedrive"];
 /// The kind of an extension.
 const EXTENSION: &str = "extension";
 /// A task exports an interface with this prefix.
@@ -37,7 +41,7 @@ pub fn is_task(image: &[u8]) -> bool {
     names.walk(image).is_ok() && names.are_of_task()
 }
 
-/// Whether `image` is a component of the world `althing:extension`.
+/// Whether `image` is a component of the world `althing:extension`, or a module with the raw ABI.
 pub fn is_extension(image: &[u8]) -> bool {
     let mut names = Names::default();
     names.walk(image).is_ok() && names.are_of_extension()
@@ -118,12 +122,13 @@ impl Plugin {
     /// An extension or a task. `remedy` is for an import that its host lacks.
     fn hosted(kind: &str, image: &[u8], imports: &[String], remedy: &str) -> Self {
         let guest = Self { kind: kind.to_owned(), refusals: Vec::new() };
+        let form = if Parser::is_core_wasm(image) { "module" } else { "component" };
         let invalid = Validator::new().validate_all(image).err();
         let foreign = imports
             .iter()
             .filter(|name| !guest.offers(name))
-            .map(|name| format!("component: imports `{name}`, which {kind}s lack; {remedy}"));
-        let refusals = invalid.iter().map(|e| not_valid("component", e)).chain(foreign).collect();
+            .map(|name| format!("{form}: imports `{name}`, which {kind}s lack; {remedy}"));
+        let refusals = invalid.iter().map(|e| not_valid(form, e)).chain(foreign).collect();
         Self { refusals, ..guest }
     }
 
@@ -140,6 +145,7 @@ impl Plugin {
     /// Whether the host of this kind offers the interface `name`.
     pub fn offers(&self, name: &str) -> bool {
         match self.kind.as_str() {
+            EXTENSION if RAW_IMPORTS.contains(&name) => true,
             EXTENSION => name.starts_with(EXTENSION_HOST) || name.starts_with(WASI),
             TASK => name.starts_with(TASK_HOST) || name.starts_with(WASI),
             _ => Self::is_offered(name),
@@ -166,7 +172,7 @@ fn interface(name: &str) -> Option<&str> {
     name.strip_prefix(OURS)?.split('@').next()
 }
 
-/// The imports and exports of the outermost component.
+/// The imports and exports of the outermost component. Of a core module: the imports, and `plugin_init`.
 #[derive(Default)]
 struct Names {
     imports: Vec<String>,
@@ -175,7 +181,7 @@ struct Names {
 
 impl Names {
     fn are_of_extension(&self) -> bool {
-        self.exports.iter().any(|name| name.starts_with(EXTENSION_START))
+        self.exports.iter().any(|name| name.starts_with(EXTENSION_START) || name == RAW_INIT)
     }
 
     fn are_of_task(&self) -> bool {
@@ -204,6 +210,15 @@ impl Names {
                             self.exports.push(export.name.name.to_owned());
                         }
                     }
+                }
+                Payload::ImportSection(imports) if depth == 1 => {
+                    let imports = imports.into_imports().flatten();
+                    self.imports.extend(imports.map(|it| format!("{} of {}", it.name, it.module)));
+                }
+                Payload::ExportSection(_)
+                    if depth == 1 && transform::has_export(image, RAW_INIT) =>
+                {
+                    self.exports.push(RAW_INIT.to_owned());
                 }
                 _ => {}
             }

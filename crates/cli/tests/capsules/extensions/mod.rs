@@ -120,6 +120,31 @@ fn a_mistake_names_its_remedy_and_installs_nothing() {
 }
 
 #[test]
+fn each_command_takes_a_raw_module_for_an_extension() {
+    let house = House::new();
+    house.package("1", &[], "nop");
+    let write = |fields: &str| {
+        let module = wat::parse_str(format!(r#"(module {fields} (memory (export "memory") 1))"#));
+        fs::write(house.user.path("x.wasm"), module.unwrap()).unwrap();
+    };
+    write("");
+    house.ends(INSTALL, 2, "without `plugin_init`");
+    write(r#"(import "env" "now" (func)) (func (export "plugin_init"))"#);
+    house.ends("inspect x.wasm", 1, "module: imports `now of env`");
+    house.ends(INSTALL, 2, "module: imports `now of env`");
+    write(
+        r#"(import "spacedrive" "spacedrive_log" (func (param i32 i32 i32))) (func (export "plugin_init"))"#,
+    );
+    assert_eq!(house.json("inspect x.wasm")["kind"], "extension");
+    house.ends("inspect x.wasm", 0, INSTALL);
+    house.ends("deploy x.wasm", 2, INSTALL);
+    house.says("key new release");
+    house.says("sign x.wasm --key release");
+    assert!(house.json(&format!("{INSTALL} --grant all"))["active"]["publisher"].is_string());
+    house.says("extension reload x.wasm");
+}
+
+#[test]
 fn a_rotation_that_the_user_signs_moves_the_grants() {
     let house = House::new();
     house.package("1", &[READS], "nop");

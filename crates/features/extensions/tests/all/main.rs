@@ -5,6 +5,7 @@
 mod authority;
 mod events;
 mod probe;
+mod raw;
 mod versions;
 
 use althing_extensions::Extensions;

@@ -24,12 +24,17 @@ impl<'a> Probe<'a> {
     /// Stages the probe, and says yes to everything.
     pub(crate) async fn install(node: &'a TestNode, name: &'static str, manifest: Value) -> Self {
         let probe = Self { node, name };
-        let staged = probe.try_stage(&component(), manifest).await.unwrap()["staged"].take();
+        probe.activate(&component(), manifest).await;
+        probe
+    }
+
+    /// Stages `image`, and says yes to everything.
+    pub(crate) async fn activate(&self, image: &[u8], manifest: Value) {
+        let staged = self.try_stage(image, manifest).await.unwrap()["staged"].take();
         let requests = staged["requests"].as_array().unwrap().iter();
         let grants: Value =
             requests.flat_map(|request| request["grants"].as_array().unwrap().clone()).collect();
-        probe.action("activate", json!({"accept": staged["id"], "grants": grants})).await;
-        probe
+        self.action("activate", json!({"accept": staged["id"], "grants": grants})).await;
     }
 
     /// The settings of `manifest` are lists of steps.

@@ -29,7 +29,7 @@ async fn only_a_component_of_the_world_with_a_sound_manifest_is_kept() {
     let raw = r#"(module (import "spacedrive" "spacedrive_log" (func)))"#;
     let many: Value = (0..101).map(|number| format!("/{number}")).collect();
     for (bytes, manifest, words) in [
-        (of(raw), json!({}), "does not run; build it with althing-sdk"),
+        (of(raw), json!({}), "must export `memory` and `plugin_init`"),
         (of("(component)"), json!({}), "althing:extension/start"),
         (of(r#"(component (import "net" (func)))"#), json!({}), "does not fit this host"),
         (component()[..999].to_vec(), json!({}), "does not compile"),

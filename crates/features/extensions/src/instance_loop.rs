@@ -2,6 +2,8 @@
 
 use crate::{
     Extensions,
+    code::Code,
+    limits::PAUSE_MAX,
     placement::{Duty, lease_name},
     record::{Progress, Record},
     runner::Runner,
@@ -9,7 +11,7 @@ use crate::{
 };
 use althing_context::lease::{Lease, LeaseTerms, missing_grant};
 use althing_plugins::Level;
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Backoff, Error, Kind, Result};
 use althing_realm::Freshness;
 use futures::FutureExt;
 use std::{
@@ -20,7 +22,7 @@ use tokio::{select, time::sleep};
 
 /// If the node of a single instance dies, another node waits at most this long.
 const LEASE_TTL: Duration = Duration::from_secs(10);
-/// Between two tries to get the lease or the progress.
+/// Between two tries to get the lease, the progress or the code.
 const PAUSE: Duration = Duration::from_millis(250);
 
 struct InstanceLoop {
@@ -46,6 +48,28 @@ pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedSta
                 althing_context::note_error(&error);
             }
             ended.run_until_cancelled(sleep(PAUSE)).await;
+        }
+    }
+}
+
+/// Fills the cache of compiled code on a node that may take over, because compiling an interpreter takes minutes.
+pub(crate) async fn compile_ahead(extensions: Arc<Extensions>, shared_state: Arc<SharedState>) {
+    let (this, mut cached) = (InstanceLoop { extensions, shared_state }, String::new());
+    let mut backoff = Backoff::new(PAUSE, PAUSE_MAX);
+    loop {
+        let wanted = this.until(|_, record| {
+            let version = record.running().filter(|version| version.image != cached)?;
+            let may_take_over = this.extensions.standing.borrow().may_take_over(record);
+            may_take_over.then(|| (record.clone(), version.clone()))
+        });
+        let (record, version) = wanted.await;
+        let loading = this.shared_state.loading.lock().await;
+        let loaded = Code::load(&this.extensions, &record, &version).await.map(drop);
+        drop(loading);
+        match loaded {
+            // After a start, the members that have the code may not answer yet.
+            Err(error) if error.kind != Kind::Invalid => sleep(backoff.pause()).await,
+            _ => cached = version.image,
         }
     }
 }

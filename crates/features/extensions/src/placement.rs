@@ -53,6 +53,14 @@ impl PlacementFacts {
         };
         is_placed.then(|| Duty::of(manifest))
     }
+
+    /// Whether an election or a free lease may give this node the extension.
+    pub(crate) fn may_take_over(&self, record: &Record) -> bool {
+        let votes = self.member.as_ref().is_some_and(|it| it.role() == v1::MemberRole::Voter);
+        let is_leaders =
+            record.running().is_some_and(|it| it.manifest.placement == Placement::Leader);
+        self.duty(record).map_or(votes && is_leaders, |duty| duty == Duty::Single)
+    }
 }
 
 pub(crate) fn lease_name(extension: &str) -> String {

@@ -189,6 +189,7 @@ impl Runner {
 
     async fn start(&mut self, record: &Record, version: &Version) -> Result<()> {
         if self.code.is_none() {
+            let _loading = self.shared_state.loading.lock().await;
             self.code = Some(Code::load(&self.extensions, record, version).await?);
         }
         if let (Some(code), None) = (self.code.clone(), &self.instance) {

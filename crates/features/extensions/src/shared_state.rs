@@ -21,6 +21,8 @@ pub(crate) struct SharedState {
     pub(crate) queue: Mutex<Weak<Queue>>,
     /// Lives while this node runs the single instance.
     pub(crate) lease: Mutex<Weak<Lease>>,
+    /// Held while the code loads, so that a node which takes over does not compile the same code twice at once.
+    pub(crate) loading: tokio::sync::Mutex<()>,
     pub(crate) lines: Arc<Lines>,
     pub(crate) journal: Journal,
     /// Cancelled when the extension is removed, or this node stops.
@@ -39,6 +41,7 @@ impl SharedState {
             record: watch::Sender::new(Arc::new(record)),
             queue: Mutex::default(),
             lease: Mutex::default(),
+            loading: tokio::sync::Mutex::default(),
             lines: Arc::default(),
             journal: Journal::default(),
             ended,

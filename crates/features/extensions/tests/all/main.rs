@@ -6,6 +6,7 @@ mod authority;
 mod events;
 mod probe;
 mod raw;
+mod standby;
 mod versions;
 
 use althing_extensions::Extensions;

@@ -31,6 +31,7 @@ pub mod uptime;
 pub use context::{Authority, Caller, Context, Freshness, Need};
 pub use descriptor::{AddType, Descriptor, Descriptors, GrantNeeded, OperationKind};
 pub use known::known_fields;
+pub use name::unknown_operation;
 pub use op::Op;
 pub use operation::{Nothing, Operation, present, with};
 pub use rate::RateLimit;

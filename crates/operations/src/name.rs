@@ -1,6 +1,7 @@
 //! Names of operations: `query:kv.get.v1`, `action:kv.put.v1`.
 
 use crate::OperationKind;
+use althing_protocol::Error;
 
 /// Splits `name` into its kind, its dotted middle and its version, if it is well formed.
 pub(crate) fn parse(name: &str) -> Option<(OperationKind, &str, u32)> {
@@ -31,8 +32,22 @@ pub(crate) fn without_alias(name: &str) -> Option<String> {
     (kind == OperationKind::Action).then(|| format!("action:{middle}.v{version}"))
 }
 
+/// The error for a `name` that is none of `names`. It has up to three names that are near.
+pub fn unknown_operation<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> Error {
+    const SHOWN_MAX: usize = 128;
+    let shown: String = name.chars().take(SHOWN_MAX).collect();
+    let own = without_alias(&shown);
+    let hint = match nearest(own.as_deref().unwrap_or(&shown), names).as_slice() {
+        [] => String::new(),
+        near => format!("did you mean {}? ", near.join(" or ")),
+    };
+    Error::not_found(format!(
+        "operation {shown:?}: does not exist; {hint}`althing ops list` shows all operations"
+    ))
+}
+
 /// Up to three of `names` that look like `wanted`, the best first.
-pub(crate) fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     const ALIKE: f64 = 0.6;
     let mut scored: Vec<(f64, &str)> = names
         .map(|name| (strsim::normalized_damerau_levenshtein(middle(wanted), middle(name)), name))

@@ -1,7 +1,7 @@
 //! All operations of a node, by name.
 
 use crate::{Context, Descriptor, Operation, name};
-use althing_protocol::{Error, Result};
+use althing_protocol::Result;
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, btree_map::Entry},
@@ -60,7 +60,9 @@ impl Registry {
     /// # Errors
     /// `not-found`, with up to three names that are near.
     pub fn resolve(&self, name: &str) -> Result<&Operation> {
-        self.find(name).ok_or_else(|| self.unknown(name))
+        self.find(name).ok_or_else(|| {
+            name::unknown_operation(name, self.operations.keys().map(String::as_str))
+        })
     }
 
     /// As [`resolve`](Self::resolve), without the costly search for near names.
@@ -87,20 +89,5 @@ impl Registry {
     /// What any of these says.
     pub async fn dispatch(&self, context: Context, name: &str, input: Value) -> Result<Value> {
         self.resolve(name)?.run(context, input).await
-    }
-
-    fn unknown(&self, name: &str) -> Error {
-        const SHOWN_MAX: usize = 128;
-        let shown: String = name.chars().take(SHOWN_MAX).collect();
-        let own = name::without_alias(&shown);
-        let wanted = own.as_deref().unwrap_or(&shown);
-        let near = name::nearest(wanted, self.operations.keys().map(String::as_str));
-        let hint = match near.as_slice() {
-            [] => String::new(),
-            near => format!("did you mean {}? ", near.join(" or ")),
-        };
-        Error::not_found(format!(
-            "operation {shown:?}: does not exist; {hint}`althing ops list` shows all operations"
-        ))
     }
 }

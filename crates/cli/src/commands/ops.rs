@@ -8,8 +8,8 @@ use crate::{
     schema,
     values::{self, Source},
 };
-use althing_operations::Descriptor;
-use althing_protocol::{Error, limits};
+use althing_operations::{Descriptor, unknown_operation};
+use althing_protocol::limits;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 
@@ -51,11 +51,9 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Describe { name } => {
             let list = context.remote().await?.client.operations().await?;
             let own = name.replacen(".input.v", ".v", 1);
-            let found = list.iter().find(|operation| operation.name == own).ok_or_else(|| {
-                Error::not_found(format!(
-                    "operation {name}: does not exist; `althing ops list` shows all operations"
-                ))
-            })?;
+            let names = list.iter().map(|operation| operation.name.as_str());
+            let found = list.iter().find(|operation| operation.name == own);
+            let found = found.ok_or_else(|| unknown_operation(&name, names))?;
             context.out.show(found, || describe(found))
         }
         Command::Call { name, input } => {

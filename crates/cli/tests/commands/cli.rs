@@ -355,6 +355,10 @@ fn operations_are_listed_described_and_called() {
     }
     let described = user.says(&["ops", "describe", "action:kv.put.input.v1"]);
     assert!(described.contains("sys/put") && described.contains("value_base64"), "{described}");
+    for verb in ["describe", "call"] {
+        let short = user.run(&["ops", verb, "jobs.dispatch"]);
+        assert!(short.err.contains("did you mean action:jobs.dispatch.v1"), "{short:?}");
+    }
     let input = r#"{"key": "/a", "value": "1"}"#;
     user.says(&["ops", "call", "action:kv.put.input.v1", input]);
     let got = user.json(&["ops", "call", "query:kv.get.v1", r#"{"key": "/a"}"#, "--read", "local"]);

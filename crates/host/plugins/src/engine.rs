@@ -1,6 +1,6 @@
 //! Compiling and linking.
 
-use crate::{Clock, State, wasi};
+use crate::{Clock, State, link::link};
 use althing_protocol::{Error, Result};
 use althing_sandbox::{Compiler, LoadError};
 use std::{path::Path, sync::Arc};
@@ -84,15 +84,6 @@ fn refused(error: LoadError) -> Error {
         LoadError::Refused(error) => error,
         LoadError::Halt(halt) => Error::unavailable(format!("compiling: {halt}")),
     }
-}
-
-fn link<T: Send + 'static>(
-    component: &Component,
-    linker: &Linker<State<T>>,
-) -> wasmtime::Result<InstancePre<State<T>>> {
-    let mut linker = linker.clone();
-    wasi::define(&mut linker, component)?;
-    linker.instantiate_pre(component)
 }
 
 /// A component, compiled and linked. Guests are made of it.

@@ -17,6 +17,7 @@ mod clock;
 mod engine;
 mod guest;
 mod lines;
+mod link;
 mod state;
 mod stop;
 mod wasi;

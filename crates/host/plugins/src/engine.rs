@@ -1,6 +1,6 @@
 //! Compiling and linking.
 
-use crate::{Clock, State, link::link};
+use crate::{Clock, State};
 use althing_protocol::{Error, Result};
 use althing_sandbox::{Compiler, LoadError};
 use std::{path::Path, sync::Arc};
@@ -51,10 +51,7 @@ impl Engine {
         bytes: &[u8],
         linker: &Linker<State<T>>,
     ) -> Result<Program<T>> {
-        let component = self.load_component(bytes)?;
-        link(&component, linker)
-            .map(|pre| Program { pre, clock: self.clock() })
-            .map_err(|error| Error::invalid(format!("does not fit this host: {error:#}")))
+        self.load_with(bytes, linker, |_, _| Ok(()))
     }
 
     /// The engine that runs the compiled guests.

@@ -27,6 +27,7 @@ pub use clock::{Clock, Ticking};
 pub use engine::{Engine, Program};
 pub use guest::{Ended, Guest, Run};
 pub use lines::{Level, Line, Lines, now_us};
+pub use link::interface_name;
 pub use state::State;
 pub use stop::Stop;
 

@@ -1,13 +1,63 @@
-//! Linking.
+//! Linking, and the error for a guest whose imports do not fit.
 
-use crate::{State, wasi};
-use wasmtime::component::{Component, InstancePre, Linker};
+use crate::{Engine, Program, State, wasi};
+use althing_protocol::{Error, Result};
+use wasmtime::component::Linker;
 
-pub(crate) fn link<T: Send + 'static>(
-    component: &Component,
-    linker: &Linker<State<T>>,
-) -> wasmtime::Result<InstancePre<State<T>>> {
-    let mut linker = linker.clone();
-    wasi::define(&mut linker, component)?;
-    linker.instantiate_pre(component)
+/// Names of functions and interfaces that other hosts have, and the import that does their work here.
+const COUNTERPARTS: &[(&[&str], &str)] = &[
+    (&["gpio-provider", "read-dht22", "gpio"], "a plugin imports althing:driver/gpio"),
+    (&["led-controller", "set-led", "sync-leds", "leds"], "a plugin imports althing:driver/leds"),
+    (&["read-bme680", "i2c"], "a plugin imports althing:driver/i2c"),
+    (&["spi"], "a plugin imports althing:driver/spi"),
+    (&["uart"], "a plugin imports althing:driver/uart"),
+    (&["spacedrive-call", "spacedrive-log"], "an extension imports althing:extension/host"),
+    (&["host-db-get", "host-db-put"], "a contract imports althing:contract/db"),
+];
+
+impl Engine {
+    /// As [`load`](Self::load). First, `define` gets each import's name, and may add it to the linker.
+    pub fn load_with<T: Send + 'static>(
+        &self,
+        bytes: &[u8],
+        linker: &Linker<State<T>>,
+        define: impl Fn(&mut Linker<State<T>>, &str) -> wasmtime::Result<()>,
+    ) -> Result<Program<T>> {
+        let (component, mut linker) = (self.load_component(bytes)?, linker.clone());
+        let ty = component.component_type();
+        let defined = ty.imports(self.wasmtime()).try_for_each(|(it, _)| define(&mut linker, it));
+        defined
+            .and_then(|()| wasi::define(&mut linker, &component))
+            .and_then(|()| linker.instantiate_pre(&component))
+            .map(|pre| Program { pre, clock: self.clock() })
+            .map_err(|error| misfit(&error))
+    }
 }
+
+fn misfit(error: &wasmtime::Error) -> Error {
+    // The linker has no typed error. Its first cause quotes the import, and its second the item in it.
+    let causes: Vec<_> = error.chain().map(ToString::to_string).collect();
+    let quoted = |at: usize, head: &str| causes.get(at)?.strip_prefix(head)?.split('`').nth(1);
+    let (import, item) = (quoted(0, "component ").unwrap_or("WASI"), quoted(1, "instance "));
+    let reason = match error.root_cause().to_string().ends_with("is missing") {
+        true => "which this kind of guest does not have",
+        false => "which has another type here",
+    };
+    let counterpart = |name: &str| COUNTERPARTS.iter().find(|(names, _)| names.contains(&name));
+    let known = item.and_then(counterpart).or(counterpart(interface_name(import)));
+    let remedy = known.map_or("build it with the SDK of this version", |(_, ours)| *ours);
+    let item = item.map(|item| format!("`{item}` of ")).unwrap_or_default();
+    Error::invalid(format!(
+        "does not fit this host: it imports {item}`{import}`, {reason}; {remedy}; see \
+         docs/if-you-come-from.md"
+    ))
+}
+
+/// The name of an import without its package and its version: `i2c` of `home:sensors/i2c@1.0.0`.
+pub fn interface_name(import: &str) -> &str {
+    let path = import.split_once('@').map_or(import, |(path, _)| path);
+    path.rsplit_once('/').map_or(path, |(_, name)| name)
+}
+
+#[cfg(test)]
+mod tests;

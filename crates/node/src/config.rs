@@ -46,6 +46,7 @@ mod plugins;
 pub use backup::Backup;
 pub use board::{Board, BoardKind};
 pub use capsules::{Bucket, Capsules};
+pub(crate) use cluster::DASHBOARD;
 pub use cluster::{Cluster, ClusterRole};
 pub use http::{Http, Name, Names};
 pub use peers::{Listen, Peers};

@@ -1,16 +1,15 @@
 //! The plugins of this machine, and the way of their readings into the realm.
 
 use crate::config::Settings;
-use crate::data_dir;
-use crate::names;
-use althing_context::{Feature, Features};
+use crate::{data_dir, house, names};
+use althing_context::{Feature, Features, NeedKinds, Needs};
 use althing_drivers::{Drivers, Options};
 use althing_operations::{Operation, task::spawn};
 use althing_protocol::{Result, SecretKey};
 use althing_readings::{Measurement, Recorder};
 use althing_realm::{Realm, blocking};
 use futures::future::BoxFuture;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -19,7 +18,11 @@ use tokio::sync::mpsc;
 const CYCLES_MAX: usize = 64;
 
 /// The plugins as a feature. A machine without a board has only their operations.
-pub(crate) struct Plugins(Option<Arc<Drivers>>);
+pub(crate) struct Plugins {
+    drivers: Option<Arc<Drivers>>,
+    dir: PathBuf,
+    settings: Arc<Settings>,
+}
 
 impl Plugins {
     /// Starts the plugins in the data directory `dir`. Their readings are signed with `secret`.
@@ -34,7 +37,8 @@ impl Plugins {
         secret: &SecretKey,
     ) -> Result<Option<Arc<Drivers>>> {
         let drivers = start(dir, settings, realm, secret.clone()).await?;
-        Ok(features.add(|_| Arc::new(Self(drivers))).0.clone())
+        let (dir, settings) = (dir.to_owned(), Arc::new(settings.clone()));
+        Ok(features.add(|_| Arc::new(Self { drivers, dir, settings })).drivers.clone())
     }
 }
 
@@ -44,12 +48,22 @@ impl Feature for Plugins {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
-        althing_drivers::operations(self.0.as_ref())
+        althing_drivers::operations(self.drivers.as_ref())
+    }
+
+    fn need_kinds(&self) -> NeedKinds {
+        NeedKinds { ids: &["board@*"], ..NeedKinds::default() }
+    }
+
+    fn needs(&self, _now_us: u64) -> BoxFuture<'_, Result<Needs>> {
+        let (dir, settings) = (self.dir.clone(), Arc::clone(&self.settings));
+        let present = move || Vec::from_iter(house::board::need(&dir, &settings));
+        Box::pin(blocking(move || Ok(Needs { present: present(), ..Needs::default() })))
     }
 
     /// Waits until the plugins have saved their state.
     fn stop(&self) -> BoxFuture<'_, Result<()>> {
-        let drivers = self.0.clone();
+        let drivers = self.drivers.clone();
         Box::pin(blocking(move || {
             drivers.inspect(|drivers| drivers.stop());
             Ok(())
@@ -65,6 +79,9 @@ async fn start(
 ) -> Result<Option<Arc<Drivers>>> {
     if realm.observes() {
         return Ok(None);
+    }
+    if let Some(need) = house::board::need(dir, settings) {
+        tracing::warn!("{} {} `althing plugins` lists them.", need.reason, need.remedy);
     }
     // A client that asks now finds this node among the members as it is.
     realm.announced().await;

@@ -27,6 +27,8 @@ use std::{
 const PAUSE: Duration = Duration::from_millis(500);
 /// A plugin ends after a poll and a `save`, each of a minute at most.
 const PATIENCE: Duration = Duration::from_secs(130);
+const NO_BOARD: &str = "no plugin runs here, because the node has no board; set board.kind, such as \
+                        with `althing up --board linux`, when you start it again";
 
 /// List, install and remove the plugins of this machine: drivers of sensors, displays, pages
 #[derive(Debug, clap::Args)]
@@ -106,10 +108,7 @@ async fn list(context: &Context) -> Outcome {
                 plugin.error.clone().unwrap_or_default(),
             ]
         };
-        let none = match devices.board {
-            Some(_) => "no plugin runs here yet",
-            None => "no plugin runs here, because the node has no board; see board.kind",
-        };
+        let none = if devices.board.is_some() { "no plugin runs here yet" } else { NO_BOARD };
         let rows = devices.plugins.iter().map(row);
         let mut parts = vec![table(&["PLUGIN", "KIND", "STATE", "CALLS", "ERROR"], rows, none)];
         parts.extend(needs(&devices).iter().map(|need| printable_lines(need)));
@@ -153,6 +152,9 @@ async fn install(context: &Context, args: Install) -> Outcome {
     } else {
         args.plugins
     };
+    // Only a running node knows its board: a flag or another file may set it.
+    let devices = async { context.remote().await?.send(DEVICE_LIST, &Nothing {}).await };
+    let lacks_board = devices.await.is_ok_and(|devices| devices.board.is_none());
     for name in names {
         if name == INTERPRETER {
             interpreter.provide(&folder).await?;
@@ -166,10 +168,10 @@ async fn install(context: &Context, args: Install) -> Outcome {
             None => take(&folder, Path::new(&name), &mut interpreter).await?,
         };
         context.out.say(format!("{name}: installed"))?;
-        if plugin.is_none() && name != INTERPRETER {
+        if plugin.is_none() && name != INTERPRETER && !lacks_board {
             context.out.say(format!(
-                "A running node loads it within a second. It reaches only the hardware that \
-                 [plugins.{name}] allows in {}.\n\
+                "A running node with a board loads it within a second. It reaches only the hardware \
+                 that [plugins.{name}] allows in {}.\n\
                  Next, run `althing plugins`: it shows whether {name} runs, and the line for each \
                  permission that {name} lacks.",
                 data.join("config/permission.toml").display()
@@ -177,16 +179,16 @@ async fn install(context: &Context, args: Install) -> Outcome {
         }
         installed.push(name);
     }
+    if lacks_board {
+        context.out.say(NO_BOARD)?;
+    }
     context.out.show(&json!({ "installed": installed }), String::new)
 }
 
 async fn log(context: &Context, name: &str) -> Outcome {
     let devices = context.remote().await?.send(DEVICE_LIST, &Nothing {}).await?;
     let plugin = devices.plugins.iter().find(|plugin| plugin.name == name);
-    let plugin = plugin.ok_or_else(|| {
-        Error::not_found(format!("plugin {name}: is not on this machine; see `althing plugins`"))
-    })?;
-    for line in &plugin.log {
+    for line in &plugin.ok_or_else(|| absent(name))?.log {
         let time = time(line.time_us);
         context.out.item(&json!(line), || {
             format!("{time}  {:5}  {}", line.level, printable(&line.message))
@@ -195,11 +197,14 @@ async fn log(context: &Context, name: &str) -> Outcome {
     Ok(())
 }
 
+fn absent(name: &str) -> Error {
+    Error::not_found(format!("plugin {name}: is not on this machine; see `althing plugins`"))
+}
+
 async fn remove(context: &Context, names: &[String]) -> Outcome {
     let folder = Folder::of(&context.data()?)?;
     if let Some(name) = names.iter().find(|name| !folder.has(name)) {
-        let text = format!("plugin {name}: is not on this machine; see `althing plugins`");
-        return Err(Error::not_found(text).into());
+        return Err(absent(name).into());
     }
     // A node that does not run measures nothing, and its readings can go later.
     let remote = context.remote().await.ok();

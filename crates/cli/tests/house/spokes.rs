@@ -246,3 +246,20 @@ fn a_hub_that_goes_back_to_a_snapshot_gets_the_later_readings_again() {
     assert!(ask(own, "GET /push HTTP/1.1", b"").contains("is no hub"));
     assert!(ask(own, "GET / HTTP/1.1", b"").starts_with("HTTP/1.1 404"));
 }
+
+#[test]
+fn a_spoke_without_a_board_names_the_missing_line() {
+    let mut hub = Host::new(None, HUB);
+    hub.up("none", &["--listen", "127.0.0.1:0"]);
+    let url = fs::read_to_string(hub.user.path("data/address")).unwrap();
+    let mut spoke = Host::new(None, &SPOKE.replace("http://192.168.40.9:3000", url.trim()));
+    spoke.up("none", &[]);
+    until("its start says so", || spoke.said().contains("board.kind").then_some(()));
+    spoke.until_it_says(&["status"], "This machine has no board");
+    assert!(!hub.said().contains("board.kind") && !hub.says(&["status"]).contains("no board"));
+
+    let file = root().join("target/plugins/bme280.wasm");
+    let said = hub.says(&["plugins", "install", file.to_str().unwrap()]);
+    assert!(said.contains("--board linux") && !said.contains("within a second"), "{said}");
+    assert!(hub.json(&["status"]).to_string().contains("the plugin bme280 does not run"));
+}

@@ -42,6 +42,7 @@ pub use command::Command;
 pub use drivers::{Drivers, Options};
 pub use machine::Machine;
 pub use operations::{Device, Devices, FaultOutput, operations};
+pub use plan::first_enabled;
 pub use settings::{Address, Settings};
 pub use shown::{Denial, LineShown, PluginShown};
 

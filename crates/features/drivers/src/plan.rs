@@ -72,6 +72,12 @@ pub(crate) fn look(dir: &Path, sections: &BTreeMap<String, Settings>) -> io::Res
     Ok(plans)
 }
 
+/// The name of the first plugin in the folder `dir` that is not switched off.
+pub fn first_enabled(dir: &Path, sections: &BTreeMap<String, Settings>) -> Option<String> {
+    let mut plugins = look(dir, sections).ok()?.plugins.into_iter();
+    plugins.find(|(_, wanted)| *wanted != Wanted::Off).map(|(rank, _)| rank.1)
+}
+
 /// None for a plugin that is switched off and has no file. The error is a notice.
 fn wanted(
     name: &str,

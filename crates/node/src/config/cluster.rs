@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::path::Path;
 
 /// The plugin whose section also switches the node's page.
-const DASHBOARD: &str = "dashboard";
+pub(crate) const DASHBOARD: &str = "dashboard";
 /// In the data directory of a spoke: the address and the key of its hub.
 const PIN_FILE: &str = "hub.pin";
 

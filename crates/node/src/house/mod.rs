@@ -4,6 +4,7 @@
 //! every other client say the same. [`read`] collects the facts.
 
 mod along;
+pub(crate) mod board;
 pub(crate) mod capsules;
 mod jobs;
 mod machines;

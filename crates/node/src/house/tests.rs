@@ -335,3 +335,25 @@ fn a_fact_that_cannot_be_read_is_a_need() {
     let need = &house.needs[0];
     assert!(need.title.ends_with("sensors") && need.reason.contains("disk fails"), "{need:?}");
 }
+
+#[test]
+fn a_machine_needs_a_board_only_if_it_is_meant_to_measure() {
+    let dir = tempfile::tempdir().unwrap();
+    let check = |text: &str, effect: Option<&str>| {
+        let need = board::need(dir.path(), &toml::from_str(text).unwrap());
+        let reason = effect.map(|effect| format!("Its board.kind is \"none\", so {effect}."));
+        assert_eq!(need.map(|need| need.reason), reason, "{text}");
+    };
+    check("", None);
+    check("cluster.role = 'hub'\nplugins.dht22.enabled = false", None);
+    check("plugins.dashboard.enabled = true", None);
+    check("cluster.role = 'spoke'\nboard.kind = 'machine'", None);
+    check("cluster.role = 'spoke'", Some("this spoke measures nothing"));
+    check("plugins.dht22.pin = 5", Some("[plugins.dht22] has no effect"));
+    check("polling.interval_seconds = 1", Some("[polling] has no effect"));
+    check("board.fan = 18", Some("the rest of [board] has no effect"));
+    std::fs::create_dir(dir.path().join("plugins")).unwrap();
+    std::fs::write(dir.path().join("plugins/dht22.py"), "").unwrap();
+    check("", Some("the plugin dht22 does not run"));
+    check("plugins.dht22.enabled = false", None);
+}

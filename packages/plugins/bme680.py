@@ -14,7 +14,7 @@ import time
 from contextlib import suppress
 from typing import Any, NamedTuple
 
-from althing.plugin import Absent, Broken, Colour, Fault, Reading, buzzer, i2c, leds, log
+from althing.plugin import Broken, Colour, Fault, Reading, buzzer, i2c, leds, log
 
 WORLD = "bme680-plugin"
 
@@ -286,7 +286,7 @@ def warn(index: float) -> None:
     if index >= ALARM_FROM and not state["alarm"]:
         state["alarm"] = True
         log.warn(f"the air is bad: the index is {index:.0f}")
-        with suppress(Absent):
+        with suppress(Fault):
             buzzer.beep(ALARM_HZ, ALARM_MS)
     elif index <= ALARM_UNTIL and state["alarm"]:
         state["alarm"] = False
@@ -294,12 +294,12 @@ def warn(index: float) -> None:
 
 
 def show(index: float | None) -> None:
-    """Sets the LED, if the board has it."""
+    """Sets the LED. Its fault must not cost the measurement."""
     colour = UNKNOWN
     if index is not None:
         colour = next((colour for below, colour in COLOURS if index < below), BAD_AIR)
     # The LED stays red for as long as the alarm lasts.
     if index is not None and state["alarm"]:
         colour = BAD_AIR
-    with suppress(Absent):
+    with suppress(Fault):
         leds.set(LED, colour)

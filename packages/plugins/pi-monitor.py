@@ -40,10 +40,10 @@ def poll() -> list[Reading]:
         read("uptime", "s", system.uptime),
     ]
     values = {reading.name: reading.value for reading in readings if reading.value is not None}
-    # A machine may have no LEDs and no fan.
-    with suppress(Absent):
+    # A fault of the LED or the fan must not cost the measurements.
+    with suppress(Fault):
         leds.set(LED, health(values))
-    with suppress(Absent):
+    with suppress(Fault):
         cool(values.get("cpu-temperature"))
     return readings
 

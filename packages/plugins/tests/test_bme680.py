@@ -6,7 +6,7 @@ import unittest
 from typing import Any
 from unittest.mock import patch
 
-from althing.plugin import NoAnswer, Reading
+from althing.plugin import Denied, NoAnswer, Reading
 from althing.plugin.testing import FakeBoard, Registers
 
 from tests import plugin
@@ -87,6 +87,13 @@ class Bme680(unittest.TestCase):
         self.assertEqual(seen, [GREEN, YELLOW, YELLOW, RED, RED, RED, YELLOW, YELLOW])
         self.assertEqual(self.board.beeps, [(2_000, 800)])
         self.assertEqual([level for level, _ in self.board.lines], ["warn", "info"])
+
+    def test_a_denied_buzzer_costs_no_reading(self) -> None:
+        self.poll(62)
+        self.foul(3)
+        with patch.object(self.board, "buzzer_beep", side_effect=Denied("no permission")) as beep:
+            self.assertAlmostEqual(self.poll()["iaq"].value or 0, 300, delta=3)
+        beep.assert_called_once()
 
     def test_the_baseline_follows_the_cleanest_air(self) -> None:
         self.foul(1)

@@ -5,9 +5,9 @@ import re
 import sys
 import unittest
 from types import ModuleType
-from unittest.mock import patch
+from unittest.mock import Mock, patch
 
-from althing.plugin import Fault, NoAnswer, Reading
+from althing.plugin import Denied, Fault, NoAnswer, Reading
 from althing.plugin._program import Program
 from althing.plugin.testing import FakeBoard
 
@@ -53,6 +53,15 @@ class Shipped(unittest.TestCase):
             for reading in readings:
                 self.assertEqual((reading.value, reading.quality), (None, "bad"), name)
                 self.assertRegex(reading.reason, "no (device|sensor) answers")
+
+    def test_a_denied_led_or_fan_changes_no_reading(self) -> None:
+        for name in ("bme680", "dht22", "pi-monitor"):
+            with FakeBoard() as board:
+                expected = Program(SOURCES[name]).poll()
+                denied = Mock(side_effect=Denied("no permission"))
+                with patch.multiple(board, leds_set=denied, fan_set=denied):
+                    self.assertEqual(Program(SOURCES[name]).poll(), expected, name)
+                denied.assert_called()
 
     def test_names_and_units_do_not_depend_on_success(self) -> None:
         with FakeBoard() as board:

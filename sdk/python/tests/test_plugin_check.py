@@ -16,6 +16,7 @@ class Check(unittest.TestCase):
             "try:\n    import numpy\nexcept ImportError:\n    pass\n" + POLL,
             "import typing\nif typing.TYPE_CHECKING:\n    import numpy\n" + POLL,
             "render = str.upper\n",
+            "class Dht22Logic:\n    def poll(self): ...\n",
         ]:
             self.assertEqual(mistakes(source), [], source)
 

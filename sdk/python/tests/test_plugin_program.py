@@ -31,6 +31,18 @@ class Loading(unittest.TestCase):
             program = Program(source)
             self.assertEqual(([kind.name for kind in program.kinds], program.world), (kinds, world))
 
+    def test_a_logic_class_stands_in_for_the_functions(self) -> None:
+        source = (
+            HEAD + "class Dht22Logic:\n"
+            "    count = 0\n"
+            "    def poll(self):\n"
+            "        self.count += 1\n"
+            "        return [Reading('count', self.count)]\n"
+        )
+        program = Program(source)
+        self.assertEqual([program.poll()[0].value for _ in range(2)], [1, 2])
+        self.assertEqual(Program(source + "def poll(): return []").poll(), [])
+
     def test_dataclasses_and_globals_work_as_in_a_module(self) -> None:
         program = Program(
             HEAD + "from dataclasses import dataclass\n"

@@ -69,7 +69,9 @@ impl Instance {
             instance.interpret(source.clone())?;
         }
         if instance.kinds().is_empty() {
-            return Err("is no plugin: it exports none of driver, display and page".into());
+            let reason = "is no plugin: it exports none of driver, display and page; a sensor exports \
+                          `poll` in althing:driver/driver; see docs/if-you-come-from.md";
+            return Err(reason.into());
         }
         Ok(instance)
     }

@@ -5,6 +5,7 @@
 //!   folder, settings, plan   the files of plugins and the sections of host.toml; which plugins they ask for
 //!   permissions, permit      permission.toml, and one section of it
 //!   world, instance_host, reach  the interfaces of `wit/driver`; what a plugin reaches through them; its denials
+//!   foreign_buses            `i2c`, `spi` and `uart` of other packages, over ours
 //!   loader, instance         a plugin's file, compiled; a plugin that runs
 //!   plugin                   the thread of one plugin: poll, fail, wait, start anew, hand over to a new version
 //!   roster                   starts and ends those threads as the folder changes
@@ -19,6 +20,7 @@ mod cycle;
 mod drivers;
 mod edge;
 mod folder;
+mod foreign_buses;
 mod instance;
 mod instance_host;
 mod latest;

@@ -2,6 +2,7 @@
 
 use crate::{
     folder::{self, File},
+    foreign_buses,
     instance_host::InstanceHost,
     limits::FILE_BYTES_MAX,
     plan::Plan,
@@ -69,7 +70,7 @@ impl Loader {
 
     fn compile(&self, file: &File) -> Result<Program<InstanceHost>, String> {
         let bytes = folder::read(&file.path, FILE_BYTES_MAX)?;
-        self.engine.load(&bytes, &self.linker).map_err(|error| {
+        self.engine.load_with(&bytes, &self.linker, foreign_buses::define).map_err(|error| {
             let path = file.path.display();
             // The parser has two ways to say so: at the head of a section, and within a module.
             let cut = ["unexpected end", "is out of bounds (bound"];

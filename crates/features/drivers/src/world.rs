@@ -20,7 +20,7 @@ use althing::driver::{
     uart,
 };
 
-type Of = State<InstanceHost>;
+pub(crate) type Of = State<InstanceHost>;
 
 /// A linker with all interfaces. The world of the interpreter imports each of them.
 ///

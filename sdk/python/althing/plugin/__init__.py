@@ -23,7 +23,20 @@ values, lasts.
 The same file runs in plain Python, on a board that a test makes: :mod:`althing.plugin.testing`.
 """
 
-from althing.plugin import buzzer, fan, gpio, i2c, leds, log, sensors, spi, system, uart
+from althing.plugin import (
+    buzzer,
+    fan,
+    gpio,
+    gpio_provider,
+    i2c,
+    led_controller,
+    leds,
+    log,
+    sensors,
+    spi,
+    system,
+    uart,
+)
 from althing.plugin._board import Colour
 from althing.plugin._faults import Absent, Broken, Denied, Fault, Invalid, NoAnswer, Stuck
 from althing.plugin._readings import Measured, Quality, Reading
@@ -43,7 +56,9 @@ __all__ = [
     "buzzer",
     "fan",
     "gpio",
+    "gpio_provider",
     "i2c",
+    "led_controller",
     "leds",
     "log",
     "sensors",

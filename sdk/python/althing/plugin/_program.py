@@ -15,6 +15,8 @@ from althing.plugin._readings import Measured, Reading
 
 #: What tracebacks call the plugin's file.
 FILE = "plugin.py"
+#: A class whose name ends so stands for an interface of another host, such as `dht22-logic`.
+LOGIC = "Logic"
 #: Frames of a traceback that are shown, the innermost ones.
 TRACEBACK_FRAMES_MAX = 16
 #: Characters of what `save` returns.
@@ -51,6 +53,7 @@ class Program:
         # Some modules look up where a class was defined, such as `dataclasses`.
         sys.modules["plugin"] = self._module
         exec(compile(source, FILE, "exec", dont_inherit=True), vars(self._module))  # noqa: S102
+        self._adopt_methods()
         self.kinds = [kind for kind in KINDS if hasattr(self._module, kind.function)]
         for kind in self.kinds:
             _check_function(getattr(self._module, kind.function), kind)
@@ -111,6 +114,16 @@ class Program:
             log.warn(
                 f"the variable `state` starts anew, for what was kept is not understood: {error}"
             )
+
+    def _adopt_methods(self) -> None:
+        """Without functions, the methods of one instance of the last class ``...Logic`` count."""
+        names = vars(self._module)
+        classes = [it for name, it in names.items() if name.endswith(LOGIC) and inspect.isclass(it)]
+        if classes and not any(kind.function in names for kind in KINDS):
+            logic = classes[-1]()
+            for kind in KINDS:
+                if hasattr(logic, kind.function):
+                    names[kind.function] = getattr(logic, kind.function)
 
     def _function(self, name: str) -> Callable[..., Any]:
         function: Callable[..., Any] | None = getattr(self._module, name, None)

@@ -10,7 +10,7 @@ import traceback
 from collections.abc import Iterator
 from pathlib import Path
 
-from althing.plugin._program import FILE, KINDS
+from althing.plugin._program import FILE, KINDS, LOGIC
 from althing.plugin.interpreter import MODULES
 
 __all__ = ["mistakes"]
@@ -30,7 +30,8 @@ def mistakes(source: str) -> list[str]:
     ]
     symbols = symtable.symtable(source, FILE, "exec").get_symbols()
     defined = {symbol.get_name() for symbol in symbols if symbol.is_assigned()}
-    if not any(kind.function in defined for kind in KINDS):
+    has_class = any(name.endswith(LOGIC) for name in defined)
+    if not has_class and not any(kind.function in defined for kind in KINDS):
         wanted = ", ".join(f"`{kind.function}` (a {kind.name})" for kind in KINDS)
         found.append(f"{FILE}: define one of the functions {wanted}")
     return found

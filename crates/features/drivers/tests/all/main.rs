@@ -5,6 +5,7 @@
 
 mod common;
 mod faults;
+mod foreign;
 mod outputs;
 mod permissions;
 mod reload;

@@ -1,0 +1,54 @@
+"""The DHT22 (AM2302), under the names that other hosts of sensors use.
+
+The sensor answers in pulses. A short one is a 0, a long one is a 1. If the kernel has a driver for
+the line, that driver reads them. Otherwise the host times them, and this module decodes them.
+"""
+
+from itertools import pairwise
+
+from althing.plugin import gpio
+from althing.plugin._faults import Broken
+
+__all__ = ["read_dht22"]
+
+#: How long the line is held low to wake the sensor up: at least 1 ms.
+WAKE_US = 1_500
+#: An answer takes at most 6 ms.
+ANSWER_US = 10_000
+
+BITS = 40
+#: The line is high for some 27 µs for a 0, and for 70 µs for a 1.
+ONE_US = 50
+
+#: What the sensor is made for. Anything else is no measurement.
+TEMPERATURE_C = (-40.0, 80.0)
+
+
+def read_dht22(pin: int) -> tuple[float, float]:
+    """Degrees Celsius and percent. The kernel's driver checks only the checksum."""
+    climate = gpio.dht22(pin)
+    if climate is None:
+        temperature, humidity = _decode(pin, gpio.edges(pin, WAKE_US, ANSWER_US))
+    else:
+        temperature, humidity = climate.celsius, climate.humidity_percent
+    if not (0 <= humidity <= 100 and TEMPERATURE_C[0] <= temperature <= TEMPERATURE_C[1]):
+        raise Broken(f"the sensor gave {temperature} °C and {humidity} %, which it cannot measure")
+    return temperature, humidity
+
+
+def _decode(pin: int, edges: list[gpio.Edge]) -> tuple[float, float]:
+    """Degrees Celsius and percent."""
+    pulses = [down.at_us - up.at_us for up, down in pairwise(edges) if up.high and not down.high]
+    if not pulses:
+        raise Broken(f"no sensor answers at line {pin}")
+    if len(pulses) < BITS:
+        raise Broken(f"the answer has {len(pulses)} of {BITS} bits")
+    # The sensor greets with a pulse of its own, before the bits.
+    answer = sum((pulse > ONE_US) << bit for bit, pulse in enumerate(reversed(pulses[-BITS:])))
+    data = answer.to_bytes(BITS // 8)
+    if sum(data[:4]) & 0xFF != data[4]:
+        raise Broken("the checksum is wrong")
+    humidity = int.from_bytes(data[:2]) / 10
+    # The highest bit is the sign, and no part of a two's complement.
+    temperature = (int.from_bytes(data[2:4]) & 0x7FFF) / 10 * (-1 if data[2] & 0x80 else 1)
+    return temperature, humidity

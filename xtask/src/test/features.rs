@@ -4,7 +4,7 @@ use crate::{Result, checkout::cargo, command::output, counts::Tested};
 use std::collections::BTreeSet;
 
 /// These members have no dependencies.
-const BARE: [&str; 3] = ["althing-testing", "base2histogram", "xtask"];
+const BARE: [&str; 2] = ["althing-testing", "xtask"];
 
 pub(super) fn check() -> Result<Tested> {
     let whole = crates(&["--workspace"])?;

@@ -6,6 +6,7 @@ mod codec;
 mod dir;
 mod files;
 mod guard;
+mod histogram;
 mod index;
 mod mark;
 mod page;

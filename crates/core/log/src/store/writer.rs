@@ -6,8 +6,7 @@
 use super::codec::Change;
 use super::files::Files;
 use super::tail::Tail;
-use super::{Done, FlushStats};
-use base2histogram::Histogram;
+use super::{histogram::Histogram, Done, FlushStats};
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
@@ -70,11 +69,10 @@ impl Writer {
     pub(super) fn stats(&self, files: &Files) -> FlushStats {
         let disk_bytes = files.index().disk_bytes();
         let (stats, times) = &*self.progress.flushes();
-        let times = times.percentile_stats();
         FlushStats {
             entries: self.entries_written(),
-            flush_p50_us: times.p50.min(stats.flush_max_us),
-            flush_p99_us: times.p99.min(stats.flush_max_us),
+            flush_p50_us: times.percentile(50).min(stats.flush_max_us),
+            flush_p99_us: times.percentile(99).min(stats.flush_max_us),
             disk_bytes,
             ..*stats
         }

@@ -22,28 +22,23 @@ pub(crate) fn hide_private(list: &mut AlarmList, realm: &Realm) -> Result<()> {
 
 pub(crate) fn needs(list: &AlarmList, now_us: u64) -> Vec<Need> {
     let mut needs: Vec<_> = list.alarms.iter().filter_map(|alarm| on(alarm, now_us)).collect();
-    needs.extend(list.hindrance.iter().filter(|_| list.stalled > 0).map(|hindrance| Need {
-        id: "alarms-stalled".into(),
-        title: "No alarm on a series can come".into(),
-        reason: words::said(&hindrance.reason),
-        since_us: None,
-        remedy: "Mend the cause, or remove the alarms.".into(),
-        command: Some(hindrance.command.clone()),
-    }));
+    if let Some(hindrance) = list.hindrance.as_ref().filter(|_| list.stalled > 0) {
+        let (title, reason) = ("No alarm on a series can come", words::said(&hindrance.reason));
+        let remedy = "Mend the cause, or remove the alarms.";
+        needs.push(Need::new("alarms-stalled", title, reason, remedy).command(&hindrance.command));
+    }
     let mut failing = BTreeMap::new();
     for alarm in &list.alarms {
         for delivery in &alarm.failing {
             failing.entry(&delivery.to).or_insert(&alarm.name);
         }
     }
-    needs.extend(failing.into_iter().map(|(to, name)| Need {
-        id: format!("alarms-unsent-{to}"),
-        title: format!("Alarms do not reach {to}"),
-        reason: format!("A notice of the alarm {name} waits. The leader keeps trying."),
-        since_us: None,
-        remedy: "See why, then mend the receiver or its address.".into(),
-        command: Some(format!("althing alarm show {name}")),
-    }));
+    for (to, name) in failing {
+        let (id, title) = (format!("alarms-unsent-{to}"), format!("Alarms do not reach {to}"));
+        let reason = format!("A notice of the alarm {name} waits. The leader keeps trying.");
+        let need = Need::new(id, title, reason, "See why, then mend the receiver or its address.");
+        needs.push(need.command(format!("althing alarm show {name}")));
+    }
     needs
 }
 
@@ -54,12 +49,9 @@ fn on(alarm: &AlarmShown, now_us: u64) -> Option<Need> {
         return None;
     };
     let (trouble, since) = (trouble.as_ref()?, words::time((*since_us)?, now_us));
-    Some(Need {
-        id: format!("alarm-{name}"),
-        title: format!("The alarm {name} is on"),
-        reason: format!("{series} has been {trouble} since {since}."),
-        since_us: *since_us,
-        remedy: "Look at the cause. The alarm ends by itself when the series is back.".into(),
-        command: Some(format!("althing alarm show {name}")),
-    })
+    let reason = format!("{series} has been {trouble} since {since}.");
+    let remedy = "Look at the cause. The alarm ends by itself when the series is back.";
+    let need =
+        Need::new(format!("alarm-{name}"), format!("The alarm {name} is on"), reason, remedy);
+    Some(need.since(*since_us).command(format!("althing alarm show {name}")))
 }

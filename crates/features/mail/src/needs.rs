@@ -24,17 +24,11 @@ fn need(account: &Account, now_us: u64) -> Option<Need> {
         Some(command) => ("run the command", command),
         None => (remedy, "althing mail"),
     };
-    let last = account
-        .last_mail_us
-        .map(|us| format!(" Mail was last seen at {}.", words::time(us, now_us)));
-    (lasts || !account.may_pass).then(|| Need {
-        id: format!("mail-{name}"),
-        title: format!("The account {name} gets no mail"),
-        reason: words::said(reason) + &last.unwrap_or_default(),
-        since_us: *since_us,
-        remedy: words::said(remedy),
-        command: Some(command.into()),
-    })
+    let last = account.last_mail_us.map(|us| words::time(us, now_us));
+    let last = last.map(|time| format!(" Mail was last seen at {time}.")).unwrap_or_default();
+    let (id, title) = (format!("mail-{name}"), format!("The account {name} gets no mail"));
+    let need = Need::new(id, title, words::said(reason) + &last, words::said(remedy));
+    (lasts || !account.may_pass).then(|| need.since(*since_us).command(command))
 }
 
 #[cfg(test)]

@@ -19,14 +19,9 @@ fn need(status: &Status, now_us: u64) -> Option<Need> {
         State::Connected => "MQTT works only in part",
         _ => "The MQTT broker gets no readings",
     };
-    (lasts || !trouble.may_pass).then(|| Need {
-        id: ID.into(),
-        title: title.into(),
-        reason: trouble.reason,
-        since_us: status.since_us,
-        remedy: trouble.remedy,
-        command: trouble.command.or(Some("althing mqtt".into())),
-    })
+    let need = Need::new(ID, title, trouble.reason, trouble.remedy).since(status.since_us);
+    let command = trouble.command.as_deref().unwrap_or("althing mqtt");
+    (lasts || !trouble.may_pass).then(|| need.command(command))
 }
 
 #[cfg(test)]

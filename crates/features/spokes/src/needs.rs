@@ -18,15 +18,12 @@ pub(crate) fn all(link: Option<&Link>, refusals: &[Refused], now_us: u64) -> Nee
 
 /// The need for a spoke whose sensors are silent, if the spoke fell silent with them.
 pub fn away(SpokeShown { name, heard_us, .. }: &SpokeShown, now_us: u64) -> Option<Need> {
-    (now_us.saturating_sub(*heard_us) >= UNHEARD_US_MAX).then(|| Need {
-        id: format!("spoke-away-{name}"),
-        title: format!("The spoke {name} is away"),
-        reason: format!("The hub has not heard of it since {}.", words::time(*heard_us, now_us)),
-        since_us: Some(*heard_us),
-        remedy: "Look at the machine and the network. If its node runs, `althing spokes` there says why."
-            .into(),
-        command: None,
-    })
+    let (id, title) = (format!("spoke-away-{name}"), format!("The spoke {name} is away"));
+    let reason = format!("The hub has not heard of it since {}.", words::time(*heard_us, now_us));
+    let remedy =
+        "Look at the machine and the network. If its node runs, `althing spokes` there says why.";
+    let need = Need::new(id, title, reason, remedy).since(*heard_us);
+    (now_us.saturating_sub(*heard_us) >= UNHEARD_US_MAX).then_some(need)
 }
 
 fn hub(link: &Link, now_us: u64) -> Option<Need> {
@@ -52,14 +49,8 @@ fn hub(link: &Link, now_us: u64) -> Option<Need> {
              keeps measured values.",
         ),
     };
-    Some(Need {
-        id: "hub".into(),
-        title: title.into(),
-        reason,
-        since_us: Some(link.since_us),
-        remedy: remedy.into(),
-        command: link.command.clone(),
-    })
+    let need = Need::new("hub", title, reason, remedy).since(link.since_us);
+    Some(Need { command: link.command.clone(), ..need })
 }
 
 fn refused(Refused { name, key, reason, command, since_us }: &Refused) -> Need {
@@ -71,14 +62,9 @@ fn refused(Refused { name, key, reason, command, since_us }: &Refused) -> Need {
         ),
         None => (words::said(reason), "If the machine is not yours, the hub goes on refusing it."),
     };
-    Need {
-        id: format!("spoke-{key}"),
-        title: format!("{name} asks to be a spoke"),
-        reason,
-        since_us: Some(*since_us),
-        remedy: remedy.into(),
-        command: command.clone(),
-    }
+    let need =
+        Need::new(format!("spoke-{key}"), format!("{name} asks to be a spoke"), reason, remedy);
+    Need { command: command.clone(), ..need.since(*since_us) }
 }
 
 #[cfg(test)]

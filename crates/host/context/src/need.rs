@@ -22,6 +22,29 @@ pub struct Need {
     pub command: Option<String>,
 }
 
+impl Need {
+    /// A need without a beginning and without a command.
+    pub fn new(
+        id: impl Into<String>,
+        title: impl Into<String>,
+        reason: impl Into<String>,
+        remedy: impl Into<String>,
+    ) -> Self {
+        let (id, title, reason, remedy) = (id.into(), title.into(), reason.into(), remedy.into());
+        Self { id, title, reason, since_us: None, remedy, command: None }
+    }
+
+    /// The same need, with its beginning.
+    pub fn since(self, us: impl Into<Option<u64>>) -> Self {
+        Self { since_us: us.into(), ..self }
+    }
+
+    /// The same need, with its command.
+    pub fn command(self, command: impl Into<String>) -> Self {
+        Self { command: Some(command.into()), ..self }
+    }
+}
+
 /// The needs of one feature at one moment.
 #[derive(Clone, Debug, Default)]
 pub struct Needs {

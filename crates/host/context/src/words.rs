@@ -25,6 +25,8 @@ pub fn said(text: &str) -> String {
 /// A time of day; with the date when that was another day.
 pub fn time(us: u64, now_us: u64) -> String {
     const DAY_US: u64 = 86_400_000_000;
+    // The format ends with the year 9999.
+    let us = us.min(253_402_300_799_000_000);
     let text =
         humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(us)).to_string();
     let (date, time) = text.split_once('T').unwrap_or(("", &text));

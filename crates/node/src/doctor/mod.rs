@@ -40,9 +40,7 @@ fn span(us: u64) -> String {
 
 /// Date and time of day.
 fn date(us: u64) -> String {
-    // The format ends with the year 9999.
-    const LATEST_US: u64 = 253_402_300_799 * SECOND_US;
-    words::time(us.min(LATEST_US), u64::MAX)
+    words::time(us, u64::MAX)
 }
 
 /// So many of a thing whose plural ends in an s.

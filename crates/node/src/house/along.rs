@@ -73,14 +73,7 @@ impl ReadAlong {
                 None,
             ),
         };
-        Need {
-            id: "observed".into(),
-            title: title.into(),
-            reason,
-            since_us: None,
-            remedy: remedy.into(),
-            command,
-        }
+        Need { command, ..Need::new("observed", title, reason, remedy) }
     }
 }
 

@@ -80,90 +80,80 @@ impl Work {
 }
 
 pub(crate) fn other_disk() -> Need {
-    Need {
-        id: "capsules-disk".into(),
-        title: "The disk of this machine's capsules is missing".into(),
-        reason: "The folder capsules is not the one that the node had, so it takes no chunks.".into(),
-        since_us: None,
-        remedy: "Mount the disk, and start the node again. If a new disk has taken its place, run `althing doctor --accept-disk` on this machine.".into(),
-        command: None,
-    }
+    Need::new(
+        "capsules-disk",
+        "The disk of this machine's capsules is missing",
+        "The folder capsules is not the one that the node had, so it takes no chunks.",
+        "Mount the disk, and start the node again. If a new disk has taken its place, run `althing doctor --accept-disk` on this machine.",
+    )
 }
 
 /// The needs in the report of this node, the most urgent first.
 pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
-    let need = |id: &str, title: &str, reason: &str, remedy: &str, command: &str| Need {
-        id: id.into(),
-        title: title.into(),
-        reason: reason.into(),
-        since_us: None,
-        remedy: remedy.into(),
-        command: Some(command.into()),
-    };
     let locked = report.needs_import.then(|| {
-        need(
+        Need::new(
             "keys-missing",
             "No capsule can be read",
             "No machine has the realm keys.",
             "Import the keys that you exported.",
-            "althing realm-keys import FILE",
         )
+        .command("althing realm-keys import FILE")
     });
     let damaged = (report.damaged > 0).then(|| {
-        need(
+        Need::new(
             "capsules-damaged",
             "Capsules are damaged",
             "No machine has a whole copy of them.",
             "If the disk of a machine's capsules is missing, mount it. Otherwise see which they are, and get them \
              from a backup with `althing restore --path`, or put these files again.",
-            "althing capsule verify",
         )
+        .command("althing capsule verify")
     });
     let lost = (report.lost > 0).then(|| {
-        need(
+        Need::new(
             "capsules-lost",
             "Capsules cannot be read",
             "Too many of the machines that keep them are gone.",
             "See which they are. Start these machines, or put the files again.",
-            "althing capsule health",
         )
+        .command("althing capsule health")
     });
     let degraded = (report.degraded > 0).then(|| {
-        need(
+        Need::new(
             "capsules-degraded",
             "Capsules lack copies",
             "A machine that keeps them is gone, and no other machine can take its place.",
             "Start that machine, or let another one join.",
-            "althing capsule health",
         )
+        .command("althing capsule health")
     });
     let full = (report.full && report.paths > 0).then(|| {
-        need(
+        Need::new(
             "capsules-full",
             "This machine takes no more capsules",
             "Its disk is nearly full.",
             "Remove capsules that you do not need, empty the trash, and then free their space.",
-            "althing capsule gc",
         )
+        .command("althing capsule gc")
     });
     let known = report.needs_rotation.then(|| {
-        need(
+        Need::new(
             "keys-rotate",
             "A former member knows the realm keys",
             "New capsules are encrypted with a key that has left with the machine.",
             "Make a new key. No data is written anew.",
-            "althing realm-keys rotate",
         )
+        .command("althing realm-keys rotate")
     });
-    let cut = report.trash_cut_us.map(|cut_us| Need {
-        since_us: Some(cut_us),
-        ..need(
+    let cut = report.trash_cut_us.map(|cut_us| {
+        Need::new(
             "trash-cut",
             "Files left the trash early",
             "Room was short, so the oldest deleted files are gone for good.",
             "Make room on the fullest machine, or switch the trash off for folders that change often.",
-            "althing capsule status",
         )
+        .since(cut_us)
+        .command("althing capsule status")
     });
     [report.is_other_disk.then(other_disk), locked, lost, damaged, degraded, full, cut, known]
         .into_iter()

@@ -49,7 +49,7 @@ fn stopped(facts: &Facts, reason: &str) -> Need {
         true => (
             format!("{here} differs from the others"),
             "Stop its node, then give it the state of another machine.",
-            Some("althing repair"),
+            Some("althing repair".into()),
         ),
         false => (
             format!("{here} has stopped"),
@@ -58,14 +58,7 @@ fn stopped(facts: &Facts, reason: &str) -> Need {
             None,
         ),
     };
-    Need {
-        id: "stopped".into(),
-        title,
-        reason: words::said(reason),
-        since_us: None,
-        remedy: remedy.into(),
-        command: command.map(str::to_owned),
-    }
+    Need { command, ..Need::new("stopped", title, words::said(reason), remedy) }
 }
 
 fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Need> {
@@ -90,14 +83,8 @@ fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Need> {
     } else {
         return None;
     };
-    Some(Need {
-        id: "no-leader".into(),
-        title: "Nothing can be written".into(),
-        reason,
-        since_us,
-        remedy: remedy.into(),
-        command: Some("althing members".into()),
-    })
+    let need = Need::new("no-leader", "Nothing can be written", reason, remedy);
+    Some(need.since(since_us).command("althing members"))
 }
 
 fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Need> {
@@ -111,14 +98,10 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Need> {
         // A removal is a write.
         false => ("first make writes possible again.", None),
     };
-    Some(Need {
-        id: format!("member-{}-away", member.shown.id),
-        title: format!("{} is away", member.name),
-        reason,
-        since_us: Some(since_us),
-        remedy: format!("Start the machine. If it is gone for good, {remedy}"),
-        command,
-    })
+    let (id, title) =
+        (format!("member-{}-away", member.shown.id), format!("{} is away", member.name));
+    let remedy = format!("Start the machine. If it is gone for good, {remedy}");
+    Some(Need { command, ..Need::new(id, title, reason, remedy).since(since_us) })
 }
 
 fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Need> {
@@ -163,16 +146,11 @@ fn letters(facts: &Facts) -> Option<Need> {
         1 => ("One message".to_owned(), "was"),
         _ => (format!("{} messages", words::capital(&words::count(letters))), "were"),
     };
-    Some(Need {
-        id: "dead-letters".into(),
-        title: format!("{messages} {were} not delivered"),
-        reason: "An actor refused it, failed, or is gone. The realm keeps such messages.".into(),
-        since_us: None,
-        remedy: "See why, then send them again or leave them. This notice ends a day after the \
-                 newest one."
-            .into(),
-        command: Some("althing actor letters".into()),
-    })
+    let title = format!("{messages} {were} not delivered");
+    let reason = "An actor refused it, failed, or is gone. The realm keeps such messages.";
+    let remedy =
+        "See why, then send them again or leave them. This notice ends a day after the newest one.";
+    Some(Need::new("dead-letters", title, reason, remedy).command("althing actor letters"))
 }
 
 /// The silent plugins of one node. If its machine is away, that is the thing to mend.
@@ -203,16 +181,11 @@ fn silent(facts: &Facts, silences: &[Silence]) -> Option<Need> {
     };
     let plugins: Vec<_> = silences.iter().map(|silence| silence.plugin.as_str()).collect();
     let since = words::time(since_us, facts.now_us);
-    Some(Need {
-        id: format!("silent-{below}"),
-        title,
-        reason: format!("No reading of {} has come since {since}.", plugins.join(", ")),
-        since_us: Some(since_us),
-        remedy:
-            "Look at the sensor. If it is gone for good, delete its readings; their history stays."
-                .into(),
-        command: Some(format!("althing kv del --prefix /readings/{below}/")),
-    })
+    let reason = format!("No reading of {} has come since {since}.", plugins.join(", "));
+    let remedy =
+        "Look at the sensor. If it is gone for good, delete its readings; their history stays.";
+    let need = Need::new(format!("silent-{below}"), title, reason, remedy).since(since_us);
+    Some(need.command(format!("althing kv del --prefix /readings/{below}/")))
 }
 
 /// A plugin that goes on saying that it has no value.
@@ -230,14 +203,10 @@ fn failing(facts: &Facts, silence: &Silence) -> Option<Need> {
             format!("althing plugins log {plugin}"),
         ),
     };
-    Some(Need {
-        id: format!("failing-{node}/{plugin}"),
-        title: format!("{plugin} at {node} has no values"),
-        reason: format!("It says since {since}: {reason}."),
-        since_us: Some(*since_us),
-        remedy: remedy.into(),
-        command: Some(command),
-    })
+    let (id, title) =
+        (format!("failing-{node}/{plugin}"), format!("{plugin} at {node} has no values"));
+    let need = Need::new(id, title, format!("It says since {since}: {reason}."), remedy);
+    Some(need.since(*since_us).command(command))
 }
 
 pub(super) fn name(facts: &Facts, id: u64) -> &str {

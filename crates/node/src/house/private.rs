@@ -17,12 +17,10 @@ pub(super) fn hide(facts: &mut Facts, realm: &Realm) -> Result<()> {
 /// The need of the private plugins that have given no values for `silence_us_max`.
 pub(super) fn need(facts: &Facts, silence_us_max: u64) -> Option<Need> {
     let since_us = facts.private_silences.iter().min()?;
-    (facts.now_us.saturating_sub(*since_us) >= silence_us_max).then(|| Need {
-        id: "failing-private".into(),
-        title: "A private sensor gives no values".into(),
-        reason: "Only its holders see which one it is.".into(),
-        since_us: None,
-        remedy: "Ask a holder to look for stale readings.".into(),
-        command: Some("althing readings list".into()),
+    (facts.now_us.saturating_sub(*since_us) >= silence_us_max).then(|| {
+        let title = "A private sensor gives no values";
+        let reason = "Only its holders see which one it is.";
+        let remedy = "Ask a holder to look for stale readings.";
+        Need::new("failing-private", title, reason, remedy).command("althing readings list")
     })
 }

@@ -8,17 +8,11 @@ pub(super) fn need(other: &OtherHistory) -> Need {
     let former = if *is_former { "Former member" } else { "Member" };
     let place = if address.is_empty() { String::new() } else { format!(" at {address}") };
     let refusal = says.as_ref().map(|says| format!(" It says: {}", words::said(says)));
-    Need {
-        id: format!("history-{member}"),
-        title: format!("{former} {member}{place} has another history"),
-        reason: format!(
-            "Since a recovery or a restore, the two machines share no writes.{}",
-            refusal.unwrap_or_default()
-        ),
-        since_us: None,
-        remedy: "Choose the history that you keep. Stop the machines of the other history, and let them \
-                 join with empty data directories."
-            .into(),
-        command: Some("althing recover --help".into()),
-    }
+    let refusal = refusal.unwrap_or_default();
+    let title = format!("{former} {member}{place} has another history");
+    let reason =
+        format!("Since a recovery or a restore, the two machines share no writes.{refusal}");
+    let remedy = "Choose the history that you keep. Stop the machines of the other history, and let them \
+                  join with empty data directories.";
+    Need::new(format!("history-{member}"), title, reason, remedy).command("althing recover --help")
 }

@@ -30,13 +30,8 @@ impl Unknown {
     pub(super) fn need(&self) -> Option<Need> {
         let (_, reason) = self.parts.first()?;
         let parts = Vec::from_iter(self.parts.iter().map(|(part, _)| *part));
-        Some(Need {
-            id: "unknown".into(),
-            title: format!("This machine cannot tell how these are: {}", parts.join(", ")),
-            reason: words::said(reason),
-            since_us: None,
-            remedy: "Mend the cause. Until then, a fault there goes unnoticed.".into(),
-            command: Some("althing doctor".into()),
-        })
+        let title = format!("This machine cannot tell how these are: {}", parts.join(", "));
+        let remedy = "Mend the cause. Until then, a fault there goes unnoticed.";
+        Some(Need::new("unknown", title, words::said(reason), remedy).command("althing doctor"))
     }
 }

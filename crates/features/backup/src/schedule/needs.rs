@@ -5,8 +5,6 @@ use althing_context::{Need, Needs, words};
 use std::time::Duration;
 
 const OF_SCHEDULE: &str = "backup-schedule";
-/// The end of the year 9999. A later time has no text.
-const TIME_US_MAX: u64 = 253_402_300_799_000_000;
 
 /// The needs that `status` shows at the time `now_us`.
 pub fn needs(status: &Status, now_us: u64) -> Needs {
@@ -18,25 +16,19 @@ pub fn needs(status: &Status, now_us: u64) -> Needs {
 
 fn flawed(Flaw { id, to, reason, .. }: &Flaw) -> Need {
     let (fault, remedy) = reason.rsplit_once("; ").unwrap_or((reason, "fix the cause"));
-    Need {
-        id: "backup-incomplete".into(),
-        title: "The newest backup cannot be restored in full".into(),
-        reason: format!("It is {id} at {to}. {}", words::said(fault)),
-        since_us: None,
-        remedy: format!("{} Then take a new backup.", words::said(remedy)),
-        command: Some("althing backup PLACE".into()),
-    }
+    let title = "The newest backup cannot be restored in full";
+    let reason = format!("It is {id} at {to}. {}", words::said(fault));
+    let remedy = format!("{} Then take a new backup.", words::said(remedy));
+    Need::new("backup-incomplete", title, reason, remedy).command("althing backup PLACE")
 }
 
 fn of_other_key(status: &Status) -> Option<Need> {
     let last = status.last.as_ref()?;
-    (last.recipient.is_some() && last.recipient != status.recovery_key).then(|| Need {
-        id: "backup-key".into(),
-        title: "Only the old recovery words open the last backup".into(),
-        reason: format!("The recovery key has changed since the backup to {}.", last.to),
-        since_us: None,
-        remedy: "Take a new backup now.".into(),
-        command: Some("althing backup PLACE".into()),
+    (last.recipient.is_some() && last.recipient != status.recovery_key).then(|| {
+        let title = "Only the old recovery words open the last backup";
+        let reason = format!("The recovery key has changed since the backup to {}.", last.to);
+        Need::new("backup-key", title, reason, "Take a new backup now.")
+            .command("althing backup PLACE")
     })
 }
 
@@ -49,7 +41,7 @@ fn of_schedule(status: &Status, now_us: u64) -> Option<Need> {
         return None;
     }
     let interval = humantime::format_duration(Duration::from_secs(schedule.interval_seconds));
-    let mut reason = match schedule.last_us.map(|us| words::time(us.min(TIME_US_MAX), now_us)) {
+    let mut reason = match schedule.last_us.map(|us| words::time(us, now_us)) {
         Some(time) => {
             format!("The last one to {to} is from {time}, and the interval is {interval}.")
         }
@@ -72,15 +64,9 @@ fn of_schedule(status: &Status, now_us: u64) -> Option<Need> {
             None,
         ),
     };
-    Some(Need {
-        id: OF_SCHEDULE.into(),
-        title: if is_overdue { "The backup is overdue" } else { "The backup schedule has a fault" }
-            .into(),
-        reason,
-        since_us: None,
-        remedy,
-        command,
-    })
+    let title =
+        if is_overdue { "The backup is overdue" } else { "The backup schedule has a fault" };
+    Some(Need { command, ..Need::new(OF_SCHEDULE, title, reason, remedy) })
 }
 
 #[cfg(test)]

@@ -28,14 +28,9 @@ fn need(credential: &Credential, now_us: u64) -> Option<Need> {
         ),
         CredentialState::Connected | CredentialState::Failing => return None,
     };
-    Some(Need {
-        id: format!("credential-{name}"),
-        title,
-        reason: words::said(reason.as_deref()?),
-        since_us: *since_us,
-        remedy: remedy.into(),
-        command: command.clone().or(Some("althing credentials list".into())),
-    })
+    let (id, reason) = (format!("credential-{name}"), words::said(reason.as_deref()?));
+    let command = command.as_deref().unwrap_or("althing credentials list");
+    Some(Need::new(id, title, reason, remedy).since(*since_us).command(command))
 }
 
 #[cfg(test)]

@@ -4,13 +4,12 @@
 //! no script runs and nothing is loaded. A frame sends no token, so the address holds a ticket that counts
 //! once.
 
-use super::refusal::Refusal;
+use super::{admitted::Admitted, refusal::Refusal};
 use crate::host::Host;
 use althing_drivers::Drivers;
-use althing_operations::{Authority, Caller, GrantNeeded, Need, Operation};
+use althing_operations::{Authority, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::blocking;
-use axum::Extension;
 use axum::extract::{Path, State};
 use axum::http::{HeaderName, header};
 use axum::response::{IntoResponse, Response};
@@ -45,7 +44,7 @@ struct Ticket {
 impl Tickets {
     fn give(&self, html: String) -> String {
         let bytes: [u8; 16] = rand::random();
-        let text: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+        let text = data_encoding::HEXLOWER.encode(&bytes);
         let mut tickets = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if tickets.len() == TICKETS_MAX {
             tickets.pop_front();
@@ -106,10 +105,7 @@ fn need() -> Need {
 }
 
 /// `GET /v1/board/screen.png`.
-pub(super) async fn screen(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
-) -> Result<Response, Refusal> {
+pub(super) async fn screen(Admitted { host, caller }: Admitted) -> Result<Response, Refusal> {
     host.allow(&caller, &need())?;
     let picture = host.features.drivers.as_ref().and_then(|drivers| drivers.screen());
     let picture = picture

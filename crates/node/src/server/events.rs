@@ -1,18 +1,13 @@
 //! `GET /v1/events`: events of programs as server-sent events.
 
 use super::http::parameters;
-use super::refusal::Refusal;
 use super::watch::{refused, respond, start};
-use crate::host::Host;
+use super::{admitted::Admitted, refusal::Refusal};
 use crate::watch::{Watched, Watcher};
-use althing_operations::Caller;
 use althing_protocol::{Error, Result};
-use axum::Extension;
 use axum::body::Bytes;
-use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
-use std::sync::Arc;
 
 /// The parameters: `program`, `from`, and any number of times `topic`.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -45,8 +40,7 @@ impl Asked {
 }
 
 pub(super) async fn events(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     headers: HeaderMap,
     uri: Uri,
 ) -> Result<Response, Refusal> {

@@ -3,12 +3,12 @@
 use super::events::events;
 use super::live::live;
 use super::log::log;
-use super::refusal::Refusal;
 use super::watch::watch;
+use super::{admitted::Admitted, refusal::Refusal};
 use super::{board, own_pages, page};
 use crate::host::{Host, head};
 use crate::metrics;
-use althing_operations::{Caller, Descriptors, Freshness, text::decode_base64};
+use althing_operations::{Descriptors, Freshness, text::decode_base64};
 use althing_protocol::{Batch, Error, Result, decode, json, v1};
 use althing_realm::{blocking, show_outcome};
 use axum::body::{Body, Bytes, to_bytes};
@@ -18,7 +18,7 @@ use axum::http::{HeaderMap, HeaderName, StatusCode, Uri, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use axum::{Extension, Json, Router};
+use axum::{Json, Router};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -72,11 +72,7 @@ pub(super) struct CallRequest {
     read: Freshness,
 }
 
-async fn call(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
-    body: Body,
-) -> Reply<Json<Value>> {
+async fn call(Admitted { host, caller }: Admitted, body: Body) -> Reply<Json<Value>> {
     let request: CallRequest = from_json("body", &read_body(&host, body).await?)?;
     let output = host.call(caller, &request.operation, request.input, request.read).await?;
     Ok(Json(Value::from_iter([("output", output)])))
@@ -91,8 +87,7 @@ struct CallParameters {
 /// `POST /v1/call/{operation}`: the body is the input, the answer is the output. So a document can have the input
 /// and output of each operation.
 async fn call_operation(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     operation: Result<Path<String>, PathRejection>,
     uri: Uri,
     body: Body,
@@ -120,8 +115,7 @@ pub(super) struct SubmitRequest {
 
 /// An encoded envelope, or JSON with one in base64, for who signs but does not speak gRPC.
 async fn submit(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     headers: HeaderMap,
     body: Body,
 ) -> Reply<Json<Value>> {
@@ -154,18 +148,12 @@ async fn tell_index(State(host): State<Arc<Host>>, request: Request, next: Next)
     response
 }
 
-async fn operations(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
-) -> Reply<Json<Value>> {
+async fn operations(Admitted { host, caller }: Admitted) -> Reply<Json<Value>> {
     let listed = host.call(caller, Descriptors::LIST, json!({}), Freshness::Local).await?;
     Ok(Json(listed))
 }
 
-async fn metrics(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
-) -> Reply<Response> {
+async fn metrics(Admitted { host, caller }: Admitted) -> Reply<Response> {
     let check = host.read_check(&caller, althing_readings::need(""))?;
     let facts = metrics::Facts::of(&host, check).await;
     let text = blocking(move || metrics::render(&host, &facts)).await?;

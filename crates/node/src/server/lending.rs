@@ -1,13 +1,13 @@
 //! The chunks and keys for observers that run the entries of contracts with capsules.
 
-use super::refusal::Refusal;
+use super::{admitted::Admitted, refusal::Refusal};
 use crate::host::Host;
 use althing_capsules::GET_KEYS;
 use althing_operations::{Authority, Caller, Freshness};
 use althing_protocol::{Error, Need, Result, SYS};
-use axum::extract::{Path, State};
+use axum::Router;
+use axum::extract::Path;
 use axum::routing::get;
-use axum::{Extension, Router};
 use std::sync::Arc;
 
 pub(super) fn routes() -> Router<Arc<Host>> {
@@ -28,8 +28,7 @@ async fn check(host: &Host, caller: &Caller) -> Result<()> {
 }
 
 async fn keys(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     Path(node): Path<String>,
 ) -> Result<Vec<u8>, Refusal> {
     check(&host, &caller).await?;
@@ -37,8 +36,7 @@ async fn keys(
 }
 
 async fn chunk(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     Path((id, name)): Path<(String, String)>,
 ) -> Result<Vec<u8>, Refusal> {
     check(&host, &caller).await?;

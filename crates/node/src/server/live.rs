@@ -5,7 +5,7 @@
 //! index, a few times a second at most. The page asks for the entries that it shows. Of the readings, it
 //! carries all at the beginning, and then once a second those that changed.
 
-use super::refusal;
+use super::{admitted::Admitted, refusal};
 use crate::admission::Permit;
 use crate::feed::stream_of;
 use crate::host::{Host, stopping};
@@ -13,8 +13,6 @@ use crate::house;
 use althing_operations::{Authority, Caller};
 use althing_protocol::{Error, Result};
 use althing_readings::Feed;
-use axum::Extension;
-use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
@@ -36,8 +34,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
 /// `GET /v1/live`. The id of an event is the index that the reader has been told of.
 pub(super) async fn live(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     headers: HeaderMap,
 ) -> Result<Response, refusal::Refusal> {
     let live = Live::open(&host, caller, last_index(&headers)?)?;

@@ -1,23 +1,20 @@
 //! `GET /v1/log`: entries as NDJSON, or as they lie in the log.
 
+use super::admitted::Admitted;
 use super::http::parameters;
 use super::refusal::{self, Refusal};
 use super::source;
 use crate::feed::{LogFeed, LogQuery, stream_of};
-use crate::host::Host;
-use althing_operations::Caller;
+use crate::records::RecordFeed;
 use althing_protocol::{Error, Result};
 use althing_realm::show_entry;
-use axum::Extension;
 use axum::body::{Body, Bytes};
-use axum::extract::State;
 use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 use std::convert::Infallible;
-use std::sync::Arc;
 
 const NDJSON: &str = "application/x-ndjson";
 
@@ -39,8 +36,7 @@ struct LogParameters {
 
 /// A line an entry. An error on the way is the last line.
 pub(super) async fn log(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     uri: Uri,
 ) -> Result<Response, Refusal> {
     let LogParameters { from, limit, follow, bytes, results } = parameters(&uri)?;
@@ -52,14 +48,11 @@ pub(super) async fn log(
         .into());
     }
     if bytes {
-        return Ok(source::records(&host, caller, from, (follow, results)).await?);
+        let feed = RecordFeed::open(&host, caller, from, follow, results).await?;
+        return Ok(source::bytes(stream_of(feed, |feed| Box::pin(feed.next()))));
     }
-    let feed = LogFeed::open(
-        &host,
-        caller,
-        LogQuery { from, limit: limit.filter(|limit| *limit > 0), follow },
-    )
-    .await?;
+    let query = LogQuery { from, limit: limit.filter(|limit| *limit > 0), follow };
+    let feed = LogFeed::open(&host, caller, query).await?;
     let entries = stream_of(feed, |feed| Box::pin(next_line(feed)));
     let lines = entries.map(|line| {
         let line = line.unwrap_or_else(|error| json!({ "error": refusal::shown(&error) }));

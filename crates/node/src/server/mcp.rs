@@ -1,15 +1,15 @@
 //! `POST /mcp`: the tools for assistants. The guard has admitted the request.
 
-use super::{http::read_body, refusal::Refusal};
+use super::{admitted::Admitted, http::read_body, refusal::Refusal};
 use crate::host::Host;
 use althing_mcp::Server;
-use althing_operations::{Caller, Freshness};
+use althing_operations::Freshness;
 use althing_protocol::Result;
+use axum::Router;
 use axum::body::Body;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::response::Response;
 use axum::routing::any;
-use axum::{Extension, Router};
 use futures::future::BoxFuture;
 use serde_json::Value;
 use std::sync::Arc;
@@ -19,20 +19,11 @@ pub(super) fn routes() -> Router<Arc<Host>> {
 }
 
 /// Each request gets a server of its own, so no request can act for the caller of another one.
-async fn serve(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Refusal> {
+async fn serve(admitted: Admitted, request: Request) -> Result<Response, Refusal> {
     let (head, body) = request.into_parts();
-    let request = Request::from_parts(head, Body::from(read_body(&host, body).await?));
-    let service = Server::new(Admitted { host, caller }).over_http();
+    let request = Request::from_parts(head, Body::from(read_body(&admitted.host, body).await?));
+    let service = Server::new(admitted).over_http();
     Ok(service.handle(request).await.map(Body::new))
-}
-
-struct Admitted {
-    host: Arc<Host>,
-    caller: Caller,
 }
 
 impl althing_mcp::Node for Admitted {

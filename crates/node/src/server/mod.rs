@@ -1,5 +1,6 @@
 //! The listener: connections, their limits and their end.
 
+mod admitted;
 pub(crate) mod board;
 mod capsules;
 mod connection;

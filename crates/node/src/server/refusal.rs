@@ -4,7 +4,7 @@ use althing_protocol::{Error, Kind};
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 /// An error on its way out: `{"error": {"kind", "message", "retry_after_ms"}}`.
 #[derive(Debug)]
@@ -57,11 +57,9 @@ impl IntoResponse for Refusal {
 
 /// An error as JSON shows it.
 pub(crate) fn shown(error: &Error) -> Value {
-    let mut shown = Map::new();
-    shown.insert("kind".into(), error.kind.name().into());
-    shown.insert("message".into(), error.message.as_str().into());
+    let mut shown = json!({ "kind": error.kind.name(), "message": error.message });
     if let Some(ms) = error.retry_after_ms {
-        shown.insert("retry_after_ms".into(), ms.into());
+        shown["retry_after_ms"] = ms.into();
     }
-    shown.into()
+    shown
 }

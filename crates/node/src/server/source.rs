@@ -3,18 +3,17 @@
 //! All of it is `GET`, so anything that fetches files can keep a copy of a realm.
 
 use super::http::parameters;
-use super::refusal::Refusal;
+use super::{admitted::Admitted, refusal::Refusal};
 use crate::host::Host;
-use crate::records::RecordFeed;
 use althing_operations::{Authority, Caller, Freshness};
 use althing_protocol::{Error, Hash, Head, Need, Result, SYS};
 use althing_realm::blocking;
 use axum::body::{Body, Bytes};
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use axum::{Extension, Json, Router};
+use axum::{Json, Router};
 use data_encoding::BASE64;
 use futures::{Stream, stream};
 use serde::Deserialize;
@@ -39,24 +38,7 @@ fn check(host: &Host, caller: &Caller) -> Result<()> {
     host.allow(caller, &Need::new(SYS, "log_read"))
 }
 
-/// Entries as they lie in the log, each behind its length.
-pub(super) async fn records(
-    host: &Arc<Host>,
-    caller: Caller,
-    from: u64,
-    (follow, results): (bool, bool),
-) -> Result<Response> {
-    let feed = RecordFeed::open(host, caller, from, follow, results).await?;
-    let pieces = stream::try_unfold(feed, |mut feed| async {
-        Ok::<_, Error>(feed.next().await?.map(|piece| (piece, feed)))
-    });
-    Ok(bytes(pieces))
-}
-
-async fn genesis(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
-) -> Result<Response, Refusal> {
+async fn genesis(Admitted { host, caller }: Admitted) -> Result<Response, Refusal> {
     check(&host, &caller)?;
     Ok(([(header::CONTENT_TYPE, BYTES)], host.realm.genesis()).into_response())
 }
@@ -71,11 +53,7 @@ struct HeadParameters {
 }
 
 /// The chains after an entry, signed by this node.
-async fn head(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
-    uri: Uri,
-) -> Result<Json<Value>, Refusal> {
+async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Result<Json<Value>, Refusal> {
     let asked: HeadParameters = parameters(&uri)?;
     check(&host, &caller)?;
     let read = asked.read.map_or(Ok(Freshness::Local), |read| read.parse())?;
@@ -102,10 +80,7 @@ async fn head(
 }
 
 /// A file with the state of now, and this node's signature of it. Asking keeps the file for a while.
-async fn offer(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
-) -> Result<Json<Value>, Refusal> {
+async fn offer(Admitted { host, caller }: Admitted) -> Result<Json<Value>, Refusal> {
     check(&host, &caller)?;
     let (outgoing, signature) = host.realm.offer_state().await?;
     let offer = outgoing.offer();
@@ -120,8 +95,7 @@ async fn offer(
 }
 
 async fn state(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     Path(file): Path<String>,
     headers: HeaderMap,
 ) -> Result<Response, Refusal> {
@@ -144,8 +118,7 @@ async fn state(
 }
 
 async fn image(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     Path(hash): Path<String>,
     headers: HeaderMap,
 ) -> Result<Response, Refusal> {
@@ -184,10 +157,10 @@ fn start(headers: &HeaderMap) -> Result<u64> {
 }
 
 /// The bytes from `start` on of something that has `size`.
-fn part<E: Into<axum::BoxError> + 'static>(
+fn part(
     start: u64,
     size: u64,
-    pieces: impl Stream<Item = std::result::Result<Bytes, E>> + Send + 'static,
+    pieces: impl Stream<Item = Result<Bytes>> + Send + 'static,
 ) -> Response {
     let length = [(header::CONTENT_LENGTH, size.saturating_sub(start).to_string())];
     if start == 0 {
@@ -198,9 +171,7 @@ fn part<E: Into<axum::BoxError> + 'static>(
     (StatusCode::PARTIAL_CONTENT, length, range, bytes(pieces)).into_response()
 }
 
-fn bytes<E: Into<axum::BoxError> + 'static>(
-    pieces: impl Stream<Item = std::result::Result<Bytes, E>> + Send + 'static,
-) -> Response {
+pub(super) fn bytes(pieces: impl Stream<Item = Result<Bytes>> + Send + 'static) -> Response {
     ([(header::CONTENT_TYPE, BYTES)], Body::from_stream(pieces)).into_response()
 }
 

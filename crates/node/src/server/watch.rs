@@ -1,22 +1,19 @@
 //! `GET /v1/watch`: changes of keys as server-sent events.
 
+use super::admitted::Admitted;
 use super::http::{LAST_EVENT_ID, parameters};
 use super::refusal::{self, Refusal};
 use crate::feed::stream_of;
-use crate::host::Host;
 use crate::watch::{Start, Watched, Watcher};
-use althing_operations::{Caller, text};
+use althing_operations::text;
 use althing_protocol::{Error, Result};
-use axum::Extension;
 use axum::body::{Body, Bytes};
-use axum::extract::State;
 use axum::http::{HeaderMap, Uri, header};
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
 use serde::Deserialize;
 use serde_json::json;
 use std::convert::Infallible;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -46,8 +43,7 @@ impl Parameters {
 }
 
 pub(super) async fn watch(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
+    Admitted { host, caller }: Admitted,
     headers: HeaderMap,
     uri: Uri,
 ) -> Result<Response, Refusal> {

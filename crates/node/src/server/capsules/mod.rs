@@ -4,15 +4,15 @@ mod get;
 mod put;
 
 use super::http::parameters;
-use super::refusal::Refusal;
+use super::{admitted::Admitted, refusal::Refusal};
 use crate::host::Host;
-use althing_operations::{Caller, Freshness};
+use althing_operations::Freshness;
 use althing_protocol::{Error, Result};
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
-use axum::{Extension, Json, Router};
+use axum::{Json, Router};
 use percent_encoding::percent_decode_str;
 use serde::Deserialize;
 use serde_json::json;
@@ -28,11 +28,7 @@ pub(super) fn routes() -> Router<Arc<Host>> {
 #[serde(deny_unknown_fields)]
 struct NoParameters {}
 
-async fn serve(
-    State(host): State<Arc<Host>>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Refusal> {
+async fn serve(Admitted { host, caller }: Admitted, request: Request) -> Result<Response, Refusal> {
     let path = path(request.uri())?;
     let (head, body) = request.into_parts();
     let answer = match head.method {

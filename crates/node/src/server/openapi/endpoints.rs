@@ -66,31 +66,14 @@ fn submit() -> Value {
 }
 
 fn operations() -> Value {
-    json!({
-        "operationId": "Operations",
-        "tags": ["node"],
-        "summary": "Lists all operations, as `query:operation.list.v1` does.",
-        "responses": answers(
-            refusals::without_body(),
-            "All operations.",
-            "application/json",
-            shared("schemas", "QueryOperationListV1Output"),
-        ),
-    })
+    let summary = "Lists all operations, as `query:operation.list.v1` does.";
+    let schema = shared("schemas", "QueryOperationListV1Output");
+    of_node("Operations", summary, "All operations.", "application/json", schema)
 }
 
 fn document() -> Value {
-    json!({
-        "operationId": "Document",
-        "tags": ["node"],
-        "summary": "Gives this document.",
-        "responses": answers(
-            refusals::without_body(),
-            "An OpenAPI document.",
-            "application/json",
-            json!({ "type": "object" }),
-        ),
-    })
+    let (about, schema) = ("An OpenAPI document.", json!({ "type": "object" }));
+    of_node("Document", "Gives this document.", about, "application/json", schema)
 }
 
 fn identity() -> Value {
@@ -110,33 +93,15 @@ fn identity() -> Value {
             },
         },
     });
-    json!({
-        "operationId": "Identity",
-        "tags": ["node"],
-        "summary": "Tells who the node is, so that a client can check its certificate.",
-        "security": [],
-        "responses": answers(
-            refusals::without_token(),
-            "Its key, and its word for its certificate if connections are encrypted.",
-            "application/json",
-            told,
-        ),
-    })
+    let summary = "Tells who the node is, so that a client can check its certificate.";
+    let about = "Its key, and its word for its certificate if connections are encrypted.";
+    without_token("Identity", summary, about, "application/json", told)
 }
 
 fn certificate() -> Value {
-    json!({
-        "operationId": "Certificate",
-        "tags": ["node"],
-        "summary": "Gives the certificate by which a client can trust this node, in PEM.",
-        "security": [],
-        "responses": answers(
-            refusals::without_token(),
-            "The certificate of the authority that the node made for itself.",
-            "application/x-x509-ca-cert",
-            text(),
-        ),
-    })
+    let summary = "Gives the certificate by which a client can trust this node, in PEM.";
+    let about = "The certificate of the authority that the node made for itself.";
+    without_token("Certificate", summary, about, "application/x-x509-ca-cert", text())
 }
 
 fn log() -> Value {
@@ -213,37 +178,29 @@ fn live() -> Value {
 }
 
 fn metrics() -> Value {
-    json!({
-        "operationId": "Metrics",
-        "tags": ["node"],
-        "summary": "Gives metrics in the OpenMetrics text format.",
-        "responses": answers(
-            refusals::without_body(),
-            "Metrics.",
-            "application/openmetrics-text",
-            text(),
-        ),
-    })
+    let summary = "Gives metrics in the OpenMetrics text format.";
+    of_node("Metrics", summary, "Metrics.", "application/openmetrics-text", text())
 }
 
 fn healthz() -> Value {
-    json!({
-        "operationId": "Healthz",
-        "tags": ["node"],
-        "summary": "Tells whether the process lives.",
-        "security": [],
-        "responses": answers(refusals::without_token(), "It does.", "application/json", ok()),
-    })
+    let summary = "Tells whether the process lives.";
+    without_token("Healthz", summary, "It does.", "application/json", ok())
 }
 
 fn readyz() -> Value {
-    json!({
-        "operationId": "Readyz",
-        "tags": ["node"],
-        "summary": "Tells whether the node takes requests, and why not.",
-        "security": [],
-        "responses": answers(refusals::without_token(), "It does.", "application/json", ok()),
-    })
+    let summary = "Tells whether the node takes requests, and why not.";
+    without_token("Readyz", summary, "It does.", "application/json", ok())
+}
+
+/// An endpoint without parameters that tells of the node itself.
+fn of_node(id: &str, summary: &str, about: &str, kind: &str, schema: Value) -> Value {
+    let responses = answers(refusals::without_body(), about, kind, schema);
+    json!({ "operationId": id, "tags": ["node"], "summary": summary, "responses": responses })
+}
+
+fn without_token(id: &str, summary: &str, about: &str, kind: &str, schema: Value) -> Value {
+    let responses = answers(refusals::without_token(), about, kind, schema);
+    json!({ "operationId": id, "tags": ["node"], "summary": summary, "security": [], "responses": responses })
 }
 
 /// The answers of an endpoint: refusals, and its output otherwise.

@@ -1,6 +1,7 @@
 //! The path of an operation: `POST /v1/call/query:kv.get.v1`.
 
-use super::{refusals, shared};
+use super::{endpoints::answers, refusals, shared};
+use althing_context::words::capital;
 use althing_operations::{Descriptor, OperationKind};
 use serde_json::{Value, json};
 
@@ -14,14 +15,8 @@ pub(super) fn path(descriptor: &Descriptor) -> Value {
     if let Some(example) = &descriptor.example {
         body["example"] = example.clone();
     }
-    let mut answers = refusals::all();
-    answers.insert(
-        "200".into(),
-        json!({
-            "description": "The output of the operation.",
-            "content": { "application/json": { "schema": output } },
-        }),
-    );
+    let about = "The output of the operation.";
+    let answers = answers(refusals::all(), about, "application/json", output);
     let (tag, parameters) = match descriptor.kind {
         OperationKind::Query => ("query", vec![shared("parameters", "Read")]),
         OperationKind::Action => ("action", Vec::new()),
@@ -53,10 +48,5 @@ fn needed(descriptor: &Descriptor) -> String {
 
 /// `QueryKvGetV1` for `query:kv.get.v1`.
 pub(super) fn identifier(name: &str) -> String {
-    let words = name.split([':', '.', '_', '-']);
-    words
-        .flat_map(|word| {
-            word[..1].to_uppercase().chars().chain(word[1..].chars()).collect::<Vec<_>>()
-        })
-        .collect()
+    name.split([':', '.', '_', '-']).map(capital).collect()
 }

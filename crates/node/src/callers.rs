@@ -10,12 +10,13 @@ use althing_operations::Caller;
 use althing_protocol::{Error, PublicKey, Result, SecretKey, TOKEN_ROLE};
 use althing_realm::now_us;
 use data_encoding::BASE32_NOPAD;
+use parking_lot::RwLock;
 use rand::Rng;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::Arc;
 use zeroize::Zeroizing;
 
 /// The operator on this machine: the command line reads this caller's token from its file.
@@ -73,7 +74,7 @@ impl Callers {
         let callers = Self { dir, keys, kept: RwLock::default() };
         for name in callers.recorded()? {
             let kept = callers.load(&name)?;
-            callers.write().insert(name.into(), kept);
+            callers.kept.write().insert(name.into(), kept);
         }
         Ok(callers)
     }
@@ -81,7 +82,7 @@ impl Callers {
     /// Makes a caller with a new key and a new token.
     pub(crate) fn create(&self, name: &str) -> Result<Created> {
         check_name(name)?;
-        let mut kept = self.write();
+        let mut kept = self.kept.write();
         if kept.contains_key(name) {
             return Err(Error::conflict(format!(
                 "token {name}: exists; revoke it first, or choose another name"
@@ -99,7 +100,7 @@ impl Callers {
 
     /// If the record of the caller `local` is missing, gives that caller a new token. Its key stays, if it has one.
     pub(crate) fn renew_local(&self) -> Result<()> {
-        let mut kept = self.write();
+        let mut kept = self.kept.write();
         if kept.contains_key(LOCAL) {
             return Ok(());
         }
@@ -149,7 +150,7 @@ impl Callers {
                 "token {LOCAL}: is this machine's own way in and cannot be revoked; its grants can"
             )));
         }
-        let mut kept = self.write();
+        let mut kept = self.kept.write();
         if !kept.contains_key(name) {
             return Err(Error::not_found(format!(
                 "token {name:?}: there is none of that name; `althing token list` lists them"
@@ -165,7 +166,7 @@ impl Callers {
         let presented = blake3::hash(token.as_bytes());
         // `blake3::Hash` compares in constant time, and all of them are compared.
         let mut found = None;
-        for (name, kept) in self.read().iter() {
+        for (name, kept) in self.kept.read().iter() {
             if kept.token == presented {
                 found = Some(Caller { key: kept.secret.public(), name: name.to_string() });
             }
@@ -175,13 +176,13 @@ impl Callers {
 
     /// Whether the caller is still one: what lasts asks again.
     pub(crate) fn knows(&self, caller: &Caller) -> bool {
-        let kept = self.read();
+        let kept = self.kept.read();
         kept.get(caller.name.as_str()).is_some_and(|kept| kept.secret.public() == caller.key)
     }
 
     /// The key that signs for `caller`.
     pub(crate) fn secret(&self, caller: &Caller) -> Result<SecretKey> {
-        match self.read().get(caller.name.as_str()) {
+        match self.kept.read().get(caller.name.as_str()) {
             Some(kept) if kept.secret.public() == caller.key => Ok(kept.secret.clone()),
             _ => Err(revoked(&caller.name)),
         }
@@ -194,7 +195,7 @@ impl Callers {
             key: kept.secret.public(),
             created_us: kept.created_us,
         };
-        self.read().iter().map(listed).collect()
+        self.kept.read().iter().map(listed).collect()
     }
 
     fn recorded(&self) -> Result<Vec<String>> {
@@ -236,15 +237,6 @@ impl Callers {
 
     fn path(&self, name: &str, extension: &str) -> PathBuf {
         self.dir.join(format!("{name}.{extension}"))
-    }
-
-    // A value is whole at all times, so a panic elsewhere leaves nothing half done.
-    fn read(&self) -> RwLockReadGuard<'_, BTreeMap<Arc<str>, Kept>> {
-        self.kept.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn write(&self) -> RwLockWriteGuard<'_, BTreeMap<Arc<str>, Kept>> {
-        self.kept.write().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

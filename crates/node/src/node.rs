@@ -21,10 +21,11 @@ use althing_operations::task::spawn;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
 use futures::future::{BoxFuture, OptionFuture};
+use parking_lot::Mutex;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::pin::pin;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::task::{JoinHandle, JoinSet};
@@ -195,8 +196,7 @@ impl Node {
     /// # Errors
     /// When the last flush failed; nothing acknowledged is lost by that, the log has it.
     pub async fn shutdown(&self) -> Result<()> {
-        let running = self.running.lock().unwrap_or_else(PoisonError::into_inner).take();
-        let Some(mut running) = running else { return Ok(()) };
+        let Some(mut running) = self.running.lock().take() else { return Ok(()) };
         OptionFuture::from(running.working.map(Working::stop)).await;
         self.host.stopping.cancel();
         let served = running.server.await;

@@ -8,8 +8,8 @@ use althing_protocol::{
     AccessToken, BEARER_PREFIX, Error, PublicKey, SecretKey, TOKEN_ROLE, TokenRole,
 };
 use althing_realm::{GrantTable, Realm};
+use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Keys remembered at once. Making a key takes longer than all else that a small request costs.
 const KEYS_MAX: usize = 4_096;
@@ -55,7 +55,7 @@ impl Visitors {
             return None;
         }
         let hash = blake3::hash(secret.as_bytes());
-        let known = self.keys().by_secret.get(&hash).copied();
+        let known = self.0.lock().by_secret.get(&hash).copied();
         let fresh = known.is_none().then(|| AccessToken::key_of(secret));
         let key = known.or_else(|| fresh.as_ref().map(SecretKey::public))?;
         let (grants, now_us) = realm.grants().ok()?;
@@ -63,7 +63,7 @@ impl Visitors {
             return None;
         }
         if let Some(secret) = fresh {
-            self.keys().remember(hash, key, secret);
+            self.0.lock().remember(hash, key, secret);
         }
         // No caller of the node has such a name.
         let role = grants.roles(&key).find(|role| name_in(role).is_some());
@@ -73,18 +73,13 @@ impl Visitors {
 
     /// Whether `caller` has such a token, and the realm knows its key still.
     pub(crate) fn knows(&self, realm: &Realm, caller: &Caller) -> bool {
-        let is_here = self.keys().secrets.contains_key(&caller.key);
+        let is_here = self.0.lock().secrets.contains_key(&caller.key);
         is_here && realm.grants().is_ok_and(|(grants, now_us)| grants.names(&caller.key, now_us))
     }
 
     /// The key that signs for `caller`.
     pub(crate) fn secret(&self, caller: &Caller) -> Option<SecretKey> {
-        self.keys().secrets.get(&caller.key).cloned()
-    }
-
-    // A value is whole at all times, so a panic elsewhere leaves nothing half done.
-    fn keys(&self) -> MutexGuard<'_, Keys> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().secrets.get(&caller.key).cloned()
     }
 }
 

@@ -8,7 +8,7 @@ mod refusals;
 
 use crate::commands::{CommandStore, Report, Taken};
 use crate::letter::{self, Answer, Greeting, Mark, ORDERS_MAX, Opened, Order, Push};
-use crate::{Refused, grant_command, locked};
+use crate::{Refused, grant_command};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, PublicKey, Result};
 use althing_readings::transfer::{
@@ -143,7 +143,7 @@ impl Hub {
                 _ => error,
             })
         });
-        locked(&self.refusals).note(spoke, name, &admitted, now_us());
+        self.refusals.lock().note(spoke, name, &admitted, now_us());
         admitted?;
         match &althing_readings::missing_grants(realm, &secret.public())[..] {
             [] => Ok(()),
@@ -167,7 +167,7 @@ impl Hub {
         spoke: &PublicKey,
         push: &Push,
     ) -> Result<Arc<tokio::sync::Mutex<HubSession>>> {
-        let mut spoke_states = locked(&self.spoke_states);
+        let mut spoke_states = self.spoke_states.lock();
         if spoke_states.len() >= SPOKES_MAX && !spoke_states.contains_key(&push.name) {
             return Err(Error::exhausted(format!(
                 "hub: serves {SPOKES_MAX} spokes already; if some are gone, start the hub again"
@@ -275,7 +275,9 @@ impl Hub {
         let view = self.store.realm.view(Freshness::Local).await?;
         let mut all = Ok(());
         for name in blocking(move || transfer::spoke_names(&view)).await? {
-            let session = locked(&self.spoke_states)
+            let session = self
+                .spoke_states
+                .lock()
                 .get(&name)
                 .map(|spoke_state| Arc::clone(&spoke_state.session));
             let tidied = match session {
@@ -294,11 +296,11 @@ impl Hub {
     }
 
     pub(crate) fn refused(&self) -> Vec<Refused> {
-        locked(&self.refusals).recent(now_us())
+        self.refusals.lock().recent(now_us())
     }
 
     pub(crate) fn heard_us(&self, name: &str) -> Option<u64> {
-        locked(&self.spoke_states).get(name)?.heard_us
+        self.spoke_states.lock().get(name)?.heard_us
     }
 }
 

@@ -35,7 +35,7 @@ use althing_readings::transfer;
 use althing_realm::{Realm, blocking};
 use commands::CommandStore;
 use futures::future::{BoxFuture, ok};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::sync::Arc;
 
 /// The part that a node has.
@@ -100,7 +100,7 @@ impl Spokes {
 
     /// How the way to the hub is, if this node is a spoke.
     pub fn link(&self) -> Option<Link> {
-        self.link.as_ref().map(|link| locked(link).clone())
+        self.link.as_ref().map(|link| link.lock().clone())
     }
 
     /// The machines that this hub has refused lately.
@@ -160,11 +160,6 @@ impl Feature for Spokes {
     fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
         Box::pin(ok(needs::all(self.link().as_ref(), &self.refused(), now_us)))
     }
-}
-
-/// A value is whole at all times, so a panic elsewhere leaves nothing half done.
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 /// The time of an entry by the log's clock; 0 for an entry without one. None if the log lacks the entry.

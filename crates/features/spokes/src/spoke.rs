@@ -6,7 +6,7 @@ pub use hub::{HubAddress, HubOptions};
 
 use crate::commands::{self, CommandStore, Obey, Report, Taken};
 use crate::letter::{self, Answer, Delivery, HEAD_BYTES_MAX, Mark, ORDERS_MAX, Opened, PUSH, Push};
-use crate::{Link, LinkState, grant_command, locked, time_of_entry};
+use crate::{Link, LinkState, grant_command, time_of_entry};
 use althing_operations::text::on_one_line;
 use althing_protocol::{Backoff, Error, Kind, Result};
 use althing_readings::transfer::{Outbox, Packed, plain};
@@ -107,7 +107,7 @@ impl Spoke {
                 sleep(ASK_EVERY).await;
                 outbox = self.outbox(mark.as_ref()).await?;
             }
-            if mark != expected || locked(&self.link).state != LinkState::Delivered {
+            if mark != expected || self.link.lock().state != LinkState::Delivered {
                 self.tell(LinkState::Delivering, None);
             }
         }
@@ -173,7 +173,7 @@ impl Spoke {
     /// Notes the state for the owner, and logs each change once.
     fn tell(&self, state: LinkState, error: Option<Error>) {
         let reason = error.map(|error| on_one_line(&error.message, REASON_CHARS_MAX));
-        let mut link = locked(&self.link);
+        let mut link = self.link.lock();
         if (link.state, &link.reason) == (state, &reason) {
             return;
         }

@@ -49,7 +49,7 @@ impl Machine {
             if matches!(command, Command::Led { index: 8.., .. }) {
                 return Err(Error::invalid("the row has\n8 LEDs"));
             }
-            locked(&obeyed).push(command.clone());
+            obeyed.lock().push(command.clone());
             Ok(())
         });
         let options = Options { role, name: name.into(), obey: Some(obey) };
@@ -151,11 +151,11 @@ impl Line {
     }
 
     fn plug(&self, hub: Option<&Arc<Spokes>>) {
-        locked(&self.end).hub = hub.cloned();
+        self.end.lock().hub = hub.cloned();
     }
 
     fn hub(end: &Mutex<End>) -> Reply<Arc<Spokes>> {
-        locked(end).hub.clone().ok_or_else(|| refusal(Error::unavailable("away")))
+        end.lock().hub.clone().ok_or_else(|| refusal(Error::unavailable("away")))
     }
 
     async fn greet(State(end): State<Arc<Mutex<End>>>) -> Reply<Json<Greeting>> {
@@ -165,7 +165,7 @@ impl Line {
     async fn push(State(end): State<Arc<Mutex<End>>>, body: Bytes) -> Reply<Vec<u8>> {
         let hub = Self::hub(&end)?;
         let answer = receive(&hub, body.into()).await.map_err(refusal)?;
-        let mut end = locked(&end);
+        let mut end = end.lock();
         if end.repeats {
             return Ok(end.kept.clone().unwrap());
         }

@@ -13,11 +13,12 @@ use althing_realm::blocking;
 use axum::extract::{Path, State};
 use axum::http::{HeaderName, header};
 use axum::response::{IntoResponse, Response};
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Where frames find pages of plugins, without a token.
@@ -45,7 +46,7 @@ impl Tickets {
     fn give(&self, html: String) -> String {
         let bytes: [u8; 16] = rand::random();
         let text = data_encoding::HEXLOWER.encode(&bytes);
-        let mut tickets = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tickets = self.0.lock();
         if tickets.len() == TICKETS_MAX {
             tickets.pop_front();
         }
@@ -56,7 +57,7 @@ impl Tickets {
 
     /// The page that the ticket is for. It does not count again.
     fn take(&self, text: &str) -> Option<String> {
-        let mut tickets = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tickets = self.0.lock();
         let at = tickets.iter().position(|ticket| ticket.text == text)?;
         let ticket = tickets.remove(at)?;
         (ticket.until > Instant::now()).then_some(ticket.html)

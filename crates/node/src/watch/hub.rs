@@ -5,9 +5,10 @@ use super::watched::Watched;
 use althing_context::{Followed, Follower};
 use althing_operations::task::spawn;
 use althing_realm::Realm;
+use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::future::ready;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -67,7 +68,7 @@ impl Hub {
     }
 
     pub(super) fn join(self: &Arc<Self>) -> Watching {
-        let mut recent = self.recent();
+        let mut recent = self.recent.lock();
         if !std::mem::replace(&mut recent.is_read, true) {
             recent.begin_anew(&self.realm);
             spawn(read(Arc::clone(self)));
@@ -75,14 +76,10 @@ impl Hub {
         Watching { next: recent.group().subscribe(), hub: Arc::clone(self) }
     }
 
-    fn recent(&self) -> MutexGuard<'_, Recent> {
-        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Tells the watchers that there is more, one group after the other.
     async fn wake(&self) {
         for group in 0.. {
-            let Some(watchers) = self.recent().wake(group) else { return };
+            let Some(watchers) = self.recent.lock().wake(group) else { return };
             sleep(PAUSE_PER_WATCHER * watchers).await;
         }
     }
@@ -166,12 +163,12 @@ fn choose(news: &VecDeque<Arc<News>>, watched: &Watched, next: u64, end: u64) ->
 /// Reads the log while anybody watches.
 async fn read(hub: Arc<Hub>) {
     let mut applied = hub.realm.applied();
-    while !hub.recent().is_left() {
-        let next = hub.recent().next;
+    while !hub.recent.lock().is_left() {
+        let next = hub.recent.lock().next;
         let news = async { applied.wait_for(|applied| *applied >= next).await.map(drop) };
         match timeout(IDLE_CHECK, news).await {
             Err(_) => {
-                hub.recent().told.clear();
+                hub.recent.lock().told.clear();
                 continue;
             }
             Ok(Err(_)) => return,
@@ -182,7 +179,7 @@ async fn read(hub: Arc<Hub>) {
             .await
         {
             Ok(Followed::Entries(last, news)) => {
-                hub.recent().take(news, last + 1);
+                hub.recent.lock().take(news, last + 1);
                 let is_all = last >= *applied.borrow();
                 hub.wake().await;
                 if is_all {
@@ -191,7 +188,7 @@ async fn read(hub: Arc<Hub>) {
             }
             Ok(Followed::Cut(error)) => {
                 tracing::warn!(%error, "the log was cut before watchers got its news");
-                hub.recent().begin_anew(&hub.realm);
+                hub.recent.lock().begin_anew(&hub.realm);
                 hub.wake().await;
             }
             Err(error) => {
@@ -206,7 +203,7 @@ async fn read(hub: Arc<Hub>) {
 impl Watching {
     /// The news of `watched` since entry `next`.
     pub(super) fn since(&self, watched: &Arc<Watched>, next: u64) -> Since {
-        self.hub.recent().since(watched, next)
+        self.hub.recent.lock().since(watched, next)
     }
 
     /// Returns when entry `next` was read.

@@ -44,20 +44,20 @@ async fn a_member_obeys_once_and_drops_what_is_late() {
     assert_eq!(result(&node, "hall", "buzzer", late).await["state"], "late");
     assert_eq!(result(&node, "hall", "fan", replaced).await["state"], "replaced");
     let led = Command::Led { index: 3, colour: Some([255, 128, 0]) };
-    assert_eq!(*locked(&member.obeyed), [led, Command::Fan { speed: None }]);
+    assert_eq!(*member.obeyed.lock(), [led, Command::Fan { speed: None }]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_spoke_obeys_once_though_answers_are_lost_or_repeated() {
     let ((_hub, at_hub), spoke, line) = pair().await;
-    locked(&line.end).loses = 1;
+    line.end.lock().loses = 1;
     let id = send(&at_hub, "beep", json!({"node": "shed", "within_ms": 600_000})).await;
     let at_spoke = spoke.start_spoke(&line);
     assert_eq!(result(&at_hub, "shed", "buzzer", id).await["state"], "done");
-    locked(&line.end).repeats = true;
+    line.end.lock().repeats = true;
     let link = until_state(&at_spoke, LinkState::Refused).await;
     assert!(link.reason.unwrap().contains("not the hub's answer"));
-    assert_eq!(locked(&spoke.obeyed).len(), 1);
+    assert_eq!(spoke.obeyed.lock().len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -68,7 +68,7 @@ async fn a_spoke_that_starts_again_does_not_get_a_command_again() {
         receive(&at_hub, pushes::sealed(SPOKE, &hub, &pushes::empty("shed"))).await.unwrap();
     assert_eq!(letter::open::<letter::Answer>(&answer).unwrap().content.orders.len(), 1);
     until_state(&spoke.start_spoke(&line), LinkState::Delivered).await;
-    assert!(locked(&spoke.obeyed).is_empty());
+    assert!(spoke.obeyed.lock().is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -83,7 +83,7 @@ async fn more_commands_than_an_answer_holds_arrive_and_late_ones_are_dropped() {
     let _at_spoke = spoke.start_spoke(&line);
     assert_eq!(result(&at_hub, "shed", "led/16", id).await["state"], "failed");
     assert_eq!(result(&at_hub, "shed", "buzzer", late).await["state"], "late");
-    assert_eq!(locked(&spoke.obeyed).len(), 8);
+    assert_eq!(spoke.obeyed.lock().len(), 8);
 }
 
 #[tokio::test]
@@ -107,7 +107,7 @@ async fn a_grant_reaches_one_device_and_bad_input_is_named() {
     result(&node, "hall", "led/1", sent["id"].as_u64().unwrap()).await;
     let asked = json!({"node": "hall", "device": "led/1", "id": sent["id"]});
     assert_eq!(call_as(7, &node, "query:command.show.v1", asked).await.unwrap()["state"], "done");
-    assert_eq!(locked(&member.obeyed).len(), 1);
+    assert_eq!(member.obeyed.lock().len(), 1);
     for (kind, input, said) in [
         ("beep", json!({"node": "hall"}), "lacks a grant"),
         ("led", json!({"node": "shed", "index": 0}), "lacks a grant"),

@@ -88,22 +88,18 @@ impl Admission {
 
     /// Room for one request, for as long as the permit is held.
     pub(crate) fn request(&self) -> Result<Permit> {
-        Arc::clone(&self.requests).try_acquire_owned().map_err(|_| {
-            Error::exhausted(format!(
-                "node: {} requests are being worked on, the limit (limits.requests_max); try again",
-                self.limits.requests_max
-            ))
-            .retry_after_ms(RETRY_AFTER_MS)
+        let most = self.limits.requests_max;
+        permit(&self.requests, RETRY_AFTER_MS, || {
+            format!(
+                "node: {most} requests are being worked on, the limit (limits.requests_max); try again"
+            )
         })
     }
 
     /// Room for one poll of a worker. Polls have room of their own, so waiting keeps no request out.
     pub(crate) fn poll(&self) -> Result<Permit> {
-        Arc::clone(&self.polls).try_acquire_owned().map_err(|_| {
-            Error::exhausted(format!(
-                "node: {POLLS_MAX} polls of workers wait, the limit; try later"
-            ))
-            .retry_after_ms(STREAM_RETRY_AFTER_MS)
+        permit(&self.polls, STREAM_RETRY_AFTER_MS, || {
+            format!("node: {POLLS_MAX} polls of workers wait, the limit; try later")
         })
     }
 
@@ -113,12 +109,11 @@ impl Admission {
 
     /// Room for one stream, for as long as the permit is held.
     pub(crate) fn stream(&self) -> Result<Permit> {
-        Arc::clone(&self.streams).try_acquire_owned().map_err(|_| {
-            Error::exhausted(format!(
-                "node: {} streams are open, the limit (limits.streams_max); close one, or try later",
-                self.limits.streams_max
-            ))
-            .retry_after_ms(STREAM_RETRY_AFTER_MS)
+        let most = self.limits.streams_max;
+        permit(&self.streams, STREAM_RETRY_AFTER_MS, || {
+            format!(
+                "node: {most} streams are open, the limit (limits.streams_max); close one, or try later"
+            )
         })
     }
 
@@ -129,6 +124,11 @@ impl Admission {
             self.limits.streams_max - self.streams.available_permits(),
         )
     }
+}
+
+fn permit(room: &Arc<Semaphore>, retry_ms: u64, full: impl Fn() -> String) -> Result<Permit> {
+    let permit = Arc::clone(room).try_acquire_owned();
+    permit.map_err(|_| Error::exhausted(full()).retry_after_ms(retry_ms))
 }
 
 /// Checks the subjects that have a rate of their own.

@@ -61,6 +61,14 @@ impl v1::Outcome {
     }
 }
 
+impl v1::Condition {
+    /// Holds while the entry `modify` is the last one that wrote `key`. 0 stands for no such key.
+    pub fn unchanged(key: impl Into<Vec<u8>>, modify: u64) -> Self {
+        let target = Some(v1::condition::Target::Modify(modify));
+        Self { key: key.into(), comparison: v1::condition::Comparison::Equal.into(), target }
+    }
+}
+
 impl v1::Op {
     /// A step of a transaction that writes `value` at `key`.
     pub fn put(key: impl Into<Vec<u8>>, value: Vec<u8>) -> Self {

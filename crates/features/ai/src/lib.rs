@@ -73,8 +73,7 @@ impl Ai {
 
 /// All operations of this crate and of OCR.
 pub fn operations(ai: &Arc<Ai>) -> Vec<Operation> {
-    let lists = [althing_ocr::operations(&ai.ocr), operations::all(ai)];
-    lists.into_iter().flatten().collect()
+    althing_ocr::operations(&ai.ocr).into_iter().chain(operations::all(ai)).collect()
 }
 
 /// Bounds the calls that wait for one model.

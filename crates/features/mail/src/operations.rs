@@ -139,11 +139,8 @@ async fn disconnect(
     input: DisconnectInput,
 ) -> Result<Concluded> {
     let (DisconnectInput { account, sign }, capsules) = (input, &mail.capsules);
-    if !capsules
-        .look(Freshness::Linearizable, |_, view| status::names(view))
-        .await?
-        .contains(&account)
-    {
+    let names = capsules.look(Freshness::Linearizable, |_, view| status::names(view)).await?;
+    if !names.contains(&account) {
         return Err(Error::not_found(format!(
             "account {account}: does not exist; `althing mail` lists the accounts"
         )));

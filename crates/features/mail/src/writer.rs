@@ -86,11 +86,8 @@ impl MessageWriter {
         let read =
             capsules.look(Freshness::Linearizable, move |_, view| progress(view, &own.0, &own.1));
         let (mut progress, revision) = read.await?;
-        let mailbox = blake3::hash(
-            format!("{address}\n{user}\n{}", since.as_deref().unwrap_or_default()).as_bytes(),
-        )
-        .to_hex()
-        .to_string();
+        let mailbox = format!("{address}\n{user}\n{}", since.as_deref().unwrap_or_default());
+        let mailbox = blake3::hash(mailbox.as_bytes()).to_hex().to_string();
         let is_same = progress.mailbox == mailbox;
         progress.cursors.retain(|folder, _| is_same && folders.contains(folder));
         progress.mailbox = mailbox;

@@ -64,14 +64,7 @@ pub(crate) fn transactions(writes: Vec<Write>) -> Vec<v1::Instruction> {
 }
 
 fn add(txn: &mut v1::Txn, Write { key, value, after }: Write) {
-    let key = key.into_bytes();
-    if let Some(after) = after {
-        txn.conditions.push(v1::Condition {
-            key: key.clone(),
-            comparison: v1::condition::Comparison::Equal.into(),
-            target: Some(v1::condition::Target::Modify(after)),
-        });
-    }
+    txn.conditions.extend(after.map(|after| v1::Condition::unchanged(key.as_str(), after)));
     txn.success.push(match value {
         Some(value) => v1::Op::put(key, value),
         None => v1::Op::delete(key),

@@ -283,11 +283,8 @@ impl Hub {
             let tidied = match session {
                 Some(session) => session.lock().await.inbox.tidy(now_us).await,
                 None => {
-                    absent
-                        .entry(name)
-                        .or_insert_with_key(|name| self.inbox(name))
-                        .tidy(now_us)
-                        .await
+                    let inbox = absent.entry(name).or_insert_with_key(|name| self.inbox(name));
+                    inbox.tidy(now_us).await
                 }
             };
             all = all.and(tidied);

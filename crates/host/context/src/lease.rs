@@ -215,7 +215,7 @@ impl Lease {
     /// # Errors
     /// `conflict` for a former holder.
     pub async fn put(&self, key: &str, value: Vec<u8>) -> Result<()> {
-        let put = v1::Op { op: Some(v1::op::Op::Put(v1::Put { key: key.into(), value })) };
+        let put = v1::Op::put(key, value);
         self.txn(v1::Txn { success: vec![put], ..v1::Txn::default() }, true).await.map(drop)
     }
 
@@ -239,10 +239,6 @@ impl Lease {
 }
 
 async fn submit(node: &NodeContext, instruction: v1::Instruction) -> Result<Vec<u8>> {
-    node.realm
-        .submit_as(&node.key, vec![instruction])
-        .await?
-        .pop()
-        .unwrap_or_default()
-        .into_output()
+    let mut outcomes = node.realm.submit_as(&node.key, vec![instruction]).await?;
+    outcomes.pop().unwrap_or_default().into_output()
 }

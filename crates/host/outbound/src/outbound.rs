@@ -4,7 +4,7 @@ use crate::{credentials, http};
 use althing_capsules::Capsules;
 use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode};
 use althing_operations::Operation;
-use althing_protocol::{Error, Result};
+use althing_protocol::Result;
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
 use serde_json::Value;
@@ -31,8 +31,7 @@ impl Outbound {
     /// `unavailable` when another try may succeed. Any other error needs a person. No error has the address.
     pub async fn post(&self, credential: &str, id: &str, body: &Value) -> Result<()> {
         let address = credentials::webhook(&self.capsules, credential).await?;
-        let posted = http::post(address, id, body).await;
-        posted.map_err(|e| Error::new(e.kind, format!("webhook {credential}: {}", e.message)))
+        http::post(address, id, body).await.map_err(|e| e.at(format!("webhook {credential}")))
     }
 
     /// Checks that [`post`](Self::post) can use the credential of this name. Sends nothing.

@@ -69,17 +69,11 @@ pub(super) enum End {
 impl Record {
     /// Another rule keeps the needs that the receivers know.
     pub(crate) fn with_rule(old: Option<Self>, rule: Rule) -> Self {
-        match old {
-            Some(old) => Self { rule, removed: false, ..old },
-            None => Self {
-                rule,
-                removed: false,
-                open: Vec::new(),
-                events: Vec::new(),
-                firings: 0,
-                lost: 0,
-            },
-        }
+        let Some(old) = old else {
+            let (open, events) = (Vec::new(), Vec::new());
+            return Self { rule, removed: false, open, events, firings: 0, lost: 0 };
+        };
+        Self { rule, removed: false, ..old }
     }
 
     pub(crate) fn remove(&mut self, at_ms: u64) {

@@ -93,11 +93,7 @@ impl Store {
 
     /// False if the key has another revision. So two leaders cannot both begin a need.
     async fn write(&self, name: &str, revision: u64, value: Option<Vec<u8>>) -> Result<bool> {
-        let condition = v1::Condition {
-            key: key(name).into(),
-            comparison: v1::condition::Comparison::Equal.into(),
-            target: Some(v1::condition::Target::Modify(revision)),
-        };
+        let condition = v1::Condition::unchanged(key(name), revision);
         let op = value.map_or_else(|| v1::Op::delete(key(name)), |it| v1::Op::put(key(name), it));
         let txn = v1::Txn { conditions: vec![condition], success: vec![op], failure: Vec::new() };
         let mut outcomes = self.realm.submit_as(&self.secret, vec![sys::txn(&txn)]).await?;

@@ -4,10 +4,9 @@ use super::{
     layout::{Layout, Time},
     number::is_missing,
 };
+use crate::series::{NAME_BYTES_MAX, is_name};
 use csv::StringRecord;
 
-/// Bytes of one part of a series' name.
-const NAME_BYTES_MAX: usize = 64;
 /// Units that are known without brackets around them, with other spellings of them.
 const UNITS: [(&str, &[&str]); 17] = [
     ("°C", &["C", "degC", "celsius", "ºC", "℃", "Â°C"]),
@@ -152,8 +151,6 @@ pub(super) fn plain(text: &str) -> String {
 
 /// Whether `text` is `count` names with slashes between them.
 pub(super) fn is_path(text: &str, count: usize) -> bool {
-    let fits = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b"-_".contains(&b);
-    let is_name = |part: &str| (1..=NAME_BYTES_MAX).contains(&part.len()) && part.bytes().all(fits);
     text.split('/').count() == count && text.split('/').all(is_name)
 }
 

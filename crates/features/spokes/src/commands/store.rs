@@ -185,22 +185,11 @@ impl CommandStore {
         unchanged: Option<(&str, u64)>,
         ops: Vec<v1::Op>,
     ) -> Result<Option<u64>> {
-        let condition = unchanged.map(|(key, modify)| v1::Condition {
-            key: key.into(),
-            comparison: v1::condition::Comparison::Equal.into(),
-            target: Some(v1::condition::Target::Modify(modify)),
-        });
-        let txn = v1::Txn {
-            conditions: condition.into_iter().collect(),
-            success: ops,
-            failure: Vec::new(),
-        };
-        let outcome = self
-            .realm
-            .submit_as(&self.secret, vec![sys::txn(&txn)])
-            .await?
-            .pop()
-            .unwrap_or_default();
+        let conditions =
+            Vec::from_iter(unchanged.map(|(key, at)| v1::Condition::unchanged(key, at)));
+        let txn = v1::Txn { conditions, success: ops, failure: Vec::new() };
+        let mut outcomes = self.realm.submit_as(&self.secret, vec![sys::txn(&txn)]).await?;
+        let outcome = outcomes.pop().unwrap_or_default();
         let index = outcome.index;
         Ok(decode::<v1::TxnResult>("output", &outcome.into_output()?)?.succeeded.then_some(index))
     }

@@ -63,23 +63,18 @@ pub(super) async fn exchange(
         ("code_verifier", verifier),
         ("redirect_uri", redirect_uri),
     ];
-    ask(client, client_secret, &fields, None).await.map_err(
-        |Refusal { reason, description, .. }| {
-            // The person may not know the stored secret of the client.
-            let secrets = client_secret
-                .map(|secret| [secret.to_owned(), encoded(secret), login(client, secret)]);
-            let is_clean = |words: &String| {
-                !secrets
-                    .iter()
-                    .flatten()
-                    .any(|secret| words.contains(secret.trim_start_matches("Basic ")))
-            };
-            match description.filter(is_clean) {
-                Some(words) => format!("{reason}: \"{}\"", on_one_line(&words, WORDS_CHARS_MAX)),
-                None => reason,
-            }
-        },
-    )
+    let asked = ask(client, client_secret, &fields, None).await;
+    asked.map_err(|Refusal { reason, description, .. }| {
+        // The person may not know the stored secret of the client.
+        let secrets = client_secret.map(|it| [it.to_owned(), encoded(it), login(client, it)]);
+        let is_clean = |words: &String| {
+            !secrets.iter().flatten().any(|it| words.contains(it.trim_start_matches("Basic ")))
+        };
+        match description.filter(is_clean) {
+            Some(words) => format!("{reason}: \"{}\"", on_one_line(&words, WORDS_CHARS_MAX)),
+            None => reason,
+        }
+    })
 }
 
 /// The successors of `old`. If the provider sends no refresh token, the old one stays.
@@ -114,17 +109,14 @@ fn request(
     fields: &[(&str, &str)],
 ) -> Result<Request> {
     let mut request = Request::new(Method::POST, client.token_endpoint()?);
-    request.headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
-    request
-        .headers
-        .insert(CONTENT_TYPE, HeaderValue::from_static("application/x-www-form-urlencoded"));
+    let headers = &mut request.headers;
+    headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/x-www-form-urlencoded"));
     let mut form = Serializer::new(String::new());
     form.extend_pairs(fields);
     if let Some(secret) = client_secret {
         let value = login(client, secret).parse();
-        request
-            .headers
-            .insert(AUTHORIZATION, value.map_err(|_| Error::internal("base64 is no header"))?);
+        headers.insert(AUTHORIZATION, value.map_err(|_| Error::internal("base64 is no header"))?);
     } else {
         form.append_pair("client_id", &client.client_id);
     }

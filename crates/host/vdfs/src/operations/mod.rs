@@ -70,15 +70,8 @@ async fn receive(
 ) -> Result<Received> {
     match (data, upload) {
         (data, None) => {
-            tree.capsules
-                .receive(
-                    context,
-                    path,
-                    false,
-                    Announced::default(),
-                    body_of(data.unwrap_or_default()),
-                )
-                .await
+            let body = body_of(data.unwrap_or_default());
+            tree.capsules.receive(context, path, false, Announced::default(), body).await
         }
         (None, Some(upload)) => tree.capsules.uploaded(context, path, &upload).await,
         (Some(_), Some(_)) => Err(Error::invalid("data and upload: both are given; leave one out")),

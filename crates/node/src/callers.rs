@@ -161,7 +161,6 @@ impl Callers {
         data_dir::remove(&self.path(name, "key"))
     }
 
-    /// Whose token this is.
     pub(crate) fn authenticate(&self, token: &str) -> Option<Caller> {
         let presented = blake3::hash(token.as_bytes());
         // `blake3::Hash` compares in constant time, and all of them are compared.
@@ -180,7 +179,6 @@ impl Callers {
         kept.get(caller.name.as_str()).is_some_and(|kept| kept.secret.public() == caller.key)
     }
 
-    /// The key that signs for `caller`.
     pub(crate) fn secret(&self, caller: &Caller) -> Result<SecretKey> {
         match self.kept.read().get(caller.name.as_str()) {
             Some(kept) if kept.secret.public() == caller.key => Ok(kept.secret.clone()),

@@ -174,7 +174,6 @@ pub(crate) fn remove(path: &Path) -> Result<()> {
     }
 }
 
-/// An I/O error on `path` as ours.
 pub(crate) fn failed<'a>(verb: &'a str, path: &'a Path) -> impl Fn(std::io::Error) -> Error + 'a {
     move |error| Error::unavailable(format!("{}: cannot {verb} it: {error}", path.display()))
 }

@@ -128,7 +128,6 @@ impl Host {
         ReadCheck::of_caller(&self.realm, self, caller, asked)
     }
 
-    /// Runs an operation in the name of `caller`.
     pub(crate) async fn call(
         self: &Arc<Self>,
         caller: Caller,
@@ -275,7 +274,6 @@ pub(crate) fn stopping() -> Error {
     Error::unavailable("node: is stopping; try again once it is back")
 }
 
-/// The head of an envelope's body, if it can be read at all.
 pub(crate) fn head(envelope: &v1::Envelope) -> Option<Head> {
     Head::decode(envelope.body.as_slice()).ok()
 }

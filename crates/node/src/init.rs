@@ -153,7 +153,6 @@ fn everything(key: &PublicKey) -> v1::Grant {
     }
 }
 
-/// Whether nothing is there yet.
 pub(crate) fn is_vacant(dir: &Path) -> Result<bool> {
     match fs::read_dir(dir).map(|mut entries| entries.next().is_none()) {
         Ok(is_empty) => Ok(is_empty),

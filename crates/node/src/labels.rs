@@ -73,7 +73,6 @@ pub fn machine_name(told: &BTreeMap<String, String>) -> String {
     name.or_else(host_name).unwrap_or_else(|| "machine".into())
 }
 
-/// The host name of this machine.
 pub(crate) fn host_name() -> Option<String> {
     let name = fs::read_to_string("/proc/sys/kernel/hostname").ok()?;
     let name = name.trim();

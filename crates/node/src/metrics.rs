@@ -152,7 +152,6 @@ fn register_care(registry: &mut Registry, facts: &Facts) {
     }
 }
 
-/// Everything, as text.
 pub(crate) fn render(host: &Host, facts: &Facts) -> Result<String> {
     let Facts { capsules, jobs, readings, .. } = facts;
     let mut registry = Registry::with_prefix("althing");

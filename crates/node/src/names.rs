@@ -114,7 +114,6 @@ fn callers_of_others(
     members.iter().filter_map(named).collect()
 }
 
-/// The names of machines, by their numbers as members.
 pub(crate) fn of_machines(members: &[MemberShown]) -> BTreeMap<u64, String> {
     let plain = |member: &MemberShown| {
         let label = [NAME, HOST].into_iter().find_map(|label| {

@@ -277,7 +277,6 @@ fn unknown(name: &str) -> Error {
     Error::not_found(format!("alarm {name}: is not set; `althing alarm list` shows all alarms"))
 }
 
-/// Tells whether the caller sees the readings of a series.
 fn series_check(alarms: &Alarms, context: &Context) -> Result<impl Fn(&str) -> bool + use<>> {
     let check = ReadCheck::of(&alarms.actors.realm, context, althing_readings::need(""))?;
     Ok(move |series: &str| check.present(althing_readings::need(series).path).is_some())

@@ -58,7 +58,6 @@ fn end<'a>(firing: &'a Firing, notice: &Notice) -> Option<&'a End> {
     firing.off.as_ref().filter(|off| off.notice.id == notice.id).map(|off| &off.why)
 }
 
-/// The notice in one line.
 pub(crate) fn text(name: &str, firing: &Firing, notice: &Notice) -> String {
     let Firing { condition, trouble: Trouble { cause: why, value, reason, .. }, .. } = firing;
     let series = &condition.series;

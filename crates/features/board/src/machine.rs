@@ -24,7 +24,6 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// The machine that this program runs on.
     pub(crate) fn here() -> Machine {
         Machine { root: PathBuf::from("/") }
     }
@@ -58,7 +57,6 @@ impl Machine {
         Ok(Memory { total_bytes: bytes("MemTotal")?, available_bytes: bytes("MemAvailable")? })
     }
 
-    /// Seconds since the machine started.
     pub(crate) fn uptime(&self) -> Result<u64, Fault> {
         let file = self.read("proc/uptime")?;
         first_number(&file).map(|seconds| seconds as u64).ok_or_else(|| unreadable("/proc/uptime"))

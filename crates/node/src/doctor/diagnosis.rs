@@ -64,7 +64,6 @@ impl Notes {
         self.seen = vec![fact.to_owned()];
     }
 
-    /// Notes a problem.
     pub(super) fn find(
         &mut self,
         id: impl Into<String>,
@@ -81,7 +80,6 @@ impl Notes {
         });
     }
 
-    /// Notes a need of the house as a problem.
     pub(super) fn need(&mut self, need: &Need) {
         let finding = format!("{}. {}", need.title, need.reason);
         self.find(&need.id, finding, &need.remedy, need.command.as_deref());

@@ -38,7 +38,6 @@ fn span(us: u64) -> String {
     counted(us.saturating_add(unit_us / 2) / unit_us, name)
 }
 
-/// Date and time of day.
 fn date(us: u64) -> String {
     words::time(us, u64::MAX)
 }

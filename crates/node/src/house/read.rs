@@ -79,7 +79,6 @@ impl Reader {
         Arc::new(Self { realm, features, observer, last, started })
     }
 
-    /// The house as it is.
     pub(crate) async fn now(&self) -> Result<House> {
         let mut last = self.last.lock().await;
         self.read(&mut last).await.map(|seen| (*seen.house).clone())

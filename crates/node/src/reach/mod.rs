@@ -74,7 +74,6 @@ impl Reach {
         Ok(Self { port: listening.port(), names, address, tls, _renewal })
     }
 
-    /// The port on which the node listens for clients.
     pub(crate) fn port(&self) -> u16 {
         self.port
     }

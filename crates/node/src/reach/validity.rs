@@ -55,7 +55,6 @@ impl Validity {
 }
 
 impl Tls {
-    /// Of the certificate in use.
     pub(crate) fn validity(&self) -> Result<Validity> {
         Validity::of(&self.current().certificate)
     }

@@ -32,7 +32,6 @@ const INDEX: HeaderName = HeaderName::from_static(althing_rpc::INDEX);
 
 type Reply<T> = Result<T, Refusal>;
 
-/// All that is served over HTTP.
 pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
     let resumable = Router::new()
         .route("/v1/events", get(events))
@@ -160,12 +159,10 @@ async fn metrics(Admitted { host, caller }: Admitted) -> Reply<Response> {
     Ok(([(header::CONTENT_TYPE, METRICS)], text).into_response())
 }
 
-/// The process lives.
 async fn healthz() -> Json<Value> {
     Json(json!({ "ok": true }))
 }
 
-/// The node takes requests, or why not.
 async fn readyz(State(host): State<Arc<Host>>) -> Reply<Json<Value>> {
     match blocking(move || Ok(host.not_ready())).await? {
         None => Ok(Json(json!({ "ok": true }))),

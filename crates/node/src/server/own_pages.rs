@@ -24,7 +24,6 @@ const CLIENT: [(&str, &str); 2] = [
     ("althing/error.js", include_str!("../../../../sdk/js/src/page/error.js")),
 ];
 
-/// Serves the file at the path of the request.
 pub(super) async fn file(State(host): State<Arc<Host>>, uri: Uri) -> Response {
     let found = match name_in(uri.path()) {
         Some(name) => answer(&host.features.own_pages, &name, &uri).await,

@@ -35,7 +35,6 @@ pub(super) const HEADERS: [(HeaderName, &str); 5] = [
     (header::VARY, "accept-encoding"),
 ];
 
-/// Serves the file at the path of the request.
 pub(super) async fn file(uri: Uri, asked: HeaderMap) -> Response {
     match FILES.iter().find(|file| file.path == uri.path()) {
         Some(file) => file.answer(&asked),
@@ -71,7 +70,6 @@ impl File {
     }
 }
 
-/// The media type of the file at `path`.
 pub(super) fn kind_of(path: &str) -> &'static str {
     match path.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).as_deref() {
         None | Some("html" | "htm") => "text/html; charset=utf-8",

@@ -55,7 +55,6 @@ impl IntoResponse for Refusal {
     }
 }
 
-/// An error as JSON shows it.
 pub(crate) fn shown(error: &Error) -> Value {
     let mut shown = json!({ "kind": error.kind.name(), "message": error.message });
     if let Some(ms) = error.retry_after_ms {

@@ -90,7 +90,6 @@ async fn chunk(watcher: &mut Watcher) -> Result<Option<Bytes>> {
     Ok(told?.map(|told| told.text()))
 }
 
-/// An event that says why the stream ends.
 pub(super) fn refused(name: &str, error: &Error) -> String {
     format!("event: {name}\ndata: {}\n\n", json!({ "error": refusal::shown(error) }))
 }

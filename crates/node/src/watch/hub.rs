@@ -131,7 +131,6 @@ impl Recent {
         !self.is_read
     }
 
-    /// The news of `watched` since entry `next`.
     fn since(&mut self, watched: &Arc<Watched>, next: u64) -> Since {
         if next >= self.next {
             return Since::Nothing;
@@ -201,7 +200,6 @@ async fn read(hub: Arc<Hub>) {
 }
 
 impl Watching {
-    /// The news of `watched` since entry `next`.
     pub(super) fn since(&self, watched: &Arc<Watched>, next: u64) -> Since {
         self.hub.recent.lock().since(watched, next)
     }

@@ -16,7 +16,6 @@ pub(crate) enum Watched {
 }
 
 impl Watched {
-    /// The grant that a caller needs for it.
     pub(super) fn need(&self) -> Need {
         match self {
             Self::Key(key) => Need::new(SYS, "get").at(key.clone()),

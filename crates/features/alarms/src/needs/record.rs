@@ -92,7 +92,6 @@ impl Record {
         self.events.iter().flat_map(|event| event.notice.owed().map(move |owed| (event, owed)))
     }
 
-    /// Notes an attempt to deliver the notice `id`.
     pub(crate) fn tried(&mut self, id: &str, tried: &Delivery) {
         let events = self.events.iter_mut().filter(|event| event.notice.id == id);
         let mut deliveries = events.flat_map(|event| &mut event.notice.deliveries);

@@ -45,7 +45,6 @@ impl Store {
         }
     }
 
-    /// Changes the record `name`, if it exists.
     pub(crate) async fn update(
         &self,
         name: &str,

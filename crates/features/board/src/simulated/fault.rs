@@ -68,7 +68,6 @@ impl FromStr for DeviceFault {
     }
 }
 
-/// The names of `faults`, for people.
 pub(super) fn list(faults: &[DeviceFault]) -> String {
     faults.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }

@@ -37,7 +37,6 @@ fn quoted_printable(mut rest: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// The text of `bytes`, whose sender has named `charset`.
 pub(super) fn text(charset: Option<&str>, bytes: &[u8]) -> String {
     let charset = charset.unwrap_or_default().trim().to_ascii_lowercase();
     // Text of an old code page is hardly ever valid UTF-8 by chance.

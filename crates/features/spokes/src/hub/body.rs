@@ -17,7 +17,6 @@ impl<B: AsRef<[u8]>, S: Stream<Item = Result<B>> + Unpin> Body<S> {
         Self { pieces, buffer: Vec::new() }
     }
 
-    /// The sealed head.
     pub(super) async fn head(&mut self, patience: Duration) -> Result<Vec<u8>> {
         let read = async {
             self.fill(2).await?;

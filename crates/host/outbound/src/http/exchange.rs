@@ -75,7 +75,6 @@ impl Deadline {
         Self { at: Instant::now() + after, after }
     }
 
-    /// The result of `work`, if it comes in time.
     pub(super) async fn keep<T>(self, work: impl Future<Output = Result<T>>) -> Result<T> {
         let late = || {
             let seconds = self.after.as_secs_f64();

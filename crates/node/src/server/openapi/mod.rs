@@ -74,7 +74,6 @@ fn document(registry: &Registry) -> Value {
     })
 }
 
-/// Parameters that several endpoints take.
 fn parameters() -> Value {
     json!({
         "Read": {

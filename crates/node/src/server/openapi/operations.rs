@@ -5,7 +5,6 @@ use althing_context::words::capital;
 use althing_operations::{Descriptor, OperationKind};
 use serde_json::{Value, json};
 
-/// Describes an operation.
 pub(super) fn path(descriptor: &Descriptor) -> Value {
     let id = identifier(&descriptor.name);
     let input = shared("schemas", &format!("{id}Input"));

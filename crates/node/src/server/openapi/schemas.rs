@@ -80,7 +80,6 @@ fn key_change() -> Value {
     })
 }
 
-/// The index of an entry.
 pub(super) fn index() -> Value {
     json!({ "description": "Index of an entry.", "type": "integer", "format": "uint64", "minimum": 0 })
 }

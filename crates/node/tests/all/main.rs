@@ -6,6 +6,7 @@
 
 mod common;
 mod data_dir;
+mod doctor;
 mod door;
 mod encrypted;
 mod events;

@@ -1,0 +1,42 @@
+//! The background tasks that the doctor lists.
+
+#![allow(clippy::unwrap_used, clippy::expect_used)]
+
+use crate::common::TestNode;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// The task of this name as `token` sees it, or null.
+async fn task(test: &TestNode, token: &str, name: &str) -> Value {
+    let reply = test.call_as(token, "query:doctor.check.v1", json!({})).await;
+    assert_eq!(reply.status, 200, "{}", reply.body);
+    let tasks = reply.json()["output"]["tasks"].as_array().unwrap().clone();
+    tasks.into_iter().find(|task| task["name"] == name).unwrap_or_default()
+}
+
+#[tokio::test]
+async fn only_a_reader_of_the_log_sees_the_message_of_a_tasks_error() {
+    // No folder can be made below a file, so the first backup fails.
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let to = file.path().join("backups");
+    let test = TestNode::start_with(&[("backup.to", to.to_str().unwrap())]).await;
+    let made = test.output("action:token.create.v1", json!({"name": "tablet"})).await;
+    let subject = format!("key:{}", made["key"].as_str().unwrap());
+    let grant = |method| json!({"subject": subject, "program": "sys", "method": method});
+    let token = made["token"].as_str().unwrap();
+    let error = async || task(&test, token, "the schedule").await["last_error"].clone();
+
+    test.output("action:grant.add.v1", grant("status")).await;
+    let failed = async {
+        while error().await.is_null() {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), failed).await.expect("the backup fails");
+    let hidden = error().await;
+    assert!(hidden["kind"].is_string() && hidden["message"].is_null(), "{hidden}");
+
+    test.output("action:grant.add.v1", grant("log_read")).await;
+    let shown = error().await;
+    assert!(shown["message"].is_string(), "{shown}");
+}

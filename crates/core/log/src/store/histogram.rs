@@ -58,7 +58,10 @@ mod tests {
     fn percentiles_follow_the_counts() {
         let mut histogram = Histogram::default();
         assert_eq!(histogram.percentile(99), 0);
-        [[3; 90].as_slice(), &[127; 9], &[1_023]].concat().iter().for_each(|it| histogram.record(*it));
+        [[3; 90].as_slice(), &[127; 9], &[1_023]]
+            .concat()
+            .iter()
+            .for_each(|it| histogram.record(*it));
         assert_eq!([50, 90, 99, 100].map(|it| histogram.percentile(it)), [3, 3, 127, 1_023]);
     }
 }

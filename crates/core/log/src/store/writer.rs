@@ -6,7 +6,7 @@
 use super::codec::Change;
 use super::files::Files;
 use super::tail::Tail;
-use super::{histogram::Histogram, Done, FlushStats};
+use super::{Done, FlushStats, histogram::Histogram};
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};

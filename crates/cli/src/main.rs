@@ -14,6 +14,7 @@ mod output;
 mod package;
 mod pages;
 mod plugins;
+mod prelude;
 #[cfg(test)]
 mod released;
 mod schema;

@@ -1,11 +1,7 @@
 //! `althing access`: the readers and writers of a path, or the rights of one person.
 
 use super::{grant, names::Names, private::slips};
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{printable, table, time},
-};
+use crate::prelude::*;
 use althing_node::{
     api::realm::{ACCESS_KEY, ACCESS_PATH, KeyInput, PathInput},
     outputs::access::{PathAccess, PathRight},

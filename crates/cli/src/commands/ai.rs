@@ -1,12 +1,7 @@
 //! `althing ai`: labels, prompts and embeddings for a text, and the index for `althing search`.
 
 use super::confirm;
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{number, printable, printable_lines, table},
-    values::Source,
-};
+use crate::{output::printable_lines, prelude::*, values::Source};
 use althing_ai::{
     Classified, Indexed, Labelled, PromptProvider, Providers,
     api::{
@@ -15,8 +10,6 @@ use althing_ai::{
     },
     limits::{PROMPT_BYTES_MAX, SCHEMA_BYTES_MAX, TEXT_BYTES_MAX},
 };
-use althing_operations::Nothing;
-use althing_protocol::Error;
 
 /// A file in UTF-16, or with indentation, is larger than the text or JSON in it.
 const FILE_FACTOR: usize = 4;

@@ -1,19 +1,11 @@
 //! `althing alarm`: be told when a reading leaves its limits or stops, or when the house needs you.
 
 use super::{packages, readings};
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{self, fields, printable, table},
-    values,
-};
+use crate::{prelude::*, values};
 use althing_alarms::{
     AlarmDetails, AlarmNotice, AlarmShown, AlarmState, DeliveryShown, DeliveryState, INSTALL,
     api::{ALARM_LIST, ALARM_REMOVE, ALARM_SET, ALARM_SHOW, ALARM_TRY, Limit, NameInput, SetInput},
 };
-use althing_operations::Nothing;
-use althing_protocol::{Error, Kind, Result};
 use std::time::Duration;
 
 /// Be told when a reading leaves its limits or stops, or when the house needs you

@@ -3,12 +3,11 @@
 //! The program has the last word: arguments that cannot be compared are sent as they are.
 
 use super::inline;
-use crate::{context::Remote, output::printable, schema::list as listed};
+use crate::{prelude::*, schema::list as listed};
 use althing_node::api::realm::{DescribeInput, PROGRAM_DESCRIBE};
 use althing_operations::{api::PROGRAM_CALL, sys::CallInput};
-use althing_protocol::{Error, Result};
 use althing_sdk::schema;
-use serde_json::{Map, Value};
+use serde_json::Map;
 use std::time::Duration;
 
 /// How long a node may take to describe a program, which it does from memory.

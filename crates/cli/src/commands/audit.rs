@@ -1,19 +1,13 @@
 //! `althing audit`: which key did what, when, under which grant.
 
 use super::{grant, names::Names};
-use crate::{
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{self, counted, printable},
-    values,
-};
+use crate::{prelude::*, values};
 use althing_node::{
     api::realm::{AUDIT_LIST, AuditInput, LOG_LIST, LogListInput},
     outputs::audit::{AuditGrant, AuditRecord},
 };
-use althing_protocol::{PublicKey, Result, SYS};
+use althing_protocol::{PublicKey, SYS};
 use serde::Serialize;
-use serde_json::json;
 use std::{
     collections::BTreeMap,
     str::FromStr,

@@ -1,20 +1,13 @@
 //! `althing backup`: takes a backup, lists the backups of a place, or reads them back.
 
-use crate::{
-    context::Context,
-    exit::{Outcome, Stop},
-    output::{self, counted, fields, printable, short},
-    values,
-};
+use crate::{prelude::*, values};
 use althing_backup::{
     api::{BACKUP_STATUS, BACKUP_TAKE, TakeInput},
     archive::{Archive, Backup, Place, S3},
     schedule::{FLAW, Flaw},
 };
 use althing_node::{Config, Overrides, Settings};
-use althing_operations::{Nothing, api::KV_PUT, sys::PutInput, task::spawn_blocking};
-use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
+use althing_operations::{api::KV_PUT, sys::PutInput, task::spawn_blocking};
 use std::path::Path;
 
 /// Back up the realm while the node runs

@@ -1,11 +1,10 @@
 //! `althing board`: the board of this machine, and faults of a simulated one.
 
-use crate::{context::Context, exit::Outcome, output::table};
+use crate::prelude::*;
 use althing_node::{
     api::drivers::{BOARD_FAULT, DEVICE_LIST, FaultInput},
     outputs::devices::{Device, Devices},
 };
-use althing_operations::Nothing;
 
 /// Show the board of a machine, and let devices of a simulated board fail
 #[derive(Debug, clap::Args)]

@@ -6,17 +6,9 @@ use super::{
     inspect::{self, Inspected},
     packages::FOLDER,
 };
-use crate::{
-    bundle,
-    context::Context,
-    exit::{Outcome, Stop},
-    output::{self, fields},
-    shipped::ShippedPackages,
-};
+use crate::{bundle, prelude::*, shipped::ShippedPackages};
 use althing_operations::task::spawn_blocking;
 use althing_packaging::{Built, Project, Tools, read_manifest};
-use althing_protocol::{Error, Result};
-use serde_json::json;
 use std::path::{Path, PathBuf};
 
 /// Build a project: a package for `althing deploy`, an extension, a task, a plugin or a transform

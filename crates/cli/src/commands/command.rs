@@ -1,12 +1,6 @@
 //! `althing command`: the buzzer, the fan and the LEDs of a member or a spoke.
 
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{self, or_blank, printable, table},
-    values,
-};
+use crate::{prelude::*, values};
 use althing_node::{
     api::spokes::{
         BeepInput, COMMAND_BEEP, COMMAND_FAN, COMMAND_LED, COMMAND_LIST, COMMAND_SHOW, FanInput,
@@ -14,7 +8,6 @@ use althing_node::{
     },
     outputs::spokes::{CommandShown, CommandState, Commands},
 };
-use althing_protocol::{Error, Result};
 use std::time::{Duration, Instant};
 
 /// Between two questions for the result.

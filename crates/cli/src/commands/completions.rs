@@ -1,6 +1,6 @@
 //! `althing completions`.
 
-use crate::{cli::Cli, context::Context, exit::Outcome};
+use crate::{cli::Cli, prelude::*};
 use clap::CommandFactory as _;
 use clap_complete::{Shell, generate};
 

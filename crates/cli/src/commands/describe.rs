@@ -1,19 +1,12 @@
 //! `althing describe`.
 
 use super::inspect;
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{fields, printable},
-    schema,
-};
+use crate::{prelude::*, schema};
 use althing_node::{
     api::realm::{DescribeInput, PROGRAM_DESCRIBE},
     outputs::programs::Description,
 };
-use althing_protocol::{Error, Result};
 use althing_sandbox::Kind;
-use serde_json::{Value, json};
 use std::path::Path;
 
 /// Show what a program can do: its calls and queries, and their arguments

@@ -1,19 +1,11 @@
 //! `althing doctor`.
 
-use crate::{
-    context::Context,
-    exit::{Outcome, Stop},
-    output::{counted, printable},
-    service::machine,
-};
+use crate::{prelude::*, service::machine};
 use althing_node::{
     Overrides,
     api::{DOCTOR_CHECK, NODE_ACCEPT_CLOCK},
     outputs::doctor::{Checked, Diagnosis, Finding, TaskError, TaskStatus},
 };
-use althing_operations::Nothing;
-use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
 use std::{
     fs,
     os::unix::fs::MetadataExt as _,

@@ -1,17 +1,11 @@
 //! `althing entry`: a key or a capsule, with the facts that extensions attach to it.
 
 use super::sidecar;
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{fields, size, table},
-};
-use althing_protocol::Result;
+use crate::prelude::*;
 use althing_vdfs::{
     Entry,
     api::{EntryInput, VDFS_GET_ENTRY},
 };
-use serde_json::json;
 
 /// Look at an entry of the tree: a key or a capsule, with its metadata and sidecars
 #[derive(Debug, clap::Subcommand)]

@@ -1,16 +1,14 @@
 //! `althing events`: messages at topics, for extensions and programs.
 
 use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{printable, time},
+    prelude::*,
     values::{self, Source},
 };
 use althing_extensions::{
     EventPage, Published,
     api::{EVENTS_PUBLISH, EVENTS_SUBSCRIBE, PublishInput, SubscribeInput},
 };
-use althing_protocol::{Kind, limits::VALUE_BYTES_MAX};
+use althing_protocol::limits::VALUE_BYTES_MAX;
 use std::time::Duration;
 
 /// One call waits this long for an event. The client's own limit of time is longer.

@@ -1,11 +1,7 @@
 //! `althing explain`: an entry, run again and told step by step.
 
 use super::inline;
-use crate::{
-    context::Context,
-    exit::{Outcome, Stop},
-    output::{self, preview, printable},
-};
+use crate::prelude::*;
 use althing_node::{
     api::realm::{ExplainInput, LOG_EXPLAIN},
     outputs::log::{
@@ -14,7 +10,6 @@ use althing_node::{
     },
 };
 use althing_operations::actor::{ShownFailure, ShownStepKind};
-use serde_json::Value;
 
 /// Characters of an argument, a result or a value on a line.
 const WIDTH: usize = 72;

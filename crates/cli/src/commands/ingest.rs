@@ -1,12 +1,7 @@
 //! `althing ingest`.
 
 use super::{capsule::send_file, up::Signals};
-use crate::{
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{fields, number},
-    values::file_error,
-};
+use crate::{prelude::*, values::file_error};
 use althing_capsules::api::{CAPSULE_PUT, CAPSULE_REMOVE, PutInput, RemoveInput};
 use althing_client::Upload;
 use althing_ingest::{
@@ -14,8 +9,6 @@ use althing_ingest::{
     Watch,
 };
 use althing_node::api::realm::PROGRAM_LIST;
-use althing_operations::Nothing;
-use althing_protocol::{Error, Kind, Result};
 use indicatif::ProgressBar;
 use std::{
     path::{Path, PathBuf},

@@ -5,10 +5,9 @@ use super::{
     settings::Settings,
     up,
 };
-use crate::{context::Context, exit::Outcome, output::fields};
+use crate::prelude::*;
 use althing_node::InitOptions;
-use althing_protocol::{Kind, PublicKey, Result, SEMANTICS, SEMANTICS_FIRST};
-use serde_json::json;
+use althing_protocol::{PublicKey, SEMANTICS, SEMANTICS_FIRST};
 use std::path::Path;
 
 /// Name that the founder's key gets in the keystore.

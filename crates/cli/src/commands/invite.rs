@@ -1,19 +1,13 @@
 //! `althing invite` and `uninvite`: who may join.
 
 use super::{members, token};
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{short, time},
-    values,
-};
+use crate::{prelude::*, values};
 use althing_node::outputs::members::{InviteShown, MemberShown};
 use althing_operations::{
     api::{MEMBER_INVITE, MEMBER_UNINVITE},
     sys::{self, InviteInput, UninviteInput},
 };
-use althing_protocol::{Contact, Error, JoinToken, Result, limits, v1};
-use serde_json::json;
+use althing_protocol::{Contact, JoinToken, limits, v1};
 use std::{str::FromStr, time::Duration};
 
 /// Let one machine join the realm, and print the token that it joins with

@@ -1,10 +1,9 @@
 //! `althing join`.
 
 use super::{settings::Settings, up};
-use crate::{context::Context, exit::Outcome, output::bar_style, output::fields, values::Source};
+use crate::{output::bar_style, prelude::*, values::Source};
 use althing_node::{JoinOptions, Joined, Node};
-use althing_protocol::{Error, JoinToken, Result, limits};
-use serde_json::json;
+use althing_protocol::{JoinToken, limits};
 use std::{
     path::Path,
     time::{Duration, Instant},

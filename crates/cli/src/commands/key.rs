@@ -6,10 +6,9 @@ mod revoke;
 mod rotate;
 pub(crate) mod words;
 
-use crate::{context::Context, exit::Outcome, output::table};
+use crate::prelude::*;
 use althing_client::KeyInfo;
 use althing_protocol::PublicKey;
-use serde_json::{Value, json};
 
 /// Make, rotate and revoke signing keys; make the realm's recovery key
 #[derive(Debug, clap::Subcommand)]

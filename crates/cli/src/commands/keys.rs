@@ -1,19 +1,11 @@
 //! `althing realm-keys`: the realm keys, which encrypt capsules.
 
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::counted,
-    values::Source,
-};
+use crate::{prelude::*, values::Source};
 use althing_capsules::api::{
     Export, ImportInput, KEYS_EXPORT, KEYS_IMPORT, KEYS_ROTATE, RotateInput,
 };
 use althing_client::write_secret;
 use althing_extensions::api::{EXTENSION_LIST, EXTENSION_REKEY, ListInput};
-use althing_operations::Nothing;
-use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
 use std::path::{Path, PathBuf};
 
 const EXPORT_BYTES_MAX: usize = 1 << 20;

@@ -6,10 +6,8 @@ mod watch;
 use super::confirm;
 use crate::{
     commands::private::slips,
-    context::Context,
-    exit::Outcome,
-    output::{self, preview, table},
     pages::Pages,
+    prelude::*,
     values::{self, Source},
 };
 use althing_capsules::{attached, path::RESERVED};
@@ -24,9 +22,8 @@ use althing_operations::{
     },
     text::{self, text_or_base64},
 };
-use althing_protocol::{Error, Result, is_prefix, limits};
+use althing_protocol::{is_prefix, limits};
 use lease::Lease;
-use serde_json::{Value, json};
 
 /// Read and write keys
 #[derive(Debug, clap::Subcommand)]

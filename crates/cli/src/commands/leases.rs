@@ -1,10 +1,9 @@
 //! `althing leases`: the names that are held.
 
 use super::names::Names;
-use crate::{context::Context, exit::Outcome, output::table};
+use crate::prelude::*;
 use althing_node::api::realm::{LEASES_LIST, LeasesListInput};
 use althing_operations::sys::ShownLease;
-use serde_json::json;
 use std::time::Duration;
 
 const PAGE_LEASES: u64 = 500;

@@ -1,7 +1,7 @@
 //! `althing leave` and `transfer-leader`: what a node does about its own place.
 
 use super::{capsule::hand_over, confirm, members::consequence};
-use crate::{context::Context, exit::Outcome, output::fields};
+use crate::prelude::*;
 use althing_node::{
     api::{
         NODE_LEAVE,
@@ -9,8 +9,6 @@ use althing_node::{
     },
     outputs::node::Left,
 };
-use althing_operations::Nothing;
-use serde_json::json;
 
 /// End this node's membership in its realm
 #[derive(Debug, clap::Args)]

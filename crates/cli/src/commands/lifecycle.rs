@@ -8,20 +8,14 @@ use super::{
     program,
     programs::{find, find_counted, keys, state, upgrades},
 };
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{self, short},
-};
+use crate::prelude::*;
 use althing_node::outputs::programs::{Image, Program, Shown};
 use althing_operations::{
     Op,
     api::{PROGRAM_DISABLE, PROGRAM_ENABLE, PROGRAM_REMOVE, PROGRAM_ROLLBACK},
     sys::{Done, ProgramInput, RollbackInput},
 };
-use althing_protocol::{Error, Result};
 use serde::Serialize;
-use serde_json::{Value, json};
 
 /// Go back to an earlier version of a program
 #[derive(Debug, clap::Args)]

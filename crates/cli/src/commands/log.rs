@@ -1,20 +1,13 @@
 //! `althing log`: the log of the realm.
 
 use super::{inline, names::Names};
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{self, fields, or_blank, preview},
-};
+use crate::prelude::*;
 use althing_node::{
     api::realm::{LOG_LIST, LOG_VERIFY, LogListInput, REALM_STATUS},
     outputs::log::{Page, ShownEntry, ShownEvent, ShownInstruction, Verified, VerifyRange},
 };
-use althing_operations::{Nothing, Op};
-use althing_protocol::{Error, Kind, Result};
+use althing_operations::Op;
 use futures::StreamExt as _;
-use serde_json::{Value, json};
 
 /// Entries of one page, and of one look at what is new.
 const PAGE_ENTRIES: usize = 256;

@@ -2,9 +2,7 @@
 
 use super::grant;
 use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{number, printable, table, time},
+    prelude::*,
     values::{self, Source},
 };
 use althing_mail::{
@@ -16,9 +14,8 @@ use althing_mail::{
     folder_of,
 };
 use althing_node::{api::realm::GRANT_LIST, outputs::admin::Grant};
-use althing_operations::{Nothing, api::GRANT_REVOKE, sys::RevokeInput};
-use althing_protocol::{Error, Kind, NODE_ROLE, Result, SYS};
-use serde_json::json;
+use althing_operations::{api::GRANT_REVOKE, sys::RevokeInput};
+use althing_protocol::{NODE_ROLE, SYS};
 use std::time::{Duration, Instant};
 
 /// `connect` waits this long for the first answer of the server.

@@ -1,9 +1,8 @@
 //! `althing man`.
 
-use crate::{cli::Cli, context::Context, exit::Outcome, output::counted, values::file_error};
+use crate::{cli::Cli, prelude::*, values::file_error};
 use clap::{Command, CommandFactory as _};
 use clap_mangen::Man;
-use serde_json::json;
 use std::{
     fs,
     io::{self, Write as _},

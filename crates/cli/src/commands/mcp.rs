@@ -1,17 +1,11 @@
 //! `althing mcp`: operations as tools for assistants.
 
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::table,
-};
+use crate::prelude::*;
 use althing_mcp::{
     Server,
     api::{MCP_PICK, MCP_TOOLS, PickInput, Tool, Tools, ToolsInput},
 };
-use althing_protocol::{Error, Result};
 use futures::future::BoxFuture;
-use serde_json::{Value, json};
 
 /// Offer operations to an assistant, as tools of the Model Context Protocol (MCP)
 #[derive(Debug, clap::Args)]

@@ -1,12 +1,7 @@
 //! `althing members`, `promote`, `demote`, and `remove` of a member.
 
 use super::{capsule::hand_over, confirm, grant, keys::rotate_after_removal, names::Names};
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{fields, or_blank, short, table, time},
-};
+use crate::prelude::*;
 use althing_node::{
     api::realm::{MEMBER_LIST, MemberListInput},
     outputs::members::{InviteShown, MemberList, MemberNow, MemberShown},
@@ -15,8 +10,7 @@ use althing_operations::{
     api::{MEMBER_REMOVE, MEMBER_SET},
     sys::{RemoveInput, Role, SetInput},
 };
-use althing_protocol::{Error, Result, v1};
-use serde_json::json;
+use althing_protocol::v1;
 
 /// List the members of the realm and the invitations that are open
 #[derive(Debug, clap::Args)]

@@ -2,12 +2,8 @@
 //! is.
 
 use super::programs::upgrades;
-use crate::{
-    context::{Context, Remote},
-    output::number,
-};
+use crate::prelude::*;
 use althing_operations::actor::ShownUpgrade;
-use althing_protocol::{Error, Kind, Result};
 use indicatif::ProgressBar;
 use serde::Serialize;
 use std::time::Duration;

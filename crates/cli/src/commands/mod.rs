@@ -83,9 +83,7 @@ pub(crate) mod up;
 pub(crate) mod worker;
 pub(crate) mod zfs;
 
-use crate::exit::{Outcome, Stop};
-use althing_protocol::Error;
-use serde_json::Value;
+use crate::prelude::*;
 use std::io::{IsTerminal as _, Write as _, stderr, stdin};
 
 /// A guest's JSON on one line: a text as it is, `null` as nothing.

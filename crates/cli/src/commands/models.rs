@@ -1,11 +1,6 @@
 //! `althing models`: the models that the realm keeps for its nodes.
 
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    models_program,
-    output::{printable, size, table},
-};
+use crate::{models_program, prelude::*};
 use althing_client::{Bytes, Endpoint, Upload};
 use althing_ocr::{
     Models, Origin,
@@ -15,9 +10,7 @@ use althing_ocr::{
     },
     model::{self, ALL, LICENCE, LICENCE_URL, Model},
 };
-use althing_protocol::Result;
 use futures::stream;
-use serde_json::json;
 
 const PIECE_BYTES: usize = 1 << 20;
 

@@ -1,10 +1,7 @@
 //! `althing mqtt`: the broker of the realm, and the topics that become series.
 
 use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{fields, table, time},
+    prelude::*,
     values::{self, Source},
 };
 use althing_mqtt::{
@@ -15,9 +12,6 @@ use althing_mqtt::{
     },
 };
 use althing_node::api::HOUSE_SHOW;
-use althing_operations::Nothing;
-use althing_protocol::Result;
-use serde_json::json;
 use std::time::{Duration, Instant};
 
 /// `set` waits this long for the first answer of the broker.

@@ -1,15 +1,11 @@
 //! Names of keys: those of this user's keystore, and those of the node, which knows tokens and machines.
 
-use crate::{
-    context::{Context, Remote},
-    output::short,
-};
+use crate::prelude::*;
 use althing_node::{
     api::{NAME_LIST, realm::GRANT_LIST},
     outputs::node::Named,
 };
-use althing_operations::Nothing;
-use althing_protocol::{Error, Kind, PublicKey, Result};
+use althing_protocol::PublicKey;
 
 /// Names of keys, those of the keystore first. For these, `is` says `key`.
 #[derive(Debug, Default)]

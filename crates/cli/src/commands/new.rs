@@ -1,14 +1,12 @@
 //! `althing new`, `althing actor new` and `althing extension new`.
 
 use crate::{
-    context::Context,
-    exit::Outcome,
+    prelude::*,
     template::{self, Kind},
 };
 use althing_client::shell_word;
 use althing_packaging::Language;
 use althing_protocol::ProgramId;
-use serde_json::json;
 use std::path::{Path, PathBuf};
 
 /// Make a project

@@ -1,11 +1,10 @@
 //! `althing observe`.
 
 use super::{page, settings::Settings, up};
-use crate::{context::Context, exit::Outcome, output::fields, values::Source};
+use crate::{prelude::*, values::Source};
 use althing_client::{Endpoint, Token};
 use althing_node::{Node, ObserveOptions};
 use althing_protocol::limits;
-use serde_json::json;
 use std::path::Path;
 
 /// Follow a realm from outside: keep a copy of it, and serve reads and the page

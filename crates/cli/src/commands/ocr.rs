@@ -1,14 +1,13 @@
 //! `althing ocr`: the text of a picture or PDF.
 
 use super::models::upload;
-use crate::{context::Context, exit::Outcome, output::printable, values::Source};
+use crate::{prelude::*, values::Source};
 use althing_capsules::path::SCRATCH;
 use althing_ocr::{
     OcrPages,
     api::{AI_OCR, OcrInput},
     limits::FILE_BYTES_MAX,
 };
-use althing_protocol::{Error, Kind};
 
 /// Print the text of a picture or PDF
 #[derive(Debug, clap::Args)]

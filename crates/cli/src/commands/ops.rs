@@ -2,15 +2,12 @@
 
 use super::{outbox, shown};
 use crate::{
-    context::Context,
-    exit::Outcome,
-    output::table,
+    prelude::*,
     schema,
     values::{self, Source},
 };
 use althing_operations::{Descriptor, unknown_operation};
 use althing_protocol::limits;
-use serde_json::{Value, json};
 use std::fmt::Write as _;
 
 /// List, describe and call operations: everything that a node can do

@@ -1,10 +1,8 @@
 //! `althing page`.
 
-use crate::{context::Context, exit::Outcome};
+use crate::prelude::*;
 use althing_client::Endpoint;
 use althing_node::outputs::node::Identity;
-use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
 
 /// The answer of `/v1/identity`, in bytes.
 const IDENTITY_BYTES_MAX: usize = 64 << 10;

@@ -7,19 +7,13 @@ use super::{
     inspect,
     prepare::prepare,
 };
-use crate::{
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{counted, number, printable, size, table},
-    package::Package,
-    shipped::ShippedPackages,
-};
+use crate::{package::Package, prelude::*, shipped::ShippedPackages};
 use althing_capsules::{
     Labels, Layout,
     api::{Forecast, Forecasts, PLACEMENT_TEST, PlacementTestInput},
     limits::PAGE_ITEMS_MAX,
 };
-use althing_protocol::{Error, Hash, ProgramId, Result, v1::Manifest};
+use althing_protocol::{Hash, ProgramId, v1::Manifest};
 use althing_sandbox::Kind;
 use std::{collections::BTreeMap, path::PathBuf};
 

@@ -1,15 +1,11 @@
 //! Compiling an image on the node, while a bar shows how far it is.
 
-use crate::{
-    context::{Context, Remote},
-    package::Package,
-};
+use crate::{package::Package, prelude::*};
 use althing_node::{
     api::realm::{IMAGE_PREPARE, IMAGE_STATUS, ImageInput},
     outputs::programs::{ImageState, ImageStatus},
 };
 use althing_packaging::Patience;
-use althing_protocol::{Error, Result};
 use indicatif::ProgressBar;
 use std::time::Duration;
 

@@ -4,10 +4,8 @@ use super::{
     doubts::ON_KEYS,
     rights::{self, Rights},
 };
-use crate::{context::Remote, output::preview};
-use althing_protocol::{
-    ACTOR, Error, Kind, Need, Result, SYS, is_prefix, jobs::TASKS, sys, v1::Grant,
-};
+use crate::prelude::*;
+use althing_protocol::{ACTOR, Need, SYS, is_prefix, jobs::TASKS, sys, v1::Grant};
 
 /// This role reads one folder. It has no preset, because its members would read all folders.
 pub(super) const GUEST: &str = "guest";

@@ -5,10 +5,7 @@ use super::{
     inline, shown,
 };
 use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{self, fields},
+    prelude::*,
     values::{self, Source},
 };
 use althing_node::api::realm::{
@@ -16,9 +13,8 @@ use althing_node::api::realm::{
     ProgramShowInput, QueryInput,
 };
 use althing_operations::{api::PROGRAM_CALL, sys::CallInput, text::decode_base64};
-use althing_protocol::{Error, Hash, Kind, ProgramId, Result, limits};
+use althing_protocol::{Hash, ProgramId, limits};
 use data_encoding::BASE64;
-use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Call a method of a program, as an instruction in the log

@@ -1,12 +1,7 @@
 //! `althing programs` and `rules`: which programs there are, and who manages them.
 
 use super::{deploy::named, names::Names};
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{self, fields, or_blank, short, table},
-};
+use crate::prelude::*;
 use althing_node::{
     api::realm::{ACTOR_UPGRADE, ActorProgramInput, PROGRAM_LIST, PROGRAM_SHOW, ProgramShowInput},
     outputs::{
@@ -14,9 +9,7 @@ use althing_node::{
         programs::{Image, Program, Shown},
     },
 };
-use althing_operations::{Nothing, actor::ShownUpgrade, api::PROGRAM_RULES, sys::RulesInput};
-use althing_protocol::Result;
-use serde_json::json;
+use althing_operations::{actor::ShownUpgrade, api::PROGRAM_RULES, sys::RulesInput};
 
 /// List the programs of the realm, or show one
 #[derive(Debug, clap::Args)]

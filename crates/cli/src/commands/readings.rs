@@ -1,17 +1,10 @@
 //! `althing readings`: what sensors measure, now and before.
 
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{self, table},
-};
+use crate::prelude::*;
 use althing_node::outputs::readings::{self, QualityShown, Reading, Readings};
-use althing_operations::{Nothing, Op, known_fields};
-use althing_protocol::{Error, Result};
+use althing_operations::{Op, known_fields};
 use althing_readings::api::{ListInput, READINGS_KEEP, READINGS_KEEP_QUERY, READINGS_LIST};
 use serde::Deserialize;
-use serde_json::json;
 use std::{collections::BTreeMap, time::Duration};
 
 pub(super) mod csv;

@@ -1,14 +1,9 @@
 //! `althing recover`.
 
 use super::{confirm, up};
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{counted, fields, printable},
-};
+use crate::prelude::*;
 use althing_capsules::limits::PATHS_SHOWN_MAX;
 use althing_node::{Config, FormerMember, Recovery, Stuck, Survived};
-use serde_json::json;
 use std::{
     path::Path,
     time::{Duration, UNIX_EPOCH},

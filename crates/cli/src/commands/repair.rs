@@ -1,14 +1,9 @@
 //! `althing repair`.
 
 use super::{confirm, up};
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{self, fields},
-};
+use crate::prelude::*;
 use althing_node::Config;
-use althing_protocol::{Contact, Error, PublicKey, Result, check_address};
-use serde_json::json;
+use althing_protocol::{Contact, PublicKey, check_address};
 
 /// Replace the damaged or diverged state of a stopped node by another member's state
 #[derive(Debug, clap::Args)]

@@ -1,7 +1,7 @@
 //! The grants and roles of a realm, and the instructions that copy or remove the rights of one key.
 
 use super::{grant, private};
-use crate::{context::Remote, output::counted};
+use crate::prelude::*;
 use althing_backup::recovery;
 use althing_capsules::api::TRUST_LIST;
 use althing_node::{
@@ -9,12 +9,11 @@ use althing_node::{
     outputs::{admin, programs::Program},
 };
 use althing_operations::{
-    Nothing,
     api::INSTRUCTION_SUBMIT,
     sys::{Instruction, SubmitInput},
     text::encode_base64,
 };
-use althing_protocol::{Error, Kind, Need, PublicKey, Result, SYS, limits, sys, v1};
+use althing_protocol::{Need, PublicKey, SYS, limits, sys, v1};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,10 +1,6 @@
 //! `althing search`: the entries that are nearest in meaning.
 
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{number, printable, table},
-};
+use crate::prelude::*;
 use althing_ai::api::{SearchInput, VDFS_SEARCH_SIMILAR};
 
 /// Find files by meaning, after `althing ai index` has read them

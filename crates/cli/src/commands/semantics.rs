@@ -1,16 +1,12 @@
 //! `althing semantics`: shows and raises the number of the realm's semantics.
 
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{printable, table},
-};
+use crate::prelude::*;
 use althing_node::{
     api::realm::{SEMANTICS_CHECK, SEMANTICS_SHOW},
     outputs::semantics::{MemberSemantics, SemanticsShown, SwitchChecked},
 };
-use althing_operations::{Nothing, api::SEMANTICS_RAISE, sys::SwitchInput};
-use althing_protocol::{Error, Kind, Result, SEMANTICS_FIRST};
+use althing_operations::{api::SEMANTICS_RAISE, sys::SwitchInput};
+use althing_protocol::SEMANTICS_FIRST;
 use serde::Serialize;
 
 /// Show the number of the realm's semantics, or raise it

@@ -1,6 +1,6 @@
 //! `althing service`.
 
-use crate::{context::Context, exit::Outcome, service::adopt::adopt};
+use crate::{prelude::*, service::adopt::adopt};
 use std::path::PathBuf;
 
 /// Look after the machine's node, which the Debian package runs under systemd

@@ -5,15 +5,13 @@ use super::{
     entry,
 };
 use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{printable, printable_lines, size, table, time},
+    output::printable_lines,
+    prelude::*,
     values::{self, Source},
 };
 use althing_capsules::attached::PART;
 use althing_client::Upload;
 use althing_operations::text::decode_base64;
-use althing_protocol::{Error, Result};
 use althing_vdfs::{
     Sidecar,
     api::{
@@ -21,7 +19,6 @@ use althing_vdfs::{
         VDFS_WRITE_SIDECAR,
     },
 };
-use serde_json::json;
 use std::io::{IsTerminal as _, stdout};
 
 /// Read and write sidecars: files that belong to an entry, like the text of a scan

@@ -1,17 +1,12 @@
 //! `althing snapshot`: the state in a file, and back.
 
 use super::confirm;
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{self, counted, fields, printable},
-};
+use crate::prelude::*;
 use althing_capsules::{limits::PATHS_SHOWN_MAX, path::RESERVED};
 use althing_node::{
     Restored,
     api::realm::{Nothing, REALM_STATUS, SNAPSHOT_SAVE, SaveInput},
 };
-use serde_json::json;
 use std::path::{Path, PathBuf};
 
 /// Save the state of a realm to a file, or restore it

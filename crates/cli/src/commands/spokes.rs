@@ -1,15 +1,10 @@
 //! `althing spokes`.
 
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{self, fields, printable, table},
-};
+use crate::prelude::*;
 use althing_node::{
     api::spokes::SPOKE_LIST,
     outputs::spokes::{Link, LinkState, SpokeList, SpokeShown},
 };
-use althing_operations::Nothing;
 
 /// List the spokes of a hub, or say how a spoke reaches its hub
 #[derive(Debug, clap::Args)]

@@ -2,12 +2,7 @@
 
 mod watch;
 
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{self, fields, number},
-};
+use crate::prelude::*;
 use althing_node::{
     api::{HOUSE_SHOW, realm::REALM_STATUS},
     outputs::{
@@ -15,8 +10,6 @@ use althing_node::{
         house::{House, Reads},
     },
 };
-use althing_operations::Nothing;
-use althing_protocol::Result;
 use std::time::Duration;
 
 /// Say whether anything needs you, and how the realm and its node are

@@ -4,18 +4,11 @@ use super::{
     build::{blocking, build, driver::script, here, out, tools},
     deploy::{State, deploy_package},
 };
-use crate::{
-    context::{ANSWER_WAIT, Context, Remote},
-    exit::{Outcome, Stop},
-    output,
-    package::Package,
-};
+use crate::{context::ANSWER_WAIT, package::Package, prelude::*};
 use althing_client::Endpoint;
 use althing_operations::Freshness;
 use althing_packaging::{Built, Patience, Project};
-use althing_protocol::{Error, Kind, Result};
 use althing_scenario::{Deployment, Report, Scenario, actors};
-use serde_json::json;
 use std::path::{Path, PathBuf};
 
 /// Test a project: its unit tests, and its scenarios in a realm of their own

@@ -1,16 +1,10 @@
 //! `althing trust`: the publishers whose signatures the realm accepts for transforms.
 
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::table,
-};
+use crate::prelude::*;
 use althing_capsules::api::{
     TRUST_ADD, TRUST_LIST, TRUST_REMOVE, TrustAddInput, TrustRemoveInput, Trusted,
 };
-use althing_operations::Nothing;
-use althing_protocol::{Error, PublicKey, Result};
-use serde_json::json;
+use althing_protocol::PublicKey;
 
 /// Manage the publishers whose signed transforms the realm accepts
 #[derive(Debug, clap::Subcommand)]

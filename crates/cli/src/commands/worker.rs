@@ -1,19 +1,13 @@
 //! `althing worker`.
 
 use super::up::Signals;
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{printable_lines, short},
-    values,
-};
+use crate::{output::printable_lines, prelude::*, values};
 use althing_client::Endpoint;
 use althing_jobs::{Settings, Worker, WorkerState};
 use althing_node::{Config, Overrides, machine_labels, machine_name};
 use althing_operations::task::spawn;
-use althing_protocol::{AccessToken, Error, Hash, PublicKey, Result, SecretKey};
+use althing_protocol::{AccessToken, Hash, PublicKey, SecretKey};
 use etcetera::BaseStrategy as _;
-use serde_json::json;
 use std::{path::PathBuf, time::Duration};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;

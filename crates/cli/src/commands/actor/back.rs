@@ -5,10 +5,8 @@ use super::{
     list::find,
     shown,
 };
-use crate::{context::Context, exit::Outcome, output};
+use crate::prelude::*;
 use althing_operations::{actor::RollbackInput, api::ACTOR_ROLLBACK};
-use althing_protocol::{Error, Kind};
-use serde_json::{Value, json};
 
 /// Restore the state that an actor had after an earlier step
 #[derive(Debug, clap::Args)]

@@ -1,7 +1,7 @@
 //! `althing actor describe`.
 
 use super::shown;
-use crate::{context::Context, exit::Outcome};
+use crate::prelude::*;
 use althing_node::api::realm::{ACTOR_DESCRIBE, ActorProgramInput};
 
 /// Show what messages and states of a program's actors look like

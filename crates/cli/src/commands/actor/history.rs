@@ -6,18 +6,12 @@ use super::{
     list::find,
     shown, with_more,
 };
-use crate::{
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{self, short, table},
-};
+use crate::prelude::*;
 use althing_node::{
     api::realm::{ACTOR_HISTORY, ACTOR_REPLAY, HistoryInput, ReplayInput},
     outputs::actors::{self, Difference},
 };
 use althing_operations::actor::{ShownStep, ShownStepKind};
-use althing_protocol::{Kind, Result};
-use serde_json::{Value, json};
 
 /// Characters of a message on a line.
 const WIDTH: usize = 48;

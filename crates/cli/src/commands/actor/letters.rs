@@ -1,17 +1,12 @@
 //! `althing actor letters` and `retry`: messages that could not be delivered.
 
 use super::{line, with_more};
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{preview, table},
-};
+use crate::prelude::*;
 use althing_node::api::realm::{ACTOR_LETTERS, LettersInput};
 use althing_operations::{
     actor::{RetryInput, ShownFailure, ShownLetter, ShownSender},
     api::ACTOR_RETRY,
 };
-use serde_json::json;
 
 /// Characters of a message, and of a reason, on a line.
 const WIDTH: usize = 48;

@@ -1,12 +1,11 @@
 //! `althing actor spawn`, `stop`, `remove`.
 
 use super::{super::confirm, list};
-use crate::{context::Context, exit::Outcome, output};
+use crate::prelude::*;
 use althing_operations::{
     actor::{ActorInput, SpawnInput},
     api::{ACTOR_REMOVE, ACTOR_SPAWN, ACTOR_STOP},
 };
-use serde_json::json;
 
 /// Make an actor of a program
 #[derive(Debug, clap::Args)]

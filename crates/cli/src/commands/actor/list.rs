@@ -1,15 +1,9 @@
 //! `althing actor list` and `state`.
 
 use super::{shown, with_more};
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{self, fields, table},
-};
+use crate::prelude::*;
 use althing_node::api::realm::{ACTOR_LIST, ACTOR_STATE, ActorListInput, StateInput, StateOutput};
 use althing_operations::actor::ShownActor;
-use althing_protocol::{Error, Result};
 
 /// List actors, by id
 #[derive(Debug, clap::Args)]

@@ -1,17 +1,11 @@
 //! `althing actor send` and `request`.
 
 use super::{line, message, message_help, shown};
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{self, fields},
-    values::Source,
-};
+use crate::{prelude::*, values::Source};
 use althing_operations::{
     actor::MessageInput,
     api::{ACTOR_REQUEST, ACTOR_SEND},
 };
-use serde_json::json;
 
 /// Characters of a message on a line.
 const WIDTH: usize = 100;

@@ -13,13 +13,11 @@ mod topics;
 
 use super::{deploy, new, shown};
 use crate::{
-    context::Context,
-    exit::Outcome,
+    prelude::*,
     values::{self, Source},
 };
-use althing_protocol::{Error, Result, json, limits};
+use althing_protocol::{json, limits};
 use serde::de::IgnoredAny;
-use serde_json::Value;
 
 /// Spawn actors, send them messages, look into their history
 #[derive(Debug, clap::Subcommand)]

@@ -5,12 +5,10 @@ use crate::{
         build::{blocking, build},
         test::{played, verdict},
     },
-    context::Context,
-    exit::Outcome,
     package::Package,
+    prelude::*,
 };
 use althing_packaging::Project;
-use althing_protocol::{Error, Result};
 use althing_scenario::actors::{self, Cast, Scenario};
 use std::path::{Path, PathBuf};
 

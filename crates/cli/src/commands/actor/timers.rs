@@ -2,9 +2,7 @@
 
 use super::{line, message, message_help, with_more};
 use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{self, table},
+    prelude::*,
     values::{self, Source},
 };
 use althing_node::api::realm::{ACTOR_TIMERS, TimersInput};
@@ -12,7 +10,6 @@ use althing_operations::{
     actor::{CancelInput, SendAtInput, SendEveryInput, ShownTimer},
     api::{ACTOR_CANCEL, ACTOR_SEND_AT, ACTOR_SEND_EVERY},
 };
-use althing_protocol::{Error, Result};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Characters of a message on a line.

@@ -1,14 +1,14 @@
 //! `althing actor subscribe`, `unsubscribe`, `subscriptions`.
 
 use super::with_more;
-use crate::{context::Context, exit::Outcome, output::table};
+use crate::prelude::*;
 use althing_node::api::realm::{ACTOR_SUBSCRIPTIONS, SubscriptionsInput};
 use althing_operations::{
     actor::{ShownSubscription, TopicInput},
     api::{ACTOR_SUBSCRIBE, ACTOR_UNSUBSCRIBE},
     text::optional_bytes,
 };
-use althing_protocol::{Result, SYS};
+use althing_protocol::SYS;
 
 /// The topic of `sys` that stands for changed keys.
 const KV: &str = "kv";

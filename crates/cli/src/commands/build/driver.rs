@@ -1,10 +1,10 @@
 //! What `althing build` tells the author of a driver: where the file goes, and which permissions it needs.
 
 use super::{blocking, here, tools};
-use crate::{context::Context, output::printable, values::file_error};
+use crate::{prelude::*, values::file_error};
 use althing_client::shell_word;
 use althing_packaging::Project;
-use althing_protocol::{Error, Result, text_of};
+use althing_protocol::text_of;
 use std::{
     fs,
     io::ErrorKind,

@@ -1,10 +1,6 @@
 //! Work on several capsules at once, with one progress bar and one summary.
 
-use crate::{
-    exit::{self, Outcome},
-    output::{Output, counted, number, printable, size},
-};
-use althing_protocol::{Error, Kind, Result};
+use crate::{exit, prelude::*};
 use futures::{StreamExt as _, stream};
 use indicatif::ProgressBar;
 use serde::Serialize;

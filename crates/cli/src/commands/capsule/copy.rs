@@ -5,15 +5,9 @@ use super::{
     select::{Item, Selected, check_is_no_folder, folder, placed, select, starting_with, stat},
     users::left_behind,
 };
-use crate::{
-    commands::private::slips,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::printable,
-};
+use crate::{commands::private::slips, prelude::*};
 use althing_capsules::api::{CAPSULE_COPY, CAPSULE_MOVE, Concluded, CopyInput};
 use althing_operations::Op;
-use althing_protocol::{Error, Kind, Result};
 
 /// Paths that a refusal names.
 const NAMED_MAX: usize = 5;

@@ -1,15 +1,11 @@
 //! The step before a membership ends: the other members take over the capsules of the member.
 
 use super::health::{ASK_AGAIN, Meter};
-use crate::{
-    context::{Context, Remote},
-    output::counted,
-};
+use crate::prelude::*;
 use althing_capsules::{
     Drained, Health, Presence,
     api::{CAPSULE_DRAIN, DrainInput},
 };
-use althing_protocol::{Error, Kind, Result};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 

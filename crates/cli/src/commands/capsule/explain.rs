@@ -2,9 +2,7 @@
 
 use crate::{
     commands::{members, names::Names, policy::word},
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{counted, fields, number, short, size, table},
+    prelude::*,
 };
 use althing_capsules::{
     Decision, Facts, Labels, Layout, NodeFacts,

@@ -5,13 +5,8 @@ use super::{
     select::{Item, Selected, name, placed, select},
     sink,
 };
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    values::file_error,
-};
+use crate::{prelude::*, values::file_error};
 use althing_client::Download;
-use althing_protocol::{Error, Result};
 use std::{
     fs,
     io::{IsTerminal as _, stdout},

@@ -1,15 +1,8 @@
 //! `althing capsule health`: one state for all capsules, and the progress of repairs.
 
 use super::store::machines;
-use crate::{
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{counted, fields, number, printable, size, table},
-    values,
-};
+use crate::{prelude::*, values};
 use althing_capsules::{Affected, Health, Presence, State, api::CAPSULE_HEALTH};
-use althing_operations::Nothing;
-use althing_protocol::{Error, Kind, Result};
 use indicatif::ProgressBar;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};

@@ -1,18 +1,12 @@
 //! `althing capsule list` and `stat`.
 
 use super::select;
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::printable,
-    output::{counted, fields, size, table, time},
-};
+use crate::prelude::*;
 use althing_capsules::{
     Capsule,
     api::{CAPSULE_LIST, CapsulePage, ListInput, Stat},
     limits::PAGE_ITEMS_MAX,
 };
-use althing_protocol::{Kind, Result};
 
 /// List the capsules and folders in a folder
 #[derive(Debug, clap::Args)]

@@ -1,5 +1,7 @@
 //! `althing capsule`: files of any size in the realm.
 
+use crate::prelude::*;
+
 pub(super) mod batch;
 pub(super) mod copy;
 mod departure;
@@ -20,8 +22,6 @@ pub(super) mod users;
 pub(super) use departure::hand_over;
 pub(super) use put::pair;
 pub(crate) use source::{send_file, send_part};
-
-use crate::{context::Context, exit::Outcome};
 
 /// Keep files of any size in the realm: encrypted, and copied to other machines
 #[derive(Debug, clap::Subcommand)]

@@ -5,21 +5,13 @@ use super::{
     select::{check_is_no_folder, folder, placed},
     source,
 };
-use crate::{
-    commands::private::slips,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::printable,
-    values::file_error,
-};
+use crate::{commands::private::slips, prelude::*, values::file_error};
 use althing_capsules::{
     Attributes,
     api::{CAPSULE_PUT, PutInput},
     path,
 };
 use althing_client::{Bytes, Upload};
-use althing_protocol::{Error, Result};
-use serde_json::json;
 use std::{
     collections::{BTreeMap, HashSet},
     fs,

@@ -5,20 +5,14 @@ use super::{
     select::{Selected, empty, select, starting_with},
     trash,
 };
-use crate::{
-    commands::confirm,
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{counted, printable},
-};
+use crate::{commands::confirm, prelude::*};
 use althing_capsules::{
     api::{CAPSULE_REMOVE, EmptyInput, POLICY_GET, PolicyGetInput, RemoveInput},
     path::rooted,
 };
 use althing_operations::text::shell_word;
-use althing_protocol::{Error, Kind, Result, is_prefix};
+use althing_protocol::is_prefix;
 use clap::builder::NonEmptyStringValueParser;
-use serde_json::json;
 
 /// Move a capsule or a folder to the trash
 #[derive(Debug, clap::Args)]

@@ -1,13 +1,12 @@
 //! From a path on the command line to the capsules that it means.
 
-use crate::context::Remote;
+use crate::prelude::*;
 use althing_capsules::{
     Capsule,
     api::{CAPSULE_LIST, CAPSULE_STAT, ListInput, Stat, StatInput},
     limits::PAGE_ITEMS_MAX,
     path::rooted,
 };
-use althing_protocol::{Error, Kind, Result};
 
 /// The facts about a capsule that the work on a folder needs. A folder may have millions of capsules.
 pub(crate) struct Item {

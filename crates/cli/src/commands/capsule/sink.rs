@@ -1,13 +1,8 @@
 //! Places of this machine for the bytes of a capsule.
 
 use super::batch::Progress;
-use crate::{
-    exit::{Outcome, Stop},
-    output::printable,
-    values::file_error,
-};
+use crate::{prelude::*, values::file_error};
 use althing_client::Download;
-use althing_protocol::{Error, Result};
 use std::{
     fs::{self, Permissions},
     io::{self, Write as _},

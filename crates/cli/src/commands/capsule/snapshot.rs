@@ -1,18 +1,11 @@
 //! `althing capsule snapshot`.
 
-use crate::{
-    commands::confirm,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{printable, table, time},
-    values,
-};
+use crate::{commands::confirm, prelude::*, values};
 use althing_capsules::api::{
     FOLDER_REMOVE_SNAPSHOT, FOLDER_SCHEDULE_SNAPSHOTS, FOLDER_SNAPSHOT, FOLDER_SNAPSHOTS,
     FolderSnapshot, SnapshotListInput, SnapshotRemoveInput, SnapshotSchedule,
     SnapshotScheduleInput, SnapshotTakeInput,
 };
-use serde_json::json;
 use std::time::{Duration, SystemTime};
 
 /// Keep the files that a folder has now; the folder stays at its path

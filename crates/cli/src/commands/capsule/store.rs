@@ -2,16 +2,13 @@
 
 use crate::{
     commands::{members, names::Names},
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{counted, number, printable, size, table},
+    prelude::*,
 };
 use althing_capsules::{
     Checked, Collected, Report,
     api::{Answers, CAPSULE_GC, CAPSULE_STATUS, CAPSULE_VERIFY, VerifyInput},
 };
-use althing_operations::{Nothing, Op};
-use althing_protocol::{Error, Result};
+use althing_operations::Op;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use std::{collections::BTreeSet, time::Duration};

@@ -1,13 +1,7 @@
 //! `althing capsule list --deleted`, `versions`, `undelete` and `empty-trash`.
 
 use super::{list, select};
-use crate::{
-    commands::confirm,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{counted, number, printable, size, table, time},
-    values,
-};
+use crate::{commands::confirm, prelude::*, values};
 use althing_capsules::{
     api::{
         EmptyInput, TRASH_EMPTY, TRASH_LIST, TRASH_UNDELETE, TrashListInput, TrashPage, TrashStep,
@@ -17,11 +11,9 @@ use althing_capsules::{
     path::{RESERVED, rooted},
 };
 use althing_operations::Op;
-use althing_protocol::{Error, Kind, Result};
 use clap::builder::NonEmptyStringValueParser;
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::json;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// Paths that an undelete names.

@@ -2,16 +2,14 @@
 
 use crate::{
     commands::{grant, names::Names},
-    context::{Context, Remote},
-    output::printable,
+    prelude::*,
 };
 use althing_node::{
     api::realm::{GRANT_LIST, ROLE_LIST},
     outputs::admin::{Grant, Grants, Roles},
 };
-use althing_operations::{Nothing, text::shell_word};
+use althing_operations::text::shell_word;
 use althing_protocol::{
-    Result,
     grant::{NOBODY, OPENED},
     is_prefix,
 };

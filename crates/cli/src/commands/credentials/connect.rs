@@ -1,18 +1,12 @@
 //! `althing credentials connect`: the person's part of OAuth 2. The node exchanges the code for the tokens.
 
 use super::{list, loopback::Listener, secret};
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    values::duration,
-};
+use crate::{prelude::*, values::duration};
 use althing_outbound::credentials::{
     Credential, CredentialKind, OauthClient,
     api::{CREDENTIALS_CONNECT, ConnectInput},
     check_receivers, key,
 };
-use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]

@@ -4,12 +4,7 @@ mod connect;
 mod loopback;
 pub(super) mod secret;
 
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{printable, table},
-};
+use crate::prelude::*;
 use althing_outbound::credentials::{
     Credential, CredentialKind, CredentialList, CredentialState,
     api::{
@@ -17,8 +12,6 @@ use althing_outbound::credentials::{
         GetInput, ListInput, StoreInput,
     },
 };
-use althing_protocol::{Error, Result};
-use serde_json::json;
 
 /// Keep passwords, API keys, webhooks and OAuth accounts, encrypted with the realm keys
 #[derive(Debug, clap::Subcommand)]

@@ -1,13 +1,9 @@
 //! The line on stderr that shows how far jobs are.
 
 use super::roughly;
-use crate::{
-    exit::{Outcome, Stop},
-    output::{Output, counted, number, printable},
-};
+use crate::prelude::*;
 use althing_client::shell_word;
 use althing_operations::jobs::JobCounts;
-use althing_protocol::{Error, Kind};
 use indicatif::ProgressBar;
 use serde::Serialize;
 use std::{

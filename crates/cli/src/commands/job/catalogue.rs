@@ -1,22 +1,10 @@
 //! `althing job types`, and the comparison of a request with these types.
 
-use crate::{
-    answer::Answer,
-    commands::arguments::compare_args,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{fields, or_blank, preview, printable, table},
-    schema,
-};
+use crate::{commands::arguments::compare_args, prelude::*, schema};
 use althing_client::shell_word;
 use althing_jobs::Usage;
 use althing_node::api::JOBS_TYPES;
-use althing_operations::{
-    Nothing,
-    jobs::{JobType, JobTypes, JobWork},
-};
-use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
+use althing_operations::jobs::{JobType, JobTypes, JobWork};
 
 /// Two names that are this much alike differ by a slip of the hand.
 const LIKENESS_MIN: f64 = 0.7;

@@ -4,18 +4,14 @@ use super::{
     list::{Filter, PAGE_JOBS},
     show,
 };
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{counted, printable},
-};
+use crate::prelude::*;
 use althing_node::api::realm::JOBS_GROUP;
 use althing_operations::{
     Op,
     api::{JOBS_CANCEL, JOBS_CANCEL_MANY, JOBS_RETRY, JOBS_RETRY_MANY},
     jobs::{IdInput, IdsInput, JobRefusal, JobState, JobStatus, JobsChanged, NameInput},
 };
-use althing_protocol::{Error, Kind, Result, limits::BATCH_PAYLOADS_MAX};
+use althing_protocol::limits::BATCH_PAYLOADS_MAX;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

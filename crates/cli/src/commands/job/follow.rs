@@ -1,18 +1,12 @@
 //! Waiting for jobs. A wait outlasts the absence of the node, as the jobs do.
 
 use super::{bar::Bar, list::PAGE_JOBS, plain, show};
-use crate::{
-    answer::Answer,
-    context::Remote,
-    exit::{Outcome, Stop},
-    output::{Output, or_blank, printable},
-};
+use crate::prelude::*;
 use althing_node::api::realm::{JOBS_GROUP, JOBS_LIST, JOBS_SHOW};
 use althing_operations::{
     Op,
     jobs::{IdInput, JobCounts, JobState, ListInput, NameInput, ShownJob},
 };
-use althing_protocol::{Error, Kind, Result};
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use std::time::{Duration, Instant};

@@ -6,8 +6,7 @@ use crate::{
         inspect,
         models::upload,
     },
-    context::Context,
-    exit::Outcome,
+    prelude::*,
     shipped::ShippedPackages,
 };
 use althing_capsules::{
@@ -16,11 +15,9 @@ use althing_capsules::{
     path,
 };
 use althing_packaging::{ManifestFile, Patience, is_task};
-use althing_protocol::{
-    Error, Hash, Kind, ProgramId, Result, jobs::package_path, limits::IMAGE_BYTES_MAX,
-};
+use althing_protocol::{Hash, ProgramId, jobs::package_path, limits::IMAGE_BYTES_MAX};
 use althing_tasks::{Description, Engine};
-use serde_json::{Map, Value, json};
+use serde_json::Map;
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},

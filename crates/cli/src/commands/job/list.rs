@@ -1,18 +1,11 @@
 //! `althing job list` and `workers`.
 
 use super::{one_of, roughly, show};
-use crate::{
-    answer::Answer,
-    commands::names::Names,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{or_blank, preview, table},
-};
+use crate::{commands::names::Names, prelude::*};
 use althing_node::api::realm::{JOBS_LIST, JOBS_OVERVIEW, Nothing};
 use althing_operations::jobs::{JobPage, JobState, JobsOverview, ListInput, ShownJob, ShownWorker};
-use althing_protocol::{Result, v1};
+use althing_protocol::v1;
 use clap::builder::NonEmptyStringValueParser;
-use serde_json::json;
 use std::time::Duration;
 
 /// Jobs of one page: as many as the node gives.

@@ -1,12 +1,7 @@
 //! `althing job logs`.
 
 use super::{bar::Bar, follow::Follower, plain, show};
-use crate::{
-    answer::Answer,
-    context::Context,
-    exit::{Outcome, Stop},
-    output::{Output, size},
-};
+use crate::prelude::*;
 use althing_node::api::realm::JOBS_LOGS;
 use althing_operations::jobs::{JobLogs, JobState, LogsInput};
 use std::io::{Write as _, stdout};

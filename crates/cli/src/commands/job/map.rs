@@ -8,20 +8,15 @@ use super::{
     sources::{Code, Mapping, Source},
     work::{Files, Work},
 };
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{Output, counted, number, or_blank},
-};
+use crate::prelude::*;
 use althing_client::shell_word;
 use althing_operations::{
     api::JOBS_DISPATCH_MANY,
     jobs::{DispatchManyInput, JobCounts, JobState, ShownJob},
 };
-use althing_protocol::{Kind, Result, limits};
+use althing_protocol::limits;
 use clap::builder::NonEmptyStringValueParser;
 use serde::Serialize;
-use serde_json::json;
 use std::{
     collections::{HashSet, VecDeque},
     time::{Duration, Instant},

@@ -17,7 +17,7 @@ mod watch;
 mod work;
 pub(super) mod zone;
 
-use crate::{context::Context, exit::Outcome, output::printable, values};
+use crate::{prelude::*, values};
 use change::Change;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use serde::de::DeserializeOwned;

@@ -1,11 +1,7 @@
 //! `althing job rules`, `pause` and `resume`.
 
 use super::{catalogue, duration_us, list};
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{Output, counted, fields, printable},
-};
+use crate::prelude::*;
 use althing_operations::{
     api::JOBS_CONFIGURE,
     jobs::{ConfigureInput, JobRules, JobType},

@@ -5,20 +5,12 @@ use super::{
     work::{Files, Work},
     zone::Zone,
 };
-use crate::{
-    answer::Answer,
-    commands::inline,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{fields, or_blank, printable, table, time},
-};
+use crate::{commands::inline, prelude::*};
 use althing_node::api::realm::{JOBS_SCHEDULES, Nothing};
 use althing_operations::{
     api::{JOBS_SCHEDULE, JOBS_UNSCHEDULE},
     jobs::{JobSchedules, JobState, Missed, NameInput, Overlap, ScheduleInput, ShownSchedule},
 };
-use althing_protocol::{Error, Result};
-use serde_json::json;
 
 /// Ask for a job at fixed times, as cron does
 #[derive(Debug, clap::Subcommand)]

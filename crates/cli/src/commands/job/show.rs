@@ -1,18 +1,10 @@
 //! `althing job show`, and the words for one job.
 
-use crate::{
-    answer::Answer,
-    commands::names::Names,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{fields, number, or_blank, time},
-};
+use crate::{commands::names::Names, prelude::*};
 use althing_node::api::realm::JOBS_SHOW;
 use althing_operations::jobs::{
     IdInput, JobProgress, JobState, JobStatus, JobWait, JobWork, ShownJob,
 };
-use althing_protocol::Result;
-use serde_json::json;
 
 pub(super) async fn ask(remote: &Remote, id: u64) -> Result<Answer<ShownJob>> {
     remote.answer(JOBS_SHOW, &IdInput { id }).await

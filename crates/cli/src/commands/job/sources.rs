@@ -1,11 +1,7 @@
 //! The capsules that `althing job map` works on, and the request for each of them.
 
 use super::{catalogue, follow::Follower};
-use crate::{
-    commands::capsule::select::folder,
-    context::Remote,
-    output::{Output, counted},
-};
+use crate::{commands::capsule::select::folder, prelude::*};
 use althing_capsules::{
     api::{CAPSULE_LIST, CAPSULE_STAT, ListInput, StatInput},
     limits::PAGE_ITEMS_MAX,
@@ -16,8 +12,7 @@ use althing_operations::{
     api::JOBS_CANCEL_MANY,
     jobs::{DispatchInput, IdsInput, JobRefusal, JobWork, ShownJob},
 };
-use althing_protocol::{Error, Kind, Result, jobs::package_path, limits::BATCH_PAYLOADS_MAX};
-use serde_json::{Value, json};
+use althing_protocol::{jobs::package_path, limits::BATCH_PAYLOADS_MAX};
 use std::collections::{HashMap, VecDeque};
 
 /// One version of a capsule.

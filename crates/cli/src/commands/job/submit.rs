@@ -4,19 +4,13 @@ use super::{
     duration_us, follow, show,
     work::{Files, Work, note_no_place},
 };
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::Output,
-};
+use crate::prelude::*;
 use althing_capsules::api::{CAPSULE_LIST, CAPSULE_STAT, ListInput as CapsuleListInput, StatInput};
 use althing_node::api::realm::JOBS_LIST;
 use althing_operations::{
     api::JOBS_DISPATCH,
     jobs::{DispatchInput, ListInput},
 };
-use althing_protocol::{Kind, Result};
-use serde_json::json;
 use std::time::UNIX_EPOCH;
 
 /// Ask for one job

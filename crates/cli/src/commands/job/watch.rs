@@ -5,12 +5,8 @@ use super::{
     follow::{self, Follower, PAUSE_MAX},
     list,
 };
-use crate::{
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{Output, counted, printable},
-};
-use althing_protocol::{Kind, SYS, v1};
+use crate::prelude::*;
+use althing_protocol::{SYS, v1};
 use futures::TryStreamExt as _;
 use serde::{Deserialize, Serialize};
 

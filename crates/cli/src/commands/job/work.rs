@@ -1,11 +1,11 @@
 //! The flags that describe the work of a job, for `submit`, `map` and `schedule set`.
 
 use super::{catalogue, duration_us};
-use crate::{context::Remote, output::Output, values::Source};
+use crate::{prelude::*, values::Source};
 use althing_capsules::path;
 use althing_operations::jobs::JobWork;
-use althing_protocol::{Error, Kind, Result, json, limits::JOB_SPEC_BYTES_MAX};
-use serde_json::{Map, Value};
+use althing_protocol::{json, limits::JOB_SPEC_BYTES_MAX};
+use serde_json::Map;
 
 /// A file may have indents, and two bytes a character.
 const ARGUMENTS_BYTES_MAX: usize = 8 * JOB_SPEC_BYTES_MAX;

@@ -3,13 +3,9 @@
 //! The realm itself only keeps some key that may grant. That key may be `local`, which dies with its machine, or a
 //! key that nobody has. So these checks count only the founders that a person can be expected to have.
 
-use crate::{
-    commands::rights::Rights,
-    context::{Context, Remote},
-};
+use crate::{commands::rights::Rights, prelude::*};
 use althing_node::{api::NAME_LIST, outputs::node::Named};
-use althing_operations::Nothing;
-use althing_protocol::{Error, PublicKey, Result};
+use althing_protocol::PublicKey;
 
 /// The founders of a realm that the user can reach.
 #[derive(Debug)]

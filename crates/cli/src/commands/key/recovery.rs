@@ -3,13 +3,11 @@
 use super::words;
 use crate::{
     commands::rights::{self, Rights},
-    context::Context,
-    exit::{Outcome, Stop},
+    prelude::*,
 };
 use althing_backup::recovery;
 use althing_client::{generate, write_secret};
-use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey, sys};
-use serde_json::{Value, json};
+use althing_protocol::{PublicKey, SecretKey, sys};
 use std::{
     io::{IsTerminal as _, stdout},
     path::{Path, PathBuf},

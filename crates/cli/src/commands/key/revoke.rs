@@ -4,11 +4,9 @@ use super::founders::Founders;
 use crate::{
     commands::rights::{self, Rights, Taken},
     commands::{audit, names::Names},
-    context::{Context, Remote},
-    exit::Outcome,
+    prelude::*,
 };
-use althing_protocol::{Error, PublicKey, Result};
-use serde_json::json;
+use althing_protocol::PublicKey;
 
 /// Take all rights from a key now, and list the changes that the key made
 #[derive(Debug, clap::Args)]

@@ -7,14 +7,11 @@ use super::founders::Founders;
 use crate::{
     commands::names::Names,
     commands::rights::{self, Rights, Taken},
-    context::{Context, Remote},
-    exit::Outcome,
-    output::short,
+    prelude::*,
 };
 use althing_client::{Keystore, outbox::Outbox};
 use althing_node::outputs::programs::Program;
-use althing_protocol::{Error, Kind, PublicKey, Result};
-use serde_json::json;
+use althing_protocol::PublicKey;
 
 /// Of a key's name, so many characters begin the names of its successor and its former key.
 const STEM_CHARS_MAX: usize = 40;

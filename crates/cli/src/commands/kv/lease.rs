@@ -1,16 +1,13 @@
 //! The flags by which a write requires a lease.
 
 use crate::{
-    answer::Answer,
     commands::lock::{FENCE_VARIABLE, LEASE_VARIABLE, fence_variable_of},
-    context::Context,
+    prelude::*,
 };
 use althing_operations::{
     api::KV_TXN,
     sys::{Comparison, Condition, Expected, OpOutput, PutOutput, PutStep, Step, TxnInput},
 };
-use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
 use std::env;
 
 #[derive(Debug, clap::Args)]

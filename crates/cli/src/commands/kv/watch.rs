@@ -1,15 +1,10 @@
 //! `althing kv watch`.
 
 use super::capsule;
-use crate::{
-    context::Context,
-    exit::{Outcome, Stop},
-    output::preview,
-};
+use crate::prelude::*;
 use althing_capsules::claimed_size;
 use althing_client::{KeyChange, Watch};
 use althing_operations::text::{changed_key, decode_base64};
-use althing_protocol::{Kind, Result};
 use futures::StreamExt;
 use std::time::Duration;
 

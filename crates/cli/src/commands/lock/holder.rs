@@ -1,10 +1,7 @@
 //! The lease of `althing lock`: the wait for the name, the renewals, and the time that is left.
 
 use super::{Args, guard::Deadline, lock_folder::LockFolder};
-use crate::{
-    context::{ANSWER_WAIT, Context},
-    output::printable,
-};
+use crate::{context::ANSWER_WAIT, prelude::*};
 use althing_client::{Client, Options};
 use althing_node::api::realm::{LEASES_GET, LeasesGetInput};
 use althing_operations::{
@@ -13,7 +10,7 @@ use althing_operations::{
     sys::{AcquireInput, HeldInput, ShownLease},
     uptime,
 };
-use althing_protocol::{Error, Kind, Result, leases};
+use althing_protocol::leases;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use std::{mem, time::Duration};

@@ -3,7 +3,7 @@
 //! COMMAND may need the key's kept session, and a new session for each run would push that session out of the
 //! realm. So each lock takes the first free lock folder: a folder beside the key, with a kept session of its own.
 
-use crate::context::Context;
+use crate::prelude::*;
 use althing_protocol::limits;
 use std::{
     fs::{DirBuilder, File},

@@ -14,14 +14,9 @@ mod signals;
 
 pub(crate) use guard::serve_if_guard;
 
-use crate::{
-    context::Context,
-    exit::{Outcome, Stop},
-    output::printable,
-    values,
-};
+use crate::{prelude::*, values};
 use althing_operations::text::on_one_line;
-use althing_protocol::{Error, Result, limits};
+use althing_protocol::limits;
 use data_encoding::HEXUPPER;
 use futures::StreamExt as _;
 use guard::{Guard, Order, Orders};

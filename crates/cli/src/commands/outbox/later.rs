@@ -1,15 +1,8 @@
 //! `--later`: the commands that take the flag, and their way into the outbox.
 
-use crate::{
-    cli::Cli,
-    context::Context,
-    exit::{Outcome, Stop},
-    output::preview,
-};
+use crate::{cli::Cli, prelude::*};
 use althing_client::shell_word;
-use althing_protocol::{Error, Result};
 use clap::CommandFactory as _;
-use serde_json::{Value, json};
 
 /// The commands that are one replicated action. Each calls [`Context::act`] or [`Context::defer`].
 const COMMANDS: &[&str] = &[

@@ -3,18 +3,12 @@
 pub(crate) mod later;
 
 use super::confirm;
-use crate::{
-    context::Context,
-    exit::{self, Outcome, Stop},
-    output::{self, counted, printable, short, table},
-};
+use crate::{exit, prelude::*};
 use althing_client::{
     Client,
     outbox::{Flushed, Listed, Outbox, Report},
 };
-use althing_protocol::Result;
 use serde::Serialize;
-use serde_json::json;
 use std::collections::BTreeSet;
 
 /// List, send or drop the commands that a key signed with --later

@@ -1,15 +1,9 @@
 //! `althing readings export`: the history of series, page by page.
 
 use super::{csv, read};
-use crate::{
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output, values,
-};
+use crate::{prelude::*, values};
 use althing_node::outputs::readings::HistoryOutput;
-use althing_protocol::{Error, Result};
 use althing_readings::api::{HistoryInput, READINGS_HISTORY};
-use serde_json::json;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Values of one answer.

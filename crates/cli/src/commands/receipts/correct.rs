@@ -1,10 +1,9 @@
 //! Writes a person's correction, and waits until the extension has taken it in.
 
 use super::{currency, day, entry, list, stored::Summary};
-use crate::{context::Context, exit::Outcome};
-use althing_protocol::Error;
+use crate::prelude::*;
 use althing_vdfs::api::{UpdateInput, VDFS_UPDATE_METADATA};
-use serde_json::{Map, Value, json};
+use serde_json::Map;
 use std::time::{Duration, Instant};
 
 /// The namespace of corrections.

@@ -1,16 +1,9 @@
 //! The query: receipts as a table and as CSV.
 
 use super::{cell, check_range, currency, day, is_within, search, show, stored::Summary, unread};
-use crate::{
-    answer::Answer,
-    commands::readings::csv,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{counted, printable, table},
-};
-use althing_protocol::Result;
+use crate::{commands::readings::csv, prelude::*};
 use althing_vdfs::Entry;
-use serde_json::{Map, Value, json};
+use serde_json::Map;
 
 const COLUMNS: [&str; 9] =
     ["date", "merchant", "category", "total", "tax", "currency", "status", "needs_review", "path"];

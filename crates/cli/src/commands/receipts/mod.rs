@@ -12,12 +12,8 @@ mod sums;
 mod totals;
 mod unread;
 
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-};
+use crate::prelude::*;
 use althing_operations::{Op, text::decode_base64};
-use althing_protocol::{Error, Result};
 use althing_vdfs::{
     Entry,
     api::{EntryInput, Piece, SearchInput, VDFS_GET_ENTRY, VDFS_SEARCH},
@@ -25,7 +21,7 @@ use althing_vdfs::{
 };
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Map, Value};
+use serde_json::Map;
 
 const FOLDER: &str = "/receipts/";
 /// The namespace of the extension's summaries.

@@ -1,8 +1,6 @@
 //! Makes the sample folder. The program `althing-models` draws the receipts.
 
-use crate::{context::Context, exit::Outcome, models_program, output::counted};
-use althing_protocol::Error;
-use serde_json::json;
+use crate::{models_program, prelude::*};
 use std::{
     fs,
     hash::{BuildHasher as _, RandomState},

@@ -5,15 +5,8 @@ use super::{
     stored::{self, Doubt, Receipt, Source},
     unread,
 };
-use crate::{
-    answer::Answer,
-    context::Context,
-    exit::Outcome,
-    output::{fields, printable, table},
-};
-use althing_protocol::Error;
+use crate::prelude::*;
 use althing_vdfs::api::{SidecarReadInput, VDFS_READ_SIDECAR};
-use serde_json::json;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

@@ -5,14 +5,8 @@ use super::{
     stored::{self, Month, Report},
     sums, unread,
 };
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{counted, table},
-};
+use crate::prelude::*;
 use althing_capsules::api::{CAPSULE_READ, ReadInput};
-use althing_protocol::{Error, Kind};
-use serde_json::json;
 
 const REPORT: &str = "/reports/receipts/totals.json";
 

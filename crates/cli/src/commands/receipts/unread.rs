@@ -1,15 +1,11 @@
 //! Files that the extension has not read yet, and the reason.
 
 use super::{FOLDER, SUMMARY};
-use crate::{
-    context::{Context, Remote},
-    output::counted,
-};
+use crate::prelude::*;
 use althing_extensions::{
     Extension, State,
     api::{EXTENSION_LIST, ListInput},
 };
-use althing_protocol::{Kind, Result};
 use althing_vdfs::api::{UnreadInput, VDFS_COUNT_UNREAD};
 
 /// The endings that the extension passes over; see `packages/extensions/receipts/src/worker.rs`.

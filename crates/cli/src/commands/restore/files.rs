@@ -5,9 +5,7 @@ use crate::{
         backup::off_the_reactor,
         capsule::{batch::naming, select::name, sink::inside},
     },
-    context::Context,
-    exit::Outcome,
-    output::{counted, printable, size},
+    prelude::*,
     values::file_error,
 };
 use althing_backup::{
@@ -15,7 +13,7 @@ use althing_backup::{
     archive::{Backup, Place},
 };
 use althing_capsules::Archived;
-use althing_protocol::{Error, Kind, Result, SecretKey};
+use althing_protocol::SecretKey;
 use serde::Serialize;
 use std::{
     fs::{self, Permissions},

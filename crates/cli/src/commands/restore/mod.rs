@@ -7,19 +7,14 @@ use super::{
     confirm,
     key::words,
 };
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{counted, fields},
-};
+use crate::prelude::*;
 use althing_backup::{
     Source,
     archive::{Archive, Backup, Place},
 };
 use althing_capsules::path::rooted;
 use althing_node::{RestoredBackup, restore_backup};
-use althing_protocol::{Error, Kind, SecretKey};
-use serde_json::json;
+use althing_protocol::SecretKey;
 use std::path::{Path, PathBuf};
 
 const OLD_RIGHTS: &str = "

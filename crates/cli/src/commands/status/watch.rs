@@ -1,14 +1,8 @@
 //! `althing status --watch`: one screen that stays current, or a line for each change.
 
 use super::{Look, look};
-use crate::{
-    commands::up::Signals,
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{self, number, or_blank, table},
-};
+use crate::{commands::up::Signals, prelude::*};
 use althing_node::outputs::house::{House, Machine, State};
-use althing_protocol::{Error, Kind, Result};
 use std::{
     io::{self, IsTerminal as _, Write as _},
     time::Duration,

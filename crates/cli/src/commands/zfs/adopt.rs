@@ -8,11 +8,9 @@ use crate::{
         users::left_behind,
     },
     commands::confirm,
-    context::{Context, Remote},
-    exit::Outcome,
+    prelude::*,
 };
 use althing_capsules::api::{CAPSULE_MOVE, CopyInput, POLICY_GET, PolicyGetInput};
-use althing_protocol::{Error, Kind, Result};
 use std::collections::BTreeSet;
 
 /// Move the capsules of a folder into a dataset, without copying their bytes

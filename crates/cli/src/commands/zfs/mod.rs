@@ -8,8 +8,7 @@ mod setup;
 mod volumes;
 
 use super::capsule::{self, copy, get, list, put, remove};
-use crate::{context::Context, exit::Outcome};
-use althing_protocol::Error;
+use crate::prelude::*;
 use clap::Arg;
 
 /// The program, and the name of its mount.

@@ -3,10 +3,8 @@
 use super::{PROGRAM, ROOT};
 use crate::{
     commands::{confirm, grant, packages},
-    context::{Context, Remote},
-    exit::Outcome,
-    output::preview,
     pages::Pages,
+    prelude::*,
     shipped,
 };
 use althing_node::{
@@ -16,8 +14,8 @@ use althing_node::{
         programs::{Program, Programs},
     },
 };
-use althing_operations::{Nothing, api::KV_PUT, sys::PutInput};
-use althing_protocol::{Error, Kind, Result, SYS, capsules::MOUNTS};
+use althing_operations::{api::KV_PUT, sys::PutInput};
+use althing_protocol::{SYS, capsules::MOUNTS};
 
 /// The number of the semantics that brings holds and mounts.
 const SEMANTICS_MIN: u32 = 2;

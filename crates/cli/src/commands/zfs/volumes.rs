@@ -1,17 +1,10 @@
 //! The commands for whole datasets and snapshots. Each calls the contract, and needs a grant for its method.
 
 use super::{PROGRAM, volume};
-use crate::{
-    commands::confirm,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{counted, number, printable, size, table, time},
-};
+use crate::{commands::confirm, prelude::*};
 use althing_node::api::realm::{PROGRAM_QUERY, QueryInput};
 use althing_operations::{Op, api::PROGRAM_CALL, sys::CallInput};
-use althing_protocol::{Kind, Result};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {

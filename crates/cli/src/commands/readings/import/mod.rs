@@ -4,18 +4,10 @@
 
 mod send;
 
-use crate::{
-    commands::job,
-    context::Context,
-    exit::Outcome,
-    output::{self, table},
-    values::Source,
-};
+use crate::{commands::job, prelude::*, values::Source};
 use althing_node::outputs::readings::Imported;
-use althing_protocol::Error;
 use althing_readings::csv_file::{self, Choices, Mark, Order, Series, Sheet, Zone};
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use serde_json::{Value, json};
 use std::{path::Path, time::UNIX_EPOCH};
 
 /// A year of ten series, measured every 5 s, has about 400 MiB.

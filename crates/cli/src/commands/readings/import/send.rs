@@ -1,8 +1,7 @@
 //! Cuts series into requests of `action:readings.import.v1`, and sends them.
 
-use crate::context::Context;
+use crate::prelude::*;
 use althing_node::outputs::readings::Imported;
-use althing_protocol::{Error, Result};
 use althing_readings::{
     api::{ImportInput, READINGS_IMPORT},
     csv_file::{Series, Value, hours},

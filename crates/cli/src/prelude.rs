@@ -1,0 +1,14 @@
+//! The names that nearly every command needs: its context, its end, its errors and its output.
+
+pub(crate) use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{
+        self, Output, counted, fields, number, or_blank, preview, printable, short, size, table,
+        time,
+    },
+};
+pub(crate) use althing_operations::Nothing;
+pub(crate) use althing_protocol::{Error, Kind, Result};
+pub(crate) use serde_json::{Value, json};

@@ -46,6 +46,11 @@ impl Stop {
     }
 }
 
+/// The end of a command that has printed its answer, which is yes or no.
+pub(crate) fn verdict(is_yes: bool) -> Outcome {
+    if is_yes { Ok(()) } else { Err(Stop::Refuted) }
+}
+
 /// The exit code of a kind of error.
 pub(crate) fn code(kind: Kind) -> u8 {
     match kind {

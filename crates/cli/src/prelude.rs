@@ -3,7 +3,7 @@
 pub(crate) use crate::{
     answer::Answer,
     context::{Context, Remote},
-    exit::{Outcome, Stop},
+    exit::{Outcome, Stop, verdict},
     output::{
         self, Output, counted, fields, number, or_blank, preview, printable, short, size, table,
         time,

@@ -123,7 +123,7 @@ async fn ask(context: &Context, remote: &Remote, text: String, args: Ask) -> Out
     let providers = remote.send(AI_PROVIDERS, &Nothing {}).await?;
     let may_leave = providers.prompts.leaves;
     match may_leave && !args.yes {
-        true => confirm(&format!("Send the text to {}?", place(&providers)), "--yes")?,
+        true => confirm(args.yes, &format!("Send the text to {}?", place(&providers)))?,
         false => context.out.note(&format!("asking {}", place(&providers))),
     }
     // If the person was told that the text stays, no other member may send it away.

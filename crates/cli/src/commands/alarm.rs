@@ -198,8 +198,7 @@ async fn send_trial(context: &Context, remote: &Remote, name: &str) -> Outcome {
         [] => format!("{name}: has no receiver; `althing alarm set` takes --webhook and --mqtt"),
         all => all.iter().map(delivery).collect::<Vec<_>>().join("\n"),
     })?;
-    let is_taken = trial.deliveries.iter().all(|it| it.state == DeliveryState::Sent);
-    if is_taken { Ok(()) } else { Err(Stop::Refuted) }
+    verdict(trial.deliveries.iter().all(|it| it.state == DeliveryState::Sent))
 }
 
 async fn remove(context: &Context, remote: &Remote, name: &str) -> Outcome {

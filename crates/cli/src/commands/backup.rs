@@ -157,7 +157,7 @@ async fn check(context: &Context, place: Place, id: Option<String>) -> Outcome {
         lines.push(("check", format!("{verdict}: {} read back", counted(bytes, "byte"))));
         fields(&lines)
     })?;
-    if backup.gaps == 0 { Ok(()) } else { Err(Stop::Refuted) }
+    verdict(backup.gaps == 0)
 }
 
 /// If the damage at `place` hits the realm's last good backup, makes it a need. A check runs without a node too, so

@@ -56,7 +56,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         text += &driver::advice(context, project.name(), &built.component, permission.as_deref());
     }
     context.out.show(&document, || text)?;
-    if inspected.is_accepted() { Ok(()) } else { Err(Stop::Refuted) }
+    verdict(inspected.is_accepted())
 }
 
 /// Builds a plugin in Python, which has no component to inspect.

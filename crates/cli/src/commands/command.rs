@@ -124,7 +124,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         let parts: Vec<_> = parts.into_iter().filter(|part| !part.is_empty()).collect();
         printable(&parts.join(": ")).into_owned()
     })?;
-    if shown.state == CommandState::Done { Ok(()) } else { Err(Stop::Refuted) }
+    verdict(shown.state == CommandState::Done)
 }
 
 /// A command for a mistyped name would only come back as late. A caller that may not list gets no such help.

@@ -56,7 +56,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let mut diagnosis = diagnosis.or_else(unanswered)?;
     diagnosis.findings.retain(|finding| !args.ignore.contains(&finding.id));
     context.out.show(&diagnosis, || shown(&diagnosis))?;
-    if diagnosis.findings.is_empty() { Ok(()) } else { Err(Stop::Refuted) }
+    verdict(diagnosis.findings.is_empty())
 }
 
 /// The data directory, if the command is about this machine's node and that node takes no calls.

@@ -38,10 +38,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let input = ExplainInput { index: args.index, snapshot: args.snapshot };
     let told = remote.answer(LOG_EXPLAIN, &input).await?;
     context.out.show(&told, || page(&told))?;
-    match told.agrees {
-        Some(false) => Err(Stop::Refuted),
-        _ => Ok(()),
-    }
+    verdict(told.agrees != Some(false))
 }
 
 fn page(told: &ShownExplanation) -> String {
@@ -75,7 +72,7 @@ fn page(told: &ShownExplanation) -> String {
         }));
     }
     lines.push(String::new());
-    verdict(&mut lines, told);
+    comparison(&mut lines, told);
     lines.join("\n")
 }
 
@@ -225,7 +222,7 @@ fn events(lines: &mut Vec<String>, events: &[ShownEvent]) {
     }
 }
 
-fn verdict(lines: &mut Vec<String>, told: &ShownExplanation) {
+fn comparison(lines: &mut Vec<String>, told: &ShownExplanation) {
     if let Some(digest) = &told.writes_digest {
         lines.push(format!("digest of the writes  {digest}"));
     }

@@ -254,8 +254,8 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
         let output = json!({ "dry_run": true, "keys": keys });
         return context.out.show(&output, || format!("would delete {}", counted(keys)));
     }
-    if keys > 0 && !args.yes {
-        confirm(&format!("Delete {} under {:?}?", counted(keys), args.key), "--yes")?;
+    if keys > 0 {
+        confirm(args.yes, &format!("Delete {} under {:?}?", counted(keys), args.key))?;
     }
     let mut deleted = 0u64;
     let mut pages = Pages::new(&remote, &start).keys_only();

@@ -69,13 +69,11 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
         });
     }
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
-    if voters > 0 && !args.yes {
+    if voters > 0 {
         let realm = &status.name;
         let question =
             format!("Leave realm {realm} as member {id}, {role}, for good? Then {then}.");
-        confirm(&question, "--yes")?;
-    }
-    if voters > 0 {
+        confirm(args.yes, &question)?;
         hand_over(context, &remote, None).await?;
     }
     let Left { index } = remote.send(NODE_LEAVE, &Nothing {}).await?;

@@ -248,8 +248,8 @@ async fn remove_program(context: &Context, args: RemoveProgram) -> Outcome {
     }
     let may = is_disabled && actors == 0;
     // What the realm refuses, it says what to do about: nobody need be asked.
-    if may && !args.yes {
-        confirm(&format!("Delete {what}?"), "--yes")?;
+    if may {
+        confirm(args.yes, &format!("Delete {what}?"))?;
     }
     let (keys, grants) = remove_all(context, &remote, name, &counted).await?;
     let document = json!({ "program": name, "keys": keys, "grants": grants });

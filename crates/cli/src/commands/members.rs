@@ -218,10 +218,8 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
     }
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
 
-    if voters > 0 && !args.yes {
-        confirm(&format!("Remove {}? Then {}.", named(member), consequence(voters)), "--yes")?;
-    }
     if voters > 0 {
+        confirm(args.yes, &format!("Remove {}? Then {}.", named(member), consequence(voters)))?;
         hand_over(context, &remote, Some(id)).await?;
     }
     end_membership(context, &remote, member, args.grants).await

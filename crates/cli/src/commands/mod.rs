@@ -103,13 +103,14 @@ fn shown(value: &Value) -> String {
     }
 }
 
-/// Asks on the terminal; without one the flag is wanted.
-pub(super) fn confirm(question: &str, flag: &str) -> Outcome {
+/// Asks on the terminal, unless the user has answered with `--yes`.
+pub(super) fn confirm(yes: bool, question: &str) -> Outcome {
+    if yes {
+        return Ok(());
+    }
     if !stdin().is_terminal() {
-        return Err(Error::invalid(format!(
-            "{question} There is no terminal to ask on; confirm with {flag}"
-        ))
-        .into());
+        let text = format!("{question} There is no terminal to ask on; confirm with --yes");
+        return Err(Error::invalid(text).into());
     }
     let mut answer = String::new();
     let asked = write!(stderr(), "{question} [y/N] ").and_then(|()| stdin().read_line(&mut answer));

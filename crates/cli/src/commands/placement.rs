@@ -77,10 +77,7 @@ pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outc
         true => format!("no capsule lies below {}", printable(&folder(&test.prefix))),
         false => [rows(&all.capsules), changes(&all.capsules), summary(&all)].join("\n\n"),
     });
-    match all.capsules.iter().any(|capsule| capsule.warning.is_some()) {
-        true => Err(Stop::Refuted),
-        false => shown,
-    }
+    verdict(all.capsules.iter().all(|capsule| capsule.warning.is_none())).and(shown)
 }
 
 async fn forecasts(remote: &Remote, package: &Package, test: &Test) -> Result<Forecasts> {

@@ -44,7 +44,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if asks {
         let member = recovery.survived.recovered.member;
         context.out.say(losses(&recovery) + "\n")?;
-        confirm(&format!("Make member {member} the whole realm?"), "--yes")?;
+        confirm(args.yes, &format!("Make member {member} the whole realm?"))?;
     }
     let previous = (!args.dry_run).then(|| recovery.commit()).transpose()?;
     let Survived { recovered, last_us, stuck, answering } = &recovery.survived;

@@ -41,10 +41,8 @@ fn contact(text: &str) -> Result<Contact> {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let data = context.data()?;
-    if !args.dry_run && !args.yes {
-        let question = format!("Replace the state in {} by another member's?", data.display());
-        confirm(&question, "--yes")?;
-    }
+    let question = format!("Replace the state in {} by another member's?", data.display());
+    confirm(args.yes || args.dry_run, &question)?;
     let config = Config::load(&data, &up::overrides(context))?;
     let bar = context.out.bar("{bar:30} {bytes}/{total_bytes} of the state, {elapsed}");
     let progress = |have, all| {

@@ -90,11 +90,8 @@ async fn restore(context: &Context, mut args: Restore) -> Outcome {
     if !args.file.exists() && named.exists() {
         args.file = named;
     }
-    if !args.dry_run && !args.yes {
-        let question =
-            format!("Replace the state in {} by {}?", data.display(), args.file.display());
-        confirm(&question, "--yes")?;
-    }
+    let question = format!("Replace the state in {} by {}?", data.display(), args.file.display());
+    confirm(args.yes || args.dry_run, &question)?;
     let restored = althing_node::restore(&data, &args.file, args.dry_run).await?;
     let document = json!({
         "realm": restored.snapshot.realm, "index": restored.snapshot.index,

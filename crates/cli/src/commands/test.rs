@@ -126,11 +126,6 @@ fn program(built: Option<Built>) -> Result<PathBuf> {
     )))
 }
 
-/// How a command ends that tests.
-pub(super) fn verdict(passed: bool) -> Outcome {
-    if passed { Ok(()) } else { Err(Stop::Refuted) }
-}
-
 /// Plays the scenarios of an actor.
 async fn play(package: Package, scenarios: Vec<actors::Scenario>) -> Result<Vec<Report>> {
     if scenarios.is_empty() {

@@ -183,7 +183,7 @@ pub(super) async fn replay(context: &Context, args: Replay) -> Outcome {
             }
         }
     })?;
-    if agrees { Ok(()) } else { Err(Stop::Refuted) }
+    verdict(agrees)
 }
 
 /// The step from which a replay gives the state before the first one that is asked for, when it is that

@@ -91,8 +91,8 @@ pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {
         });
     }
     // One that runs is refused by the realm, which says what to do: nobody need be asked.
-    if may && !args.yes {
-        confirm(&format!("Delete {what}?"), "--yes")?;
+    if may {
+        confirm(args.yes, &format!("Delete {what}?"))?;
     }
     let mut keys = 0;
     // An instruction deletes some of the keys. When this ends early, removing again goes on.

@@ -3,7 +3,7 @@
 use crate::{
     commands::{
         build::{blocking, build},
-        test::{played, verdict},
+        test::played,
     },
     package::Package,
     prelude::*,

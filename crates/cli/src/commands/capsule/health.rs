@@ -40,11 +40,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let machines =
         machines(context, &remote, health.members.iter().map(|it| it.member).collect()).await;
     context.out.show(&health, || text(&health, &machines))?;
-    if health.state == State::Lost || (args.wait && !health.is_settled) {
-        Err(Stop::Refuted)
-    } else {
-        Ok(())
-    }
+    verdict(health.state != State::Lost && (!args.wait || health.is_settled))
 }
 
 async fn ask(remote: &Remote) -> Result<Health> {

@@ -48,8 +48,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         Err(Stop::Failed(error))
             if error.kind == Kind::NotFound && has_versions && !args.dry_run =>
         {
-            if args.recursive && !args.yes {
-                confirm(&format!("Destroy all old versions under {path:?} for good?"), "--yes")?;
+            if args.recursive {
+                confirm(args.yes, &format!("Destroy all old versions under {path:?} for good?"))?;
             }
             context.out.show(&json!({ "capsules": 0 }), || {
                 format!("{} was removed before", printable(&path))
@@ -98,10 +98,8 @@ async fn remove(context: &Context, remote: &Remote, path: &str, args: &Args) -> 
         let document = json!({ "dry_run": true, "capsules": items.len() });
         return context.out.show(&document, || format!("would remove {count}"));
     }
-    if !args.yes {
-        let how = if args.for_good { " for good" } else { "" };
-        confirm(&format!("Remove {count} under {path:?}{how}?"), "--yes")?;
-    }
+    let how = if args.for_good { " for good" } else { "" };
+    confirm(args.yes, &format!("Remove {count} under {path:?}{how}?"))?;
     let batch = Batch::new(context.out, Some(items.iter().map(|item| item.size).sum()));
     let all = batch.run("removed", items, async |item, _| {
         let input = RemoveInput { path: item.path, ..RemoveInput::default() };

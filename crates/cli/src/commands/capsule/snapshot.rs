@@ -82,9 +82,7 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
             )
         }
         Command::Rm { folder, name, yes } => {
-            if !yes {
-                confirm(&format!("Remove the snapshot {name:?} of {folder:?} for good?"), "--yes")?;
-            }
+            confirm(yes, &format!("Remove the snapshot {name:?} of {folder:?} for good?"))?;
             let done = format!("removed the snapshot {name} of {folder}");
             let input = SnapshotRemoveInput { folder, name, sign: false };
             let index = remote.transact(FOLDER_REMOVE_SNAPSHOT, &input).await?;

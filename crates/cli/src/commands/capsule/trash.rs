@@ -179,10 +179,8 @@ pub(super) async fn empty(context: &Context, args: &Empty) -> Outcome {
     let input = EmptyInput { path: args.path.clone(), ..EmptyInput::default() };
     let mut done = count(&remote, &input).await?;
     if done.capsules > 0 || done.bytes > 0 {
-        if !args.yes {
-            let (count, size) = (counted(done.capsules, "version"), size(done.bytes));
-            confirm(&format!("Destroy {count} ({size}) under {:?} for good?", args.path), "--yes")?;
-        }
+        let (count, size) = (counted(done.capsules, "version"), size(done.bytes));
+        confirm(args.yes, &format!("Destroy {count} ({size}) under {:?} for good?", args.path))?;
         done = destroy(&remote, &input).await?;
     }
     context.out.show(&done, || destroyed(&done))

@@ -108,7 +108,7 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
     // The node refuses an enabled extension, and names the remedy.
     if !is_enabled && !args.yes {
         let also = "Its open jobs are cancelled, and its own credentials are deleted.";
-        confirm(&format!("{also} Delete extension {name} with {parts}?"), "--yes")?;
+        confirm(args.yes, &format!("{also} Delete extension {name} with {parts}?"))?;
     }
     remote.send(EXTENSION_REMOVE, &NameInput { name: name.into() }).await?;
     context.out.show(&document, || format!("{name}: deleted, with {parts}"))

@@ -109,7 +109,7 @@ pub(super) async fn job(out: Output, remote: &Remote, id: u64) -> Outcome {
     }
     out.note(&format!("job {id} is {}", job.state.word()));
     show::written(&job).for_each(|path| out.note(&format!("wrote {path}")));
-    if job.state == JobState::Done { Ok(()) } else { Err(Stop::Refuted) }
+    verdict(job.state == JobState::Done)
 }
 
 async fn ended(follower: Follower<'_>, id: u64) -> Result<Answer<ShownJob>> {

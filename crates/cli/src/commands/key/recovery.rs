@@ -188,5 +188,5 @@ fn check(context: &Context, of_realm: Option<PublicKey>, file: Option<&str>) -> 
              words are lost: althing key recovery --replace"
         ),
     })?;
-    if agrees { Ok(()) } else { Err(Stop::Refuted) }
+    verdict(agrees)
 }

@@ -56,8 +56,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         }
         Command::Drop { yes, .. } => {
             let ids = BTreeSet::from_iter(outbox.list()?.map(|listed| listed.id));
-            if !yes && !ids.is_empty() {
-                confirm(&format!("Drop {}?", counted(ids.len() as u64, "command")), "--yes")?;
+            if !ids.is_empty() {
+                confirm(yes, &format!("Drop {}?", counted(ids.len() as u64, "command")))?;
             }
             remove(context, &outbox, &ids)
         }

@@ -89,10 +89,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         return files::run(context, files::Job { place, backup, key: key()?, top, to }).await;
     }
     let data = context.data()?;
-    if data.join("realm").exists() && !is_dry_run && !args.yes {
+    if data.join("realm").exists() && !is_dry_run {
         let (data, index) = (data.display(), backup.header.index);
         let question = format!("Replace the realm in {data} by the backup of entry {index}?");
-        confirm(&question, "--yes")?;
+        confirm(args.yes, &question)?;
     }
     let (at, opened, dir, key) = (place.clone(), backup.clone(), data.clone(), key()?);
     let restore = move || {

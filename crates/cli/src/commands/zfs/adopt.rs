@@ -78,7 +78,7 @@ async fn ask_about_users(context: &Context, remote: &Remote, from: &str, to: &st
     }
     eprintln!("These use {from:?}, and will not find its files in {to:?}:\n{}", users.join("\n"));
     eprintln!("`althing capsule snapshot` gives a folder snapshots at its own path.");
-    confirm("Move the files all the same?", "--yes")
+    confirm(false, "Move the files all the same?")
 }
 
 /// Moves one capsule, unless its new path is taken.

@@ -41,11 +41,10 @@ pub(super) async fn provide(context: &Context, remote: &Remote, yes: bool) -> Ou
     program.iter().try_for_each(check_is_shipped)?;
     check_semantics(remote).await?;
     check_root_is_free(remote).await?;
-    if !yes {
-        let question =
-            format!("Deploy the program {PROGRAM}, and let it keep the files below {ROOT}?");
-        confirm(&question, "--yes")?;
-    }
+    confirm(
+        yes,
+        &format!("Deploy the program {PROGRAM}, and let it keep the files below {ROOT}?"),
+    )?;
     if !is_active {
         packages::install_if_missing(context, remote, PROGRAM).await?;
     }

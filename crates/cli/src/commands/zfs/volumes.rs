@@ -110,9 +110,7 @@ pub(super) async fn run(
             call(remote, "clone", json!({ "snapshot": snapshot.full, "dataset": dataset })).await?,
         ),
         Command::Rollback { snapshot: Snapshot { full, dataset, .. } } => {
-            if !yes {
-                confirm(&format!("Drop all changes of {dataset:?} since {full:?}?"), "--yes")?;
-            }
+            confirm(yes, &format!("Drop all changes of {dataset:?} since {full:?}?"))?;
             free(context, remote, call(remote, "rollback", json!({ "snapshot": full })).await?)
                 .await?;
             context.out.show(&json!({ "rolled_back": full }), || format!("rolled back to {full}"))
@@ -178,9 +176,7 @@ async fn destroy(
         0 => String::new(),
         count => format!(" and {}", counted(count as u64, "snapshot")),
     };
-    if !yes {
-        confirm(&format!("Destroy {name:?}{also}?"), "--yes")?;
-    }
+    confirm(yes, &format!("Destroy {name:?}{also}?"))?;
     let names: Vec<_> = snapshots.iter().map(|snapshot| &snapshot.name).chain([&name]).collect();
     for name in &names {
         free(context, remote, call(remote, "destroy", json!({ "name": name })).await?).await?;

@@ -2,12 +2,16 @@
 
 use crate::exit::{Outcome, Stop};
 pub(crate) use althing_operations::shown::{counted, number, preview, printable, time};
+use althing_protocol::Error;
 use comfy_table::{ContentArrangement, Table, presets};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use serde::Serialize;
+use serde_json::{to_string, to_string_pretty};
 use std::{
+    collections::BTreeMap,
     fmt::Display,
     io::{IsTerminal as _, Write as _, stdout},
+    time::Duration,
 };
 
 /// Where a command prints, and for whom.
@@ -32,13 +36,14 @@ impl Output {
         document: &T,
         human: impl FnOnce() -> String,
     ) -> Outcome {
-        let text = if self.json { pretty(document)? } else { human() };
+        let text =
+            if self.json { to_string_pretty(document).map_err(unprintable)? } else { human() };
         self.line(&text)
     }
 
     /// One item of a stream.
     pub(crate) fn item<T: Serialize>(self, item: &T, human: impl FnOnce() -> String) -> Outcome {
-        let text = if self.json { compact(item)? } else { human() };
+        let text = if self.json { to_string(item).map_err(unprintable)? } else { human() };
         self.line(&text)
     }
 
@@ -62,37 +67,26 @@ impl Output {
 
     /// Bytes as they are. A terminal gets a line end after them.
     pub(crate) fn bytes(self, bytes: &[u8]) -> Outcome {
-        let mut out = stdout().lock();
-        let end = out.is_terminal() && !bytes.ends_with(b"\n");
-        out.write_all(bytes)
-            .and_then(|()| if end { out.write_all(b"\n") } else { Ok(()) })
-            .and_then(|()| out.flush())
-            .map_err(|e| Stop::of_stdout(&e))
+        print(bytes)?;
+        if stdout().is_terminal() && !bytes.ends_with(b"\n") { print(b"\n") } else { Ok(()) }
     }
 
     fn line(self, text: &str) -> Outcome {
         if text.is_empty() {
             return Ok(());
         }
-        let mut out = stdout().lock();
-        writeln!(out, "{}", text.trim_end_matches('\n'))
-            .and_then(|()| out.flush())
-            .map_err(|e| Stop::of_stdout(&e))
+        print(format!("{}\n", text.trim_end_matches('\n')).as_bytes())
     }
 }
 
-fn pretty<T: Serialize>(document: &T) -> Result<String, Stop> {
-    serde_json::to_string_pretty(document).map_err(|e| unprintable(&e))
+fn unprintable(error: serde_json::Error) -> Error {
+    Error::internal(format!("output: not printable as JSON: {error}"))
 }
 
-fn compact<T: Serialize>(item: &T) -> Result<String, Stop> {
-    serde_json::to_string(item).map_err(|e| unprintable(&e))
-}
-
-fn unprintable(error: &serde_json::Error) -> Stop {
-    Stop::Failed(althing_protocol::Error::internal(format!(
-        "output: not printable as JSON: {error}"
-    )))
+/// Writes to stdout at once, also without a line end.
+pub(crate) fn print(bytes: &[u8]) -> Outcome {
+    let mut out = stdout().lock();
+    out.write_all(bytes).and_then(|()| out.flush()).map_err(|e| Stop::of_stdout(&e))
 }
 
 /// Rows under their titles, aligned, without borders. `none` is said when there are no rows.
@@ -147,6 +141,16 @@ pub(crate) fn or_blank(value: Option<impl Display>) -> String {
 /// A size in the unit that fits it.
 pub(crate) fn size(bytes: u64) -> String {
     indicatif::BinaryBytes(bytes).to_string()
+}
+
+/// So many seconds, like `1h 30m`.
+pub(crate) fn duration(seconds: u64) -> String {
+    humantime::format_duration(Duration::from_secs(seconds)).to_string()
+}
+
+/// Labels on one line, like `arch=arm64 gpu=yes`.
+pub(crate) fn labels(labels: &BTreeMap<String, String>) -> String {
+    Vec::from_iter(labels.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
 }
 
 /// The look of a progress bar, in the notation of indicatif.

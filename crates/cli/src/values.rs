@@ -41,6 +41,11 @@ impl FromStr for Source {
 }
 
 impl Source {
+    /// The file of this name, or stdin for `-`.
+    pub(crate) fn file_or_stdin(name: &str) -> Self {
+        if name == "-" { Self::Stdin } else { Self::File(name.to_owned()) }
+    }
+
     /// The bytes, at most `bytes_max` of them.
     ///
     /// # Errors
@@ -105,6 +110,11 @@ fn head(reader: impl Read, bytes_max: usize) -> std::io::Result<Vec<u8>> {
 pub(crate) fn duration(text: &str) -> Result<std::time::Duration, String> {
     humantime::parse_duration(text)
         .map_err(|e| format!("{e}; write a duration like 90s, 12h or 30d"))
+}
+
+/// Whole seconds, as the inputs of operations have them.
+pub(crate) fn seconds(duration: std::time::Duration) -> u32 {
+    duration.as_secs().try_into().unwrap_or(u32::MAX)
 }
 
 /// The time that is `lifetime` from now by the log's clock, in microseconds since the Unix epoch, if there

@@ -6,7 +6,6 @@ use althing_alarms::{
     AlarmDetails, AlarmNotice, AlarmShown, AlarmState, DeliveryShown, DeliveryState, INSTALL,
     api::{ALARM_LIST, ALARM_REMOVE, ALARM_SET, ALARM_SHOW, ALARM_TRY, Limit, NameInput, SetInput},
 };
-use std::time::Duration;
 
 /// Be told when a reading leaves its limits or stops, or when the house needs you
 #[derive(Debug, clap::Subcommand)]
@@ -162,12 +161,10 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
         let head = ["ALARM", "STATE", "COMES WHEN", "TOLD BY"];
         let alarms = table(&head, list.alarms.iter().map(row), "no alarms");
         match list.hindrance.as_ref().filter(|_| list.stalled > 0) {
-            Some(it) => {
-                format!(
-                    "{alarms}\n\nNo alarm on a series can come: {}. Run: {}",
-                    it.reason, it.command
-                )
-            }
+            Some(it) => format!(
+                "{alarms}\n\nNo alarm on a series can come: {}. Run: {}",
+                it.reason, it.command
+            ),
             None => alarms,
         }
     })
@@ -177,7 +174,7 @@ async fn show(context: &Context, remote: &Remote, name: &str) -> Outcome {
     let details = remote.answer(ALARM_SHOW, &NameInput { name: name.into() }).await?;
     context.out.show(&details, || {
         let AlarmDetails { alarm, history, lost } = &*details;
-        let calm = humantime::format_duration(Duration::from_secs(alarm.calm_seconds));
+        let calm = output::duration(alarm.calm_seconds);
         let over = if alarm.needs { "the need is gone" } else { "the series is back" };
         let mut pairs = vec![
             ("state", state(alarm)),
@@ -225,11 +222,9 @@ fn state(alarm: &AlarmShown) -> String {
 
 fn receivers(alarm: &AlarmShown) -> String {
     let webhooks = alarm.webhooks.iter().map(|name| format!("webhook:{name}"));
-    let all = ["the page".to_owned()]
-        .into_iter()
-        .chain(webhooks)
-        .chain(alarm.mqtt.then(|| "mqtt".to_owned()));
-    all.collect::<Vec<_>>().join(", ")
+    let mut all = vec!["the page".to_owned()];
+    all.extend(webhooks.chain(alarm.mqtt.then(|| "mqtt".to_owned())));
+    all.join(", ")
 }
 
 fn notice(AlarmNotice { id, time_us, text, deliveries }: &AlarmNotice) -> String {

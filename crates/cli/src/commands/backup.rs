@@ -6,7 +6,7 @@ use althing_backup::{
     archive::{Archive, Backup, Place, S3},
     schedule::{FLAW, Flaw},
 };
-use althing_node::{Config, Overrides, Settings};
+use althing_node::{Config, Settings};
 use althing_operations::{api::KV_PUT, sys::PutInput, task::spawn_blocking};
 use std::path::Path;
 
@@ -116,11 +116,8 @@ async fn list(context: &Context, place: Place) -> Outcome {
             ]
         };
         let titles = ["BACKUP", "TIME", "ENTRY", "SIZE", "ADDED", "CAPSULES", "ENCRYPTED", "GAPS"];
-        output::table(
-            &titles,
-            backups.iter().map(row),
-            "no backups in this place; check its path and its disk",
-        )
+        let none = "no backups in this place; check its path and its disk";
+        table(&titles, backups.iter().map(row), none)
     })
 }
 
@@ -189,21 +186,17 @@ pub(super) async fn report_damage(context: &Context, place: &Place) {
 pub(super) fn describe(place: &str, backup: &Backup) -> Vec<(&'static str, String)> {
     let capsules = if backup.header.capsules { "with" } else { "without" };
     let key = backup.recipient.as_deref().map(printable);
+    let encrypted = key.map_or("no".into(), |key| format!("to the recovery key {}", short(&key)));
     let mut lines = vec![
         ("backup", format!("{} in {}", printable(&backup.id), printable(place))),
         ("realm", printable(&backup.header.realm).into()),
         ("entry", format!("{} at {}", backup.header.index, output::time(backup.header.time_us))),
         ("size", format!("{}, {capsules} capsules", output::size(backup.bytes))),
-        (
-            "encrypted",
-            key.map_or("no".into(), |key| format!("to the recovery key {}", short(&key))),
-        ),
+        ("encrypted", encrypted),
     ];
     if backup.gaps > 0 {
-        lines.push((
-            "gaps",
-            "yes: it lacks a part of the realm; `althing restore --dry-run` names it".into(),
-        ));
+        let gaps = "yes: it lacks a part of the realm; `althing restore --dry-run` names it";
+        lines.push(("gaps", gaps.into()));
     }
     lines
 }
@@ -227,9 +220,7 @@ fn is_bucket(place: &str) -> bool {
 
 /// On a new machine, the environment alone gives the settings.
 fn settings(context: &Context) -> Result<Settings> {
-    let overrides =
-        Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() };
-    Ok(Config::load(context.data()?, &overrides)?.settings)
+    Ok(Config::load(context.data()?, &super::up::overrides(context))?.settings)
 }
 
 /// An archive blocks.

@@ -161,22 +161,16 @@ async fn result(
 }
 
 fn list(listed: &Commands) -> String {
-    let machines = listed.machines.iter();
-    let machines = machines
-        .map(|it| vec![it.name.clone(), if it.is_spoke { "spoke" } else { "member" }.into()]);
+    let kind = |is_spoke| if is_spoke { "spoke" } else { "member" }.to_owned();
+    let machines = listed.machines.iter().map(|it| vec![it.name.clone(), kind(it.is_spoke)]);
     let row = |shown: &CommandShown| {
         let sent = or_blank(shown.sent_us.map(output::time));
         vec![shown.id.to_string(), sent, shown.node.clone(), shown.says.clone(), state(shown)]
     };
-    format!(
-        "{}\n\n{}",
-        table(&["MACHINE", "IS"], machines, "no member has a board, and no spoke is admitted"),
-        table(
-            &["ID", "SENT", "MACHINE", "COMMAND", "RESULT"],
-            listed.commands.iter().map(row),
-            "no commands"
-        )
-    )
+    let machines =
+        table(&["MACHINE", "IS"], machines, "no member has a board, and no spoke is admitted");
+    let titles = ["ID", "SENT", "MACHINE", "COMMAND", "RESULT"];
+    format!("{machines}\n\n{}", table(&titles, listed.commands.iter().map(row), "no commands"))
 }
 
 fn state(shown: &CommandShown) -> String {

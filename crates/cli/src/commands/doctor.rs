@@ -2,7 +2,6 @@
 
 use crate::{prelude::*, service::machine};
 use althing_node::{
-    Overrides,
     api::{DOCTOR_CHECK, NODE_ACCEPT_CLOCK},
     outputs::doctor::{Checked, Diagnosis, Finding, TaskError, TaskStatus},
 };
@@ -46,11 +45,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         return accept_clock(context, stopped).await;
     }
     let diagnosis = match stopped {
-        Some(data) => {
-            let overrides =
-                Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() };
-            althing_node::diagnose(&data, &overrides)
-        }
+        Some(data) => althing_node::diagnose(&data, &super::up::overrides(context)),
         None => ask(context).await,
     };
     let mut diagnosis = diagnosis.or_else(unanswered)?;
@@ -116,16 +111,13 @@ fn unanswered(error: Error) -> Result<Diagnosis> {
 async fn accept_clock(context: &Context, stopped: Option<PathBuf>) -> Outcome {
     let accepted = match stopped {
         Some(data) => althing_node::accept_clock(&data)?,
-        None => {
-            let remote = context.unflushed_remote().await?;
-            remote.send(NODE_ACCEPT_CLOCK, &Nothing {}).await?
-        }
+        None => context.unflushed_remote().await?.send(NODE_ACCEPT_CLOCK, &Nothing {}).await?,
     };
     context.out.show(&accepted, || match Duration::from_micros(accepted.lead_us).as_secs() {
         0 => "This machine's clock counts as right.".to_owned(),
         lead_s => format!(
             "This machine's clock counts as right. The log's clock stays {} ahead.",
-            humantime::format_duration(Duration::from_secs(lead_s))
+            output::duration(lead_s)
         ),
     })
 }

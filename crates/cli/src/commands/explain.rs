@@ -79,30 +79,22 @@ fn page(told: &ShownExplanation) -> String {
 fn instruction(lines: &mut Vec<String>, told: &InstructionShown) {
     let ShownInstruction { program, method, args, args_base64, .. } = &told.instruction;
     lines.push(format!("{program}/{method}  {}", payload(args.as_ref(), args_base64.as_ref())));
-    lines.push(format!(
-        "  author   {}  session {}, number {}",
-        told.author, told.session, told.sequence
-    ));
+    let InstructionShown { author, session, sequence, .. } = told;
+    lines.push(format!("  author   {author}  session {session}, number {sequence}"));
     for grant in &told.grants {
         let given = format!("{}/{}", grant.program, grant.method);
         let prefix = match grant.prefix.as_str() {
             "" => String::new(),
             prefix => format!(" under {prefix}"),
         };
-        lines.push(format!(
-            "  granted  {}  by {given}{prefix} for {}",
-            printable(&grant.need),
-            grant.subject
-        ));
+        let need = printable(&grant.need);
+        lines.push(format!("  granted  {need}  by {given}{prefix} for {}", grant.subject));
     }
     if !told.ran {
         lines.push("  did not run: it was refused, or an earlier entry has decided it".to_owned());
     }
-    section(lines, "calls to the host", &told.calls, told.calls_dropped, |l, c| {
-        call(l, c, 2);
-    });
-    let dropped = told.writes_dropped;
-    section(lines, "changed", &told.writes, dropped, change);
+    section(lines, "calls to the host", &told.calls, told.calls_dropped, |l, c| call(l, c, 2));
+    section(lines, "changed", &told.writes, told.writes_dropped, change);
     if let Some(told) = &told.instruction.outcome {
         outcome(lines, told);
     }
@@ -163,27 +155,16 @@ fn call(lines: &mut Vec<String>, told: &CallShown, depth: usize) {
     };
     let granted =
         told.granted_to.as_ref().map_or_else(String::new, |grant| format!("  granted by {grant}"));
-    lines.push(format!(
-        "{:indent$}{}({}){result}  fuel {}{granted}",
-        "",
-        told.function,
-        printable(&args),
-        output::number(told.fuel),
-        indent = depth * 2
-    ));
+    let (indent, args, fuel) = ("  ".repeat(depth), printable(&args), number(told.fuel));
+    lines.push(format!("{indent}{}({args}){result}  fuel {fuel}{granted}", told.function));
     told.calls.iter().for_each(|inner| call(lines, inner, depth + 1));
 }
 
 fn change(lines: &mut Vec<String>, told: &ChangeShown) {
     let side =
         |side: &Option<BytesShown>| side.as_ref().map_or_else(|| "nothing".to_owned(), bytes);
-    lines.push(format!(
-        "    {} {}: {} -> {}",
-        told.keyspace,
-        bytes(&told.key),
-        side(&told.old),
-        side(&told.new)
-    ));
+    let (key, old, new) = (bytes(&told.key), side(&told.old), side(&told.new));
+    lines.push(format!("    {} {key}: {old} -> {new}", told.keyspace));
 }
 
 /// Bytes on a line: text in quotes, or base64, and how many there are.
@@ -213,12 +194,8 @@ fn outcome(lines: &mut Vec<String>, told: &ShownOutcome) {
 fn events(lines: &mut Vec<String>, events: &[ShownEvent]) {
     for event in events {
         let other = event.data_text.as_ref().or(event.data_base64.as_ref());
-        lines.push(format!(
-            "  event    {}  {}  {}",
-            event.program,
-            printable(&event.topic),
-            payload(event.data.as_ref(), other)
-        ));
+        let (topic, data) = (printable(&event.topic), payload(event.data.as_ref(), other));
+        lines.push(format!("  event    {}  {topic}  {data}", event.program));
     }
 }
 
@@ -232,10 +209,8 @@ fn comparison(lines: &mut Vec<String>, told: &ShownExplanation) {
         None => "the node keeps no result of this entry to compare with".to_owned(),
     });
     if told.agrees == Some(false) {
-        lines.push(format!(
-            "digest of the writes  {}",
-            told.recorded_writes_digest.as_deref().unwrap_or_default()
-        ));
+        let digest = told.recorded_writes_digest.as_deref().unwrap_or_default();
+        lines.push(format!("digest of the writes  {digest}"));
         told.recorded.iter().for_each(|recorded| outcome(lines, recorded));
     }
 }

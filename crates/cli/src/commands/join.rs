@@ -93,7 +93,6 @@ async fn catch_up(context: &Context, node: &Node) -> Result<()> {
         match node.realm().refusal() {
             None => let_in = Instant::now(),
             Some(why) if let_in.elapsed() > REFUSED_FOR => {
-                bar.finish_and_clear();
                 return Err(Error::denied(format!("another machine says: {why}")));
             }
             Some(_) => {}
@@ -114,7 +113,6 @@ async fn catch_up(context: &Context, node: &Node) -> Result<()> {
         bar.tick();
         tokio::time::sleep(POLL).await;
     }
-    bar.finish_and_clear();
     Ok(())
 }
 

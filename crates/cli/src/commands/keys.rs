@@ -111,7 +111,7 @@ async fn export(context: &Context, remote: &Remote, file: &Path) -> Outcome {
 }
 
 fn read(file: &str) -> Result<Export> {
-    let source = if file == "-" { Source::Stdin } else { Source::File(file.to_owned()) };
+    let source = Source::file_or_stdin(file);
     // The parser's message could repeat a key.
     serde_json::from_str(&source.read_text(EXPORT_BYTES_MAX)?).map_err(|error| {
         Error::invalid(format!(

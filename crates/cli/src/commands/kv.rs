@@ -171,9 +171,8 @@ async fn put(context: &Context, args: Put) -> Outcome {
         let put = PutStep { key, key_base64, value, value_base64 };
         args.lease.put_if(context, put, expected, !args.keep).await?
     } else {
-        context
-            .perform(KV_CAS, &CasInput { key, key_base64, expected, value, value_base64 })
-            .await?
+        let input = CasInput { key, key_base64, expected, value, value_base64 };
+        context.perform(KV_CAS, &input).await?
     };
     if slips::is_odd(&args.key)
         && !args.base64
@@ -229,9 +228,7 @@ async fn delete(context: &Context, args: Del) -> Outcome {
     }
     let (lease, fence) = args.lease.required()?;
     let output = context.perform(KV_DELETE, &DeleteInput { key, key_base64, lease, fence }).await?;
-    context
-        .out
-        .show(&output, || if output.existed { "deleted".into() } else { "was not there".into() })
+    context.out.show(&output, || if output.existed { "deleted" } else { "was not there" }.into())
 }
 
 /// Counts, asks, then deletes page by page. What others write meanwhile may stay.
@@ -252,10 +249,10 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
     }
     if args.dry_run {
         let output = json!({ "dry_run": true, "keys": keys });
-        return context.out.show(&output, || format!("would delete {}", counted(keys)));
+        return context.out.show(&output, || format!("would delete {}", counted(keys, "key")));
     }
     if keys > 0 {
-        confirm(args.yes, &format!("Delete {} under {:?}?", counted(keys), args.key))?;
+        confirm(args.yes, &format!("Delete {} under {:?}?", counted(keys, "key"), args.key))?;
     }
     let mut deleted = 0u64;
     let mut pages = Pages::new(&remote, &start).keys_only();
@@ -270,7 +267,8 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
             deleted += output.results.iter().filter(there).count() as u64;
         }
     }
-    context.out.show(&json!({ "deleted": deleted }), || format!("deleted {}", counted(deleted)))
+    let keys = counted(deleted, "key");
+    context.out.show(&json!({ "deleted": deleted }), || format!("deleted {keys}"))
 }
 
 /// Policies and realm keys go only if `start` names their path. Without the keys, all capsules are lost.
@@ -284,13 +282,6 @@ fn deletable(page: &[Item], start: &[u8]) -> Result<Vec<Vec<u8>>> {
 /// A capsule in the place of a value.
 fn capsule(bytes: u64) -> String {
     format!("(capsule, {})", output::size(bytes))
-}
-
-fn counted(keys: u64) -> String {
-    match keys {
-        1 => "1 key".to_owned(),
-        keys => format!("{} keys", output::number(keys)),
-    }
 }
 
 /// The step of a transaction that deletes `key`.
@@ -328,7 +319,8 @@ async fn list(context: &Context, args: List) -> Outcome {
     context.out.show(&json!({ "items": items, "more": more }), || {
         let mut text = table(&["KEY", "CHANGED", "VALUE"], rows, "no keys");
         if hidden > 0 {
-            text += &format!("\n(without {} of metadata and sidecars: --all)", counted(hidden));
+            let keys = counted(hidden, "key");
+            text += &format!("\n(without {keys} of metadata and sidecars: --all)");
         }
         if more {
             text.push_str("\n(there are more: --limit, --after)");

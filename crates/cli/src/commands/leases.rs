@@ -4,7 +4,6 @@ use super::names::Names;
 use crate::prelude::*;
 use althing_node::api::realm::{LEASES_LIST, LeasesListInput};
 use althing_operations::sys::ShownLease;
-use std::time::Duration;
 
 const PAGE_LEASES: u64 = 500;
 
@@ -31,12 +30,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     let names = Names::of(context, &remote).await;
     let row = |lease: &ShownLease| {
-        let left = Duration::from_secs(lease.ends_us.saturating_sub(now_us) / 1_000_000);
         vec![
             lease.name.clone(),
             names.or_short(&lease.holder),
             lease.fence.to_string(),
-            humantime::format_duration(left).to_string(),
+            output::duration(lease.ends_us.saturating_sub(now_us) / 1_000_000),
             lease.note.clone(),
         ]
     };

@@ -159,9 +159,8 @@ fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
             ))
         });
     };
-    let matches = |info: &&Image| {
-        info.manifest.version == to || (to.len() >= 6 && info.image.starts_with(to))
-    };
+    let matches =
+        |it: &&Image| it.manifest.version == to || (to.len() >= 6 && it.image.starts_with(to));
     let mut found = kept.iter().filter(matches);
     match (found.next(), found.next()) {
         (Some(one), None) => Ok(one),
@@ -274,7 +273,6 @@ async fn remove_all(
         grants += removed.grants;
         bar.set_position(keys);
         if !removed.more {
-            bar.finish_and_clear();
             return Ok((keys, grants));
         }
     }

@@ -3,6 +3,7 @@
 use super::grant;
 use crate::{
     prelude::*,
+    values::seconds,
     values::{self, Source},
 };
 use althing_mail::{
@@ -113,10 +114,6 @@ impl Mailbox {
     }
 }
 
-fn seconds(duration: Duration) -> u32 {
-    duration.as_secs().try_into().unwrap_or(u32::MAX)
-}
-
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = match args.command {
         Some(Command::Fetch { .. }) => {
@@ -159,9 +156,8 @@ async fn connect(context: &Context, remote: &Remote, input: &ConnectInput) -> Ou
             return match account.trouble {
                 None => context.out.show(&json!(account), || in_words(&[account])),
                 Some(trouble) => {
-                    context
-                        .out
-                        .note(&format!("the account {name} is kept, and the nodes try again"));
+                    let note = format!("the account {name} is kept, and the nodes try again");
+                    context.out.note(&note);
                     let kind = if account.may_pass { Kind::Unavailable } else { Kind::Conflict };
                     Err(Error::new(kind, format!("account {name}: {trouble}")).into())
                 }
@@ -254,9 +250,8 @@ async fn close_folder(context: &Context, remote: &Remote, former: Option<Account
     if !accounts(remote).await?.is_none_or(is_used)
         && let Err(error) = revoke(remote, &path).await
     {
-        context
-            .out
-            .note(&format!("role:{NODE_ROLE} may still write below {path}: {}", error.message));
+        let note = format!("role:{NODE_ROLE} may still write below {path}: {}", error.message);
+        context.out.note(&note);
     }
     Ok(())
 }
@@ -266,9 +261,7 @@ fn in_words(accounts: &[Account]) -> String {
     let head = ["ACCOUNT", "STATE", "SERVER", "TO", "MAILS", "LAST MAIL SEEN"];
     let mut lines = vec![table(&head, accounts.iter().map(row), none)];
     for Account { name, trouble, too_large, .. } in accounts {
-        lines.extend(
-            trouble.as_ref().map(|trouble| printable(&format!("{name}: {trouble}")).into_owned()),
-        );
+        lines.extend(trouble.iter().map(|it| printable(&format!("{name}: {it}")).into_owned()));
         if *too_large > 0 {
             lines.push(format!(
                 "{name}: messages that were too large, and stay in the mailbox: {too_large}"
@@ -301,10 +294,8 @@ fn last_seen(us: Option<u64>) -> String {
 /// The lines of `althing status`. A node that cannot tell has worse news, so a failure gives no line.
 pub(super) async fn status_lines(remote: &Remote) -> Vec<(&'static str, String)> {
     let line = |it: Account| {
-        (
-            "mail",
-            format!("{}: {}; mail last seen: {}", it.name, state(&it), last_seen(it.last_mail_us)),
-        )
+        let seen = last_seen(it.last_mail_us);
+        ("mail", format!("{}: {}; mail last seen: {seen}", it.name, state(&it)))
     };
     accounts(remote).await.ok().flatten().into_iter().flatten().map(line).collect()
 }

@@ -107,23 +107,18 @@ fn listed(members: &[MemberShown], names: &Names) -> String {
             or_blank(live.map(heard)),
             member.priority.to_string(),
             or_blank(member.address.as_ref()),
-            labels(member),
+            output::labels(&member.labels),
             short(&member.key).to_owned(),
         ]
     };
     let titles =
         ["ID", "NAME", "ROLE", "NOW", "BEHIND", "HEARD", "PRIORITY", "ADDRESS", "LABELS", "KEY"];
-    let members_table = table(&titles, members.iter().map(row), "no members");
-    let unfit = members.iter().filter_map(|member| {
+    let text = table(&titles, members.iter().map(row), "no members");
+    let unfit = Vec::from_iter(members.iter().filter_map(|member| {
         let why = member.live.as_ref()?.unfit.as_ref()?;
         Some(format!("member {} cannot lead: {why}", member.id))
-    });
-    let unfit: Vec<_> = unfit.collect();
-    if unfit.is_empty() {
-        members_table
-    } else {
-        format!("{members_table}\n\n{}", unfit.join("\n"))
-    }
+    }));
+    if unfit.is_empty() { text } else { format!("{text}\n\n{}", unfit.join("\n")) }
 }
 
 /// What a member does now; its role says what it is to do.
@@ -149,11 +144,6 @@ fn heard(live: &MemberNow) -> String {
         (None, Some(ms)) => format!("not heard for {} s", ms / 1_000),
         (None, None) => "not heard yet".to_owned(),
     }
-}
-
-fn labels(member: &MemberShown) -> String {
-    let labels = member.labels.iter().map(|(name, value)| format!("{name}={value}"));
-    labels.collect::<Vec<_>>().join(" ")
 }
 
 fn invited(invites: &[InviteShown], names: &Names) -> String {
@@ -255,10 +245,7 @@ fn voters_without(members: &[MemberShown], id: u64) -> usize {
 }
 
 fn named(member: &MemberShown) -> String {
-    let place = match &member.address {
-        None => String::new(),
-        Some(address) => format!(" at {address}"),
-    };
+    let place = or_blank(member.address.as_ref().map(|address| format!(" at {address}")));
     format!("member {}, a {}{place}", member.id, member.role)
 }
 

@@ -4,7 +4,6 @@
 use super::programs::upgrades;
 use crate::prelude::*;
 use althing_operations::actor::ShownUpgrade;
-use indicatif::ProgressBar;
 use serde::Serialize;
 use std::time::Duration;
 
@@ -73,7 +72,8 @@ pub(super) async fn follow(
     (program, image, begun): (&str, &str, u64),
     wait: bool,
 ) -> Result<Activation> {
-    let bar = bar(context, program);
+    let bar = context.out.bar("{msg} {bar:30} migrated {human_pos} of {human_len}");
+    let bar = bar.with_message(format!("upgrading the actors of {program}"));
     loop {
         let told = upgrades(remote, program).await?;
         match standing(&told.upgrade, program, image, begun) {
@@ -86,13 +86,9 @@ pub(super) async fn follow(
                 return Ok(Activation::Migrating { index: begun, migrated, actors });
             }
             MigrationState::Runs { since, migrated } => {
-                bar.finish_and_clear();
                 return Ok(Activation::Migrated { begun, index: since.unwrap_or(begun), migrated });
             }
-            MigrationState::Discarded(error) => {
-                bar.finish_and_clear();
-                return Err(error);
-            }
+            MigrationState::Discarded(error) => return Err(error),
         }
     }
 }
@@ -107,10 +103,7 @@ fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Migr
     let Some(failure) = &last.failure else {
         return MigrationState::Runs { since: Some(last.index), migrated: last.migrated };
     };
-    let whose = match &last.actor {
-        None => String::new(),
-        Some(actor) => format!(" because of actor {actor}"),
-    };
+    let whose = or_blank(last.actor.as_ref().map(|actor| format!(" because of actor {actor}")));
     let kind = Kind::ALL.into_iter().find(|kind| kind.name() == failure.kind);
     MigrationState::Discarded(Error::new(
         kind.unwrap_or(Kind::Internal),
@@ -119,11 +112,6 @@ fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Migr
             last.index, failure.message
         ),
     ))
-}
-
-fn bar(context: &Context, program: &str) -> ProgressBar {
-    let bar = context.out.bar("{msg} {bar:30} migrated {human_pos} of {human_len}");
-    bar.with_message(format!("upgrading the actors of {program}"))
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use crate::{
     prelude::*,
+    values::seconds,
     values::{self, Source},
 };
 use althing_mqtt::{
@@ -117,10 +118,6 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.show(&json!({ "index": changed? }), || done)
 }
 
-fn seconds(duration: Duration) -> u32 {
-    duration.as_secs().try_into().unwrap_or(u32::MAX)
-}
-
 async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
     let Set { address, user, credential, ca, topic, discovery, lease } = args;
     let ca = ca.map(|file| Source::File(file).read_text(2 * CERTIFICATES_BYTES_MAX)).transpose()?;
@@ -183,6 +180,5 @@ fn in_words(status: &Status, holder: Option<String>) -> String {
 
 fn row((name, input): (&String, &Input)) -> Vec<String> {
     let Input { topic, field, unit, interval_s } = input.clone();
-    let every = humantime::format_duration(Duration::from_secs(interval_s.into())).to_string();
-    vec![name.clone(), topic, field.unwrap_or_default(), unit, every]
+    vec![name.clone(), topic, field.unwrap_or_default(), unit, output::duration(interval_s.into())]
 }

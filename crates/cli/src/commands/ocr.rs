@@ -33,7 +33,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if args.capsule {
         input.path = Some(args.file.clone());
     } else {
-        let source = if args.file == "-" { Source::Stdin } else { Source::File(args.file.clone()) };
+        let source = Source::file_or_stdin(&args.file);
         let bytes = source.read(FILE_BYTES_MAX).map_err(|error| match error.kind {
             Kind::NotFound => Error::not_found(format!(
                 "{}; for a file in the realm, add --capsule",

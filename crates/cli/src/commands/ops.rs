@@ -83,9 +83,8 @@ fn properties(schema: &Value) -> String {
     let Some(fields) = schema.get("properties").and_then(Value::as_object) else {
         return format!("  {schema}\n");
     };
-    let required = schema.get("required").and_then(Value::as_array);
     let row = |(name, field): (&String, &Value)| {
-        let wanted = required.is_some_and(|list| list.iter().any(|item| item == name));
+        let wanted = schema::list(schema, "required").iter().any(|item| item == name);
         let kind = match field.get("type") {
             Some(Value::Array(kinds)) => {
                 kinds.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" or ")

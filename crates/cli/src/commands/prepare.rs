@@ -6,7 +6,6 @@ use althing_node::{
     outputs::programs::{ImageState, ImageStatus},
 };
 use althing_packaging::Patience;
-use indicatif::ProgressBar;
 use std::time::Duration;
 
 /// How often the node is asked.
@@ -18,7 +17,10 @@ pub(super) async fn prepare(context: &Context, remote: &Remote, package: &Packag
     let image = package.hash.to_string();
     let input = ImageInput { image: image.clone() };
     let mut status = remote.send(IMAGE_PREPARE, &input).await?;
-    let bar = bar(context, package);
+    let bar = context
+        .out
+        .bar("{msg} {bar:30} {pos}/{len} functions, {elapsed}")
+        .with_message(format!("compiling {}", package.program));
     // Where no bar is seen.
     let is_silent = bar.is_hidden() && !context.out.json();
     let _patience = is_silent.then(|| Patience::with(format!("compiling {}", package.program)));
@@ -28,16 +30,9 @@ pub(super) async fn prepare(context: &Context, remote: &Remote, package: &Packag
         tokio::time::sleep(POLL).await;
         status = remote.send(IMAGE_STATUS, &input).await?;
     }
-    bar.finish_and_clear();
     outcome(&image, status)
 }
 
-fn bar(context: &Context, package: &Package) -> ProgressBar {
-    let bar = context.out.bar("{msg} {bar:30} {pos}/{len} functions, {elapsed}");
-    bar.with_message(format!("compiling {}", package.program))
-}
-
-/// What became of it.
 fn outcome(image: &str, status: ImageStatus) -> Result<()> {
     let reason = status.reason.unwrap_or_default();
     match status.state {

@@ -173,13 +173,8 @@ pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
             context.out.item(&json!(line), || {
                 // The lines of one actor need not all say that they are.
                 let actor = line.actor.as_ref().filter(|id| **id != args.of);
-                format!(
-                    "{:>8}  {:5}  {}{}",
-                    line.index,
-                    line.level,
-                    actor.map(|id| format!("{id}: ")).unwrap_or_default(),
-                    output::printable(&line.text)
-                )
+                let actor = or_blank(actor.map(|id| format!("{id}: ")));
+                format!("{:>8}  {:5}  {actor}{}", line.index, line.level, printable(&line.text))
             })?;
         }
         after = lines.last().map_or(after, |last| last.number);

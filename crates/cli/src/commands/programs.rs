@@ -65,9 +65,8 @@ pub(super) async fn find(remote: &Remote, program: &str) -> Result<Program> {
 
 /// The program, and how many keys it has.
 pub(super) async fn find_counted(remote: &Remote, program: &str) -> Result<Answer<Shown>> {
-    remote
-        .answer(PROGRAM_SHOW, &ProgramShowInput { program: program.into(), count_keys: true })
-        .await
+    let input = ProgramShowInput { program: program.into(), count_keys: true };
+    remote.answer(PROGRAM_SHOW, &input).await
 }
 
 /// The number of the program's actors, and their upgrades.
@@ -111,11 +110,8 @@ pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
         };
         let titles =
             ["PROGRAM", "KIND", "VERSION", "ACTIVE", "STAGED", "STATE", "HOLDS", "DESCRIPTION"];
-        table(
-            &titles,
-            output.programs.iter().map(row),
-            "no programs; `althing deploy FILE` adds one, and `althing packages list` shows samples",
-        )
+        let none = "no programs; `althing deploy FILE` adds one, and `althing packages list` shows samples";
+table(&titles, output.programs.iter().map(row), none)
     })
 }
 

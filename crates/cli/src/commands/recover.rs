@@ -97,16 +97,17 @@ fn losses(recovery: &Recovery) -> String {
         None => format!("{id} {address} does not answer"),
     };
     let former: Vec<_> = recovered.former.iter().map(member).collect();
-    text += &list(&format!("The realm loses {}", counted(former.len() as u64, "member")), &former);
+    let members = counted(former.len() as u64, "member");
+    text += &paragraph(&format!("The realm loses {members}"), &former);
     let capsules = counted(recovery.incomplete.len() as u64, "capsule");
-    text += &list(&format!("This machine lacks chunks of {capsules}"), &recovery.incomplete);
+    text += &paragraph(&format!("This machine lacks chunks of {capsules}"), &recovery.incomplete);
     let programs =
         "These programs lack their images, and are disabled until you deploy and enable them";
-    text + &list(programs, &recovered.disabled)
+    text + &paragraph(programs, &recovered.disabled)
 }
 
-/// A paragraph; nothing if there are no items.
-fn list(head: &str, items: &[String]) -> String {
+/// Empty if there are no items.
+pub(super) fn paragraph(head: &str, items: &[String]) -> String {
     if items.is_empty() {
         return String::new();
     }

@@ -23,7 +23,6 @@ pub(crate) struct Adopt {
     dir: Option<PathBuf>,
 }
 
-pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
-    let Command::Adopt(args) = command;
+pub(crate) async fn run(context: &Context, Command::Adopt(args): Command) -> Outcome {
     adopt(context, args.dir.or_else(|| context.globals.data.clone())).await
 }

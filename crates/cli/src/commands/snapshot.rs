@@ -1,8 +1,8 @@
 //! `althing snapshot`: the state in a file, and back.
 
-use super::confirm;
+use super::{confirm, recover::paragraph};
 use crate::prelude::*;
-use althing_capsules::{limits::PATHS_SHOWN_MAX, path::RESERVED};
+use althing_capsules::path::RESERVED;
 use althing_node::{
     Restored,
     api::realm::{Nothing, REALM_STATUS, SNAPSHOT_SAVE, SaveInput},
@@ -135,19 +135,9 @@ fn about_members(restored: &Restored) -> &'static str {
 
 /// The paragraphs about capsules that cannot be read yet.
 fn about_capsules(restored: &Restored, data: &Path) -> String {
-    let (mut text, paths) = (String::new(), &restored.incomplete);
-    if !paths.is_empty() {
-        text += &format!(
-            "\n\nThis machine lacks chunks of {}:",
-            counted(paths.len() as u64, "capsule")
-        );
-        text.extend(
-            paths.iter().take(PATHS_SHOWN_MAX).map(|path| format!("\n  {}", printable(path))),
-        );
-    }
-    if paths.len() > PATHS_SHOWN_MAX {
-        text += "\n  (--json names all)";
-    }
+    let capsules = counted(restored.incomplete.len() as u64, "capsule");
+    let mut text =
+        paragraph(&format!("This machine lacks chunks of {capsules}"), &restored.incomplete);
     if restored.is_elsewhere {
         text += &format!(
             "\n\nIf the realm has capsules:\n  \

@@ -10,7 +10,6 @@ use althing_node::{
         house::{House, Reads},
     },
 };
-use std::time::Duration;
 
 /// Say whether anything needs you, and how the realm and its node are
 #[derive(Debug, clap::Args)]
@@ -68,9 +67,11 @@ fn house(house: &House) -> String {
 
 fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> String {
     let disk = match status.disk_free_bytes {
-        Some(bytes) => format!("{} free", output::size(bytes)),
+        Some(bytes) => format!("{} free", size(bytes)),
         None => "unknown".to_owned(),
     };
+    let (instructions, failures) = (number(status.instructions), number(status.failures));
+    let too_little = if status.is_disk_low { ": too little, writes are refused" } else { "" };
     let mut pairs = vec![
         ("realm", status.name.clone()),
         ("id", status.realm.clone()),
@@ -84,22 +85,8 @@ fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> S
         ("result chain", status.result_chain.clone()),
         ("state hash", format!("{} at entry {}", status.state_hash, status.durable_index)),
         ("waiting", number(status.queued)),
-        (
-            "instructions",
-            format!(
-                "{} since the start, {} failed",
-                number(status.instructions),
-                number(status.failures)
-            ),
-        ),
-        (
-            "disk",
-            if status.is_disk_low {
-                format!("{disk}: too little, writes are refused")
-            } else {
-                disk
-            },
-        ),
+        ("instructions", format!("{instructions} since the start, {failures} failed")),
+        ("disk", disk + too_little),
     ];
     if status.semantics > 1 {
         pairs.push(("semantics", status.semantics.to_string()));
@@ -128,14 +115,13 @@ fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> S
 fn clock(status: &Status) -> String {
     // A node of an older version says only what time its last entry has.
     let now_us = status.clock_us.max(status.timestamp_us);
-    let ahead = Duration::from_micros(status.clock_ahead_us);
-    match ahead.is_zero() {
+    match status.clock_ahead_us == 0 {
         true => output::time(now_us),
         false => format!(
             "{}, {} ahead of this machine's clock: a machine had a wrong clock once. Timers, grants and \
              invitations follow the log's clock",
             output::time(now_us),
-            humantime::format_duration(Duration::from_secs(ahead.as_secs()))
+            output::duration(status.clock_ahead_us / 1_000_000)
         ),
     }
 }
@@ -158,14 +144,8 @@ fn member(status: &Status, reads: Option<&Reads>) -> String {
         Some(id) => format!("member {id} leads"),
         None => "nobody leads".to_owned(),
     };
-    let (voters, learners) = (status.voters, status.learners);
-    format!(
-        "{}, {role}; {leader}, term {}; of {voters} voter{} and {learners} learner{}",
-        status.member,
-        status.term,
-        if voters == 1 { "" } else { "s" },
-        if learners == 1 { "" } else { "s" },
-    )
+    let (voters, learners) = (counted(status.voters, "voter"), counted(status.learners, "learner"));
+    format!("{}, {role}; {leader}, term {}; of {voters} and {learners}", status.member, status.term)
 }
 
 #[cfg(test)]

@@ -63,10 +63,10 @@ pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
 /// before it that is kept.
 async fn computed(
     context: &Context,
-    remote: &crate::context::Remote,
+    remote: &Remote,
     args: &Rollback,
     from: Option<u64>,
-) -> althing_protocol::Result<Value> {
+) -> Result<Value> {
     let replayed = run(context, remote, &args.actor, (from, Some(args.to)), None).await?;
     if let Some(difference) = &replayed.difference {
         return Err(Error::new(Kind::Conflict, differs(&args.actor, difference)));

@@ -138,10 +138,7 @@ pub(super) async fn run(
             Some(next) if difference.is_none() => {
                 (input.from, input.state) = (Some(next), Some(state));
             }
-            _ => {
-                bar.finish_and_clear();
-                return Ok(Replayed { steps, difference, state, last, chain });
-            }
+            _ => return Ok(Replayed { steps, difference, state, last, chain }),
         }
     }
 }

@@ -82,12 +82,10 @@ pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {
         let document = json!({ "dry_run": true, "info": info });
         return context.out.show(&document, || match may {
             true => format!("would delete {what}"),
-            false => {
-                format!(
-                    "would delete {what}, once it is stopped: althing actor stop {}",
-                    args.actor
-                )
-            }
+            false => format!(
+                "would delete {what}, once it is stopped: althing actor stop {}",
+                args.actor
+            ),
         });
     }
     // One that runs is refused by the realm, which says what to do: nobody need be asked.

@@ -101,14 +101,8 @@ fn message(source: &Source) -> Result<Value> {
     json::parse("message", text.as_bytes())
 }
 
-/// Said under a page that has another one behind it.
-const MORE: &str = "\n(there are more: --limit, --after)";
-
-fn with_more(mut page: String, more: bool) -> String {
-    if more {
-        page.push_str(MORE);
-    }
-    page
+fn with_more(page: String, more: bool) -> String {
+    if more { page + "\n(there are more: --limit, --after)" } else { page }
 }
 
 /// JSON on a line.

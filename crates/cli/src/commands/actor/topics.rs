@@ -73,11 +73,7 @@ impl Topic {
     fn named(&self) -> String {
         match &self.keys {
             Some(prefix) => format!("keys under {prefix}"),
-            None => [self.program.as_deref(), self.topic.as_deref()]
-                .into_iter()
-                .flatten()
-                .collect::<Vec<_>>()
-                .join(" "),
+            None => Vec::from_iter(self.program.iter().chain(&self.topic).cloned()).join(" "),
         }
     }
 }

@@ -1,14 +1,11 @@
 //! `althing capsule explain`.
 
-use crate::{
-    commands::{members, names::Names, policy::word},
-    prelude::*,
-};
+use super::store::Machines;
+use crate::{commands::policy::word, output::labels, prelude::*};
 use althing_capsules::{
-    Decision, Facts, Labels, Layout, NodeFacts,
+    Decision, Facts, Layout, NodeFacts,
     api::{Again, CAPSULE_EXPLAIN, ExplainInput, Explanation, Keeper, Run},
 };
-use std::collections::BTreeMap;
 
 pub(super) async fn run(context: &Context, path: &str) -> Outcome {
     let remote = context.patient_remote().await?;
@@ -27,31 +24,15 @@ pub(super) async fn run(context: &Context, path: &str) -> Outcome {
     }
 }
 
-/// The names of the members, as far as they can be found.
-struct Machines(BTreeMap<u64, String>);
-
-impl Machines {
-    async fn of(context: &Context, remote: &Remote) -> Self {
-        let names = Names::of(context, remote).await;
-        let list = members::list(remote, false).await;
-        let members = list.into_iter().flat_map(|list| list.output.members);
-        Self(members.filter_map(|member| Some((member.id, names.find(&member.key)?))).collect())
-    }
-
-    fn name(&self, id: u64) -> String {
-        self.0.get(&id).cloned().unwrap_or_else(|| format!("member {id}"))
-    }
-
-    fn layout(&self, layout: &Layout) -> String {
-        let names: Vec<_> = layout.members.iter().map(|id| self.name(*id)).collect();
-        format!("{layout} on {}", names.join(", "))
-    }
+fn located(layout: &Layout, machines: &Machines) -> String {
+    let names: Vec<_> = layout.members.iter().map(|id| machines.name(*id)).collect();
+    format!("{layout} on {}", names.join(", "))
 }
 
 fn overview(explained: &Explanation, machines: &Machines) -> Vec<(&'static str, String)> {
     let Explanation { path, layout, is_settled, decided, again, now, .. } = explained;
     let moving = if *is_settled { "" } else { "; chunks are on their way" };
-    let mut pairs = vec![("path", path.clone()), ("layout", machines.layout(layout) + moving)];
+    let mut pairs = vec![("path", path.clone()), ("layout", located(layout, machines) + moving)];
     pairs.push(("decided by", decided.as_ref().map_or_else(|| "the default".to_owned(), author)));
     if let Some(run) = decided {
         pairs.extend(run.decision.as_ref().map(|decision| ("decision", words(decision))));
@@ -64,7 +45,7 @@ fn overview(explained: &Explanation, machines: &Machines) -> Vec<(&'static str, 
         None => "the policy names no placement program".to_owned(),
         Some(run @ Run { layout: Some(new), .. }) => {
             let stays = if new == layout { "the same layout" } else { "another layout" };
-            format!("{} gives {}; {stays}", author(run), machines.layout(new))
+            format!("{} gives {}; {stays}", author(run), located(new, machines))
         }
         Some(Run { warning, .. }) => format!("warning: {}", warning.as_deref().unwrap_or_default()),
     };
@@ -121,10 +102,6 @@ fn recorded(Facts { capsule, nodes, args }: &Facts, machines: &Machines) -> Stri
     };
     let nodes = table(&["MACHINE", "FREE", "LABELS"], nodes.iter().map(row), "no machines");
     format!("The facts of that decision:\n{}\n\n{nodes}", fields(&pairs))
-}
-
-fn labels(labels: &Labels) -> String {
-    labels.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
 }
 
 fn chunks(explained: &Explanation, machines: &Machines) -> String {

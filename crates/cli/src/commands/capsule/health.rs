@@ -1,6 +1,6 @@
 //! `althing capsule health`: one state for all capsules, and the progress of repairs.
 
-use super::store::machines;
+use super::store::Machines;
 use crate::{prelude::*, values};
 use althing_capsules::{Affected, Health, Presence, State, api::CAPSULE_HEALTH};
 use indicatif::ProgressBar;
@@ -37,8 +37,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let remote = context.remote().await?;
     let health =
         if args.wait { wait(context, &remote, args.within).await? } else { ask(&remote).await? };
-    let machines =
-        machines(context, &remote, health.members.iter().map(|it| it.member).collect()).await;
+    let machines = Machines::of(context, &remote).await;
     context.out.show(&health, || text(&health, &machines))?;
     verdict(health.state != State::Lost && (!args.wait || health.is_settled))
 }
@@ -106,11 +105,10 @@ fn progress(health: &Health) -> Option<String> {
 }
 
 fn time_left(health: &Health) -> Option<String> {
-    let left = Duration::from_secs(health.seconds_left?);
-    Some(format!("about {} left", humantime::format_duration(left)))
+    Some(format!("about {} left", output::duration(health.seconds_left?)))
 }
 
-fn text(health: &Health, machines: &[String]) -> String {
+fn text(health: &Health, machines: &Machines) -> String {
     let limit = health.bytes_per_second_max.map(|rate| format!("{}/s on each machine", size(rate)));
     let waiting = format!(
         "{}, if the placement program keeps its answer",
@@ -126,7 +124,7 @@ fn text(health: &Health, machines: &[String]) -> String {
         ("to move later", (health.waiting > 0).then_some(waiting)),
     ];
     let facts: Vec<_> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-    let rows = machines.iter().zip(&health.members).map(|(machine, member)| {
+    let rows = health.members.iter().map(|member| {
         let state = match member.state {
             Presence::Answers => "answers",
             Presence::Silent => "silent",
@@ -134,7 +132,7 @@ fn text(health: &Health, machines: &[String]) -> String {
             Presence::Leaving => "leaving",
         };
         let obstacle = member.obstacle.clone().unwrap_or_default();
-        vec![machine.clone(), state.to_owned(), size(member.left_bytes), obstacle]
+        vec![machines.name(member.member), state.to_owned(), size(member.left_bytes), obstacle]
     });
     let mut blocks =
         vec![fields(&facts), table(&["MACHINE", "STATE", "TO DO", "OBSTACLE"], rows, "")];

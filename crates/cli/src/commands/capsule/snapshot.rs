@@ -97,7 +97,7 @@ async fn list(context: &Context, remote: &Remote, path: &str) -> Outcome {
     context.out.show(&all, || {
         let row = |it: &FolderSnapshot| vec![it.folder.clone(), it.name.clone(), time(it.time_us)];
         let line = |SnapshotSchedule { folder, every_seconds, keep }: &SnapshotSchedule| {
-            let every = humantime::format_duration(Duration::from_secs(*every_seconds));
+            let every = output::duration(*every_seconds);
             format!("\n{}: a snapshot every {every}; the last {keep} stay", printable(folder))
         };
         let none = "no snapshots; `althing capsule snapshot take FOLDER` takes one";

@@ -11,7 +11,7 @@ use althing_capsules::{
 use althing_operations::Op;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeMap, collections::BTreeSet, time::Duration};
 
 pub(super) async fn status(context: &Context) -> Outcome {
     let remote = context.remote().await?;
@@ -115,23 +115,26 @@ pub(super) async fn collect(context: &Context) -> Outcome {
     survey.check_all_answered().and(shown)
 }
 
-/// The names of the machines of the members `ids`. A caller without the grant for members sees numbers.
-pub(super) async fn machines(context: &Context, remote: &Remote, ids: Vec<u64>) -> Vec<String> {
-    let list = members::list(remote, false).await;
-    let members = list.map(|list| list.output.members).unwrap_or_default();
-    let names = Names::of(context, remote).await;
-    let machine = |id: u64| {
-        let member = members.iter().find(|member| member.id == id);
-        let name = member.and_then(|member| names.find(&member.key));
-        name.unwrap_or_else(|| format!("member {id}"))
-    };
-    ids.into_iter().map(machine).collect()
+/// The names of the members. A caller without the grant for members sees numbers.
+pub(super) struct Machines(BTreeMap<u64, String>);
+
+impl Machines {
+    pub(super) async fn of(context: &Context, remote: &Remote) -> Self {
+        let names = Names::of(context, remote).await;
+        let list = members::list(remote, false).await;
+        let members = list.into_iter().flat_map(|list| list.output.members);
+        Self(members.filter_map(|member| Some((member.id, names.find(&member.key)?))).collect())
+    }
+
+    pub(super) fn name(&self, id: u64) -> String {
+        self.0.get(&id).cloned().unwrap_or_else(|| format!("member {id}"))
+    }
 }
 
-/// The answers of all members, and the names of their machines in the same order.
+/// The answers of all members, and the names of their machines.
 struct Survey<T> {
     answers: Answers<T>,
-    machines: Vec<String>,
+    machines: Machines,
 }
 
 impl<T: Serialize + DeserializeOwned> Survey<T> {
@@ -144,9 +147,7 @@ impl<T: Serialize + DeserializeOwned> Survey<T> {
         let spinner = context.out.bar("{spinner} waiting for the machines");
         spinner.enable_steady_tick(Duration::from_millis(200));
         let answers = remote.send(op, input).await?;
-        let ids = answers.members.iter().map(|answer| answer.member).collect();
-        let machines = machines(context, remote, ids).await;
-        Ok(Self { answers, machines })
+        Ok(Self { answers, machines: Machines::of(context, remote).await })
     }
 
     fn answered(&self) -> impl Iterator<Item = &T> {
@@ -162,10 +163,10 @@ impl<T: Serialize + DeserializeOwned> Survey<T> {
         notes: impl Fn(&T) -> Vec<String>,
     ) -> Outcome {
         context.out.show(&self.answers, || {
-            let all = || self.machines.iter().zip(&self.answers.members);
+            let all = || self.answers.members.iter().map(|it| (self.machines.name(it.member), it));
             let rows = all().map(|(machine, member)| {
                 let cells = member.answer.as_ref().map_or_else(|| vec!["unknown".to_owned()], &row);
-                [vec![machine.clone()], cells].concat()
+                [vec![machine], cells].concat()
             });
             let errors = all().filter_map(|(machine, member)| {
                 Some(format!("{machine}: {}", member.error.as_ref()?))
@@ -178,7 +179,7 @@ impl<T: Serialize + DeserializeOwned> Survey<T> {
     }
 
     fn check_all_answered(&self) -> Outcome {
-        match self.machines.len() - self.answered().count() {
+        match self.answers.members.len() - self.answered().count() {
             0 => Ok(()),
             failed => Err(Stop::Failed(Error::unavailable(format!(
                 "{}: did not finish; see the reasons above, and run the command again",

@@ -69,23 +69,14 @@ pub(super) async fn list(context: &Context, args: &list::Args) -> Outcome {
             } else {
                 time(it.until_us)
             };
-            let fate = if it.replaced { "replaced" } else { "deleted" };
-            vec![
-                it.path.clone(),
-                name(&it.id),
-                size(it.size),
-                fate.into(),
-                time(it.deleted_us),
-                until,
-            ]
+            let (fate, at) =
+                (if it.replaced { "replaced" } else { "deleted" }, time(it.deleted_us));
+            vec![it.path.clone(), name(&it.id), size(it.size), fate.into(), at, until]
         };
         let none = format!("no deleted or replaced files in {}", printable(&args.folder));
         let more = if all.next.is_some() { "\n(there are more: --limit)" } else { "" };
-        table(
-            &["PATH", "ID", "SIZE", "WAS", "AT", "KEPT UNTIL"],
-            all.versions.iter().map(row),
-            &none,
-        ) + more
+        let titles = ["PATH", "ID", "SIZE", "WAS", "AT", "KEPT UNTIL"];
+        table(&titles, all.versions.iter().map(row), &none) + more
     })
 }
 
@@ -104,12 +95,10 @@ pub(super) async fn versions(context: &Context, path: &str) -> Outcome {
         .into());
     }
     context.out.show(&json!({ "present": present, "versions": old }), || {
-        let present = present
-            .iter()
-            .map(|it| vec![name(&it.id), size(it.size), time(it.modified_us), "(present)".into()]);
-        let old = old
-            .iter()
-            .map(|it| vec![name(&it.id), size(it.size), time(it.modified_us), time(it.until_us)]);
+        let row = |id: &str, bytes, us, until| vec![name(id), size(bytes), time(us), until];
+        let present =
+            present.iter().map(|it| row(&it.id, it.size, it.modified_us, "(present)".into()));
+        let old = old.iter().map(|it| row(&it.id, it.size, it.modified_us, time(it.until_us)));
         table(&["ID", "SIZE", "MODIFIED", "KEPT UNTIL"], present.chain(old), "")
     })
 }
@@ -211,10 +200,8 @@ pub(super) fn destroyed(done: &TrashStep) -> String {
         );
     }
     if done.skipped > 0 {
-        text += &format!(
-            "\nsnapshots keep {}; see `althing capsule snapshot list`",
-            counted(done.skipped, "version")
-        );
+        let versions = counted(done.skipped, "version");
+        text += &format!("\nsnapshots keep {versions}; see `althing capsule snapshot list`");
     }
     text
 }

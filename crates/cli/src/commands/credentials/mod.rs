@@ -116,9 +116,8 @@ async fn list(remote: &Remote) -> Result<Answer<CredentialList>> {
 }
 
 fn show_done(context: &Context, name: &str, index: Option<u64>, done: &str) -> Outcome {
-    context
-        .out
-        .show(&json!({ "name": name, "index": index }), || format!("credential {name}: {done}"))
+    let document = json!({ "name": name, "index": index });
+    context.out.show(&document, || format!("credential {name}: {done}"))
 }
 
 fn row(credential: &Credential) -> Vec<String> {

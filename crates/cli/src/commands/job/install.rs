@@ -71,11 +71,10 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     };
     let index = remote.transact(CAPSULE_PUT, &input).await?;
     let hash = Hash::of(&bytes).to_string();
-    context
-        .out
-        .show(&json!({ "task": name.as_str(), "path": path, "hash": hash, "index": index }), || {
-            format!("{name}: installed; `althing job types {name}` shows its arguments")
-        })
+    let document = json!({ "task": name.as_str(), "path": path, "hash": hash, "index": index });
+    context.out.show(&document, || {
+        format!("{name}: installed; `althing job types {name}` shows its arguments")
+    })
 }
 
 pub(super) async fn uninstall(context: &Context, args: Uninstall) -> Outcome {
@@ -88,9 +87,8 @@ pub(super) async fn uninstall(context: &Context, args: Uninstall) -> Outcome {
         )),
         _ => error,
     })?;
-    context
-        .out
-        .show(&json!({ "task": name.as_str(), "index": index }), || format!("{name}: removed"))
+    let document = json!({ "task": name.as_str(), "index": index });
+    context.out.show(&document, || format!("{name}: removed"))
 }
 
 struct Package {

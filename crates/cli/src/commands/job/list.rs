@@ -89,13 +89,12 @@ pub(super) async fn workers(context: &Context) -> Outcome {
     let row = |worker: &ShownWorker| {
         let busy = format!("{} of {}", worker.running.len(), worker.slots);
         let types = worker.types.iter().map(String::as_str);
-        let labels = worker.labels.iter().map(|(name, value)| format!("{name}={value}"));
         vec![
             worker.name.clone(),
             names.or_short(&worker.key),
             if worker.is_away { "away".to_owned() } else { busy },
             Vec::from_iter(types.chain(worker.runs_tasks.then_some("all tasks"))).join(", "),
-            Vec::from_iter(labels).join(" "),
+            output::labels(&worker.labels),
         ]
     };
     context.out.show(&json!({ "workers": overview.json["workers"] }), || {

@@ -4,7 +4,6 @@ use super::{bar::Bar, follow::Follower, plain, show};
 use crate::prelude::*;
 use althing_node::api::realm::JOBS_LOGS;
 use althing_operations::jobs::{JobLogs, JobState, LogsInput};
-use std::io::{Write as _, stdout};
 
 /// Print the end of the text that a job printed
 #[derive(Debug, clap::Args)]
@@ -51,6 +50,5 @@ fn print(out: Output, logs: &Answer<JobLogs>, is_last: bool) -> Outcome {
     if !is_last && !logs.text.ends_with('\n') {
         text.pop();
     }
-    let mut out = stdout().lock();
-    out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(|e| Stop::of_stdout(&e))
+    output::print(text.as_bytes())
 }

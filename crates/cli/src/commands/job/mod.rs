@@ -103,8 +103,7 @@ fn duration_us(text: &str) -> Result<u64, String> {
 
 /// A duration in its two largest units, like `3h 20m`.
 fn roughly(duration: Duration) -> String {
-    let text = humantime::format_duration(Duration::from_secs(duration.as_secs())).to_string();
-    Vec::from_iter(text.split(' ').take(2)).join(" ")
+    Vec::from_iter(output::duration(duration.as_secs()).split(' ').take(2)).join(" ")
 }
 
 /// Text of a job for a terminal. Only tabs and line ends keep their effect.

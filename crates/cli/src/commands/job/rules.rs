@@ -117,11 +117,9 @@ fn described(rules: &JobRules) -> String {
         ("keep", format!("{keep}, and up to {} of each end", counted(rules.keep_jobs, "job"))),
         ("queue", format!("up to {} of each author", counted(rules.queue_jobs, "open job"))),
     ];
-    let limits = rules.limits.iter();
-    pairs.extend(
-        limits
-            .map(|(selector, jobs)| ("limit", format!("{jobs} at once of {}", meaning(selector)))),
-    );
+    for (selector, jobs) in &rules.limits {
+        pairs.push(("limit", format!("{jobs} at once of {}", meaning(selector))));
+    }
     pairs.extend(rules.paused.iter().map(|selector| ("paused", meaning(selector))));
     fields(&pairs)
 }

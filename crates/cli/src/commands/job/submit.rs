@@ -4,8 +4,8 @@ use super::{
     duration_us, follow, show,
     work::{Files, Work, note_no_place},
 };
-use crate::prelude::*;
-use althing_capsules::api::{CAPSULE_LIST, CAPSULE_STAT, ListInput as CapsuleListInput, StatInput};
+use crate::{commands::capsule::select::is_folder, prelude::*};
+use althing_capsules::api::{CAPSULE_STAT, StatInput};
 use althing_node::api::realm::JOBS_LIST;
 use althing_operations::{
     api::JOBS_DISPATCH,
@@ -110,7 +110,7 @@ async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput
     for path in &input.work.inputs {
         let found = remote.send(CAPSULE_STAT, &StatInput { path: path.clone() }).await;
         if found.is_err_and(|error| error.kind == Kind::NotFound) {
-            out.note(&if is_folder(remote, path).await {
+            out.note(&if is_folder(remote, path.trim_end_matches('/')).await == Some(true) {
                 format!(
                     "input {path} is a folder; `althing job map --over` makes a job for each file"
                 )
@@ -119,10 +119,4 @@ async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput
             });
         }
     }
-}
-
-async fn is_folder(remote: &Remote, path: &str) -> bool {
-    let prefix = format!("{}/", path.trim_end_matches('/'));
-    let input = CapsuleListInput { prefix, recursive: true, after: None, limit: Some(1) };
-    remote.send(CAPSULE_LIST, &input).await.is_ok_and(|page| !page.capsules.is_empty())
 }

@@ -162,12 +162,10 @@ fn with_way_out(error: Error, place: &Place, backup: &Backup, key: Option<&Secre
 fn outcome(restored: &RestoredBackup) -> Vec<(&'static str, String)> {
     let (unpacked, verified) = (&restored.unpacked, &restored.unpacked.verified);
     let signatures = counted(verified.signatures, "signature");
+    let holds = [counted(unpacked.images, "image"), counted(unpacked.chunks, "chunk")].join(", ");
     let mut lines = vec![
         ("verified", format!("the state hash, both chains and {signatures}")),
-        (
-            "holds",
-            format!("{}, {}", counted(unpacked.images, "image"), counted(unpacked.chunks, "chunk")),
-        ),
+        ("holds", holds),
     ];
     lines.extend(
         restored.previous.iter().map(|to| ("before", format!("moved to {}", to.display()))),

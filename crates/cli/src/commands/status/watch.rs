@@ -4,7 +4,7 @@ use super::{Look, look};
 use crate::{commands::up::Signals, prelude::*};
 use althing_node::outputs::house::{House, Machine, State};
 use std::{
-    io::{self, IsTerminal as _, Write as _},
+    io::{self, IsTerminal as _},
     time::Duration,
 };
 use tokio::time::{MissedTickBehavior, interval, timeout};
@@ -114,7 +114,7 @@ struct Screen;
 
 impl Screen {
     fn open() -> Result<Self, Stop> {
-        send("\x1b[?1049h\x1b[?25l").map(|()| Self)
+        output::print(b"\x1b[?1049h\x1b[?25l").map(|()| Self)
     }
 
     /// Writes over the last frame, and clears only the rest of each line, so nothing flickers.
@@ -126,20 +126,15 @@ impl Screen {
         let text = format!("{}  Ctrl-C ends the view\n\n{text}", now());
         // In the last column, the code that clears the rest would erase a character.
         let lines = fit(&text, columns - 1, rows);
-        send(&format!("\x1b[H{}\x1b[J", lines.join("\x1b[K\r\n")))
+        output::print(format!("\x1b[H{}\x1b[J", lines.join("\x1b[K\r\n")).as_bytes())
     }
 }
 
 impl Drop for Screen {
     fn drop(&mut self) {
         // If the terminal is gone, there is nothing to bring back.
-        let _ = send("\x1b[?25h\x1b[?1049l");
+        let _ = output::print(b"\x1b[?25h\x1b[?1049l");
     }
-}
-
-fn send(codes: &str) -> Outcome {
-    let mut out = io::stdout().lock();
-    out.write_all(codes.as_bytes()).and_then(|()| out.flush()).map_err(|e| Stop::of_stdout(&e))
 }
 
 /// Breaks long lines, at a blank if there is one, and leaves out the lines below the screen.

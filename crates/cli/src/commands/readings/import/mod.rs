@@ -63,11 +63,8 @@ fn one_of<T: Copy + Send + Sync>(
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     context.refuse_key("imports of readings")?;
     let Args { file, dry_run, prefix, zone, dates, decimal, units, skipped } = args;
-    let (source, name) = match file.as_str() {
-        "-" => (Source::Stdin, "stdin"),
-        _ => (Source::File(file.clone()), file.as_str()),
-    };
-    let text = source.read_text(FILE_BYTES_MAX)?;
+    let name = if file == "-" { "stdin" } else { file.as_str() };
+    let text = Source::file_or_stdin(&file).read_text(FILE_BYTES_MAX)?;
     let stem = Path::new(name).file_stem().unwrap_or_default().to_string_lossy().into_owned();
     let now_us = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
     let machine_zone =

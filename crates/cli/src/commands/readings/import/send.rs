@@ -36,7 +36,6 @@ pub(super) async fn all(context: &Context, series: &[Series]) -> Result<Imported
             bar.inc(part.len() as u64);
         }
     }
-    bar.finish_and_clear();
     Ok(sum)
 }
 

@@ -26,7 +26,7 @@ use althing_operations::Freshness;
 use althing_protocol::{Error, Result};
 use diff::{Change, Diff, Kept};
 use futures::{Stream, StreamExt as _};
-use send::{Batch, Done, Sender};
+use send::{Batch, Sender, Untagged};
 use std::{
     path::{Path, PathBuf},
     sync::Arc,
@@ -116,8 +116,8 @@ impl Ingest {
         for (path, reach) in paths {
             self.path(&path, reach, &mut summary, listener).await?;
         }
-        let done = self.sender.settle().await?;
-        self.untagged(done, &mut summary, listener);
+        let untagged = self.sender.wait_until(0).await?;
+        self.untagged(untagged, &mut summary, listener);
         if settles_rules {
             self.sender.settle_rules().await?;
         }
@@ -200,18 +200,18 @@ impl Ingest {
                 Change::Unchanged(_) | Change::Withheld | Change::Problem(_) => {}
             }
             if batch.is_full() {
-                let done = self.sender.send(std::mem::take(&mut batch)).await?;
-                self.untagged(done, summary, listener);
+                let untagged = self.sender.send(std::mem::take(&mut batch)).await?;
+                self.untagged(untagged, summary, listener);
             }
         }
-        let done = self.sender.send(batch).await?;
-        self.untagged(done, summary, listener);
+        let untagged = self.sender.send(batch).await?;
+        self.untagged(untagged, summary, listener);
         Ok(())
     }
 
     /// Counts and names what tagger did not take.
-    fn untagged(&self, done: Done, summary: &mut Summary, listener: Listener<'_>) {
-        for path in done.untagged {
+    fn untagged(&self, paths: Untagged, summary: &mut Summary, listener: Listener<'_>) {
+        for path in paths {
             let reason = "not tagged: its path is too long for tagger".to_owned();
             let problem = Change::Problem(Problem { path, reason });
             summary.count(&problem);

@@ -102,26 +102,13 @@ impl<'a> From<&'a File> for Tagged<'a> {
     }
 }
 
-/// What has been done.
-#[derive(Debug, Default)]
-pub(crate) struct Done {
-    /// Changes.
-    pub changes: usize,
-    /// Paths that tagger did not take: they are longer than its keys.
-    pub untagged: Vec<String>,
-}
-
-impl Done {
-    fn add(&mut self, other: Self) {
-        self.changes += other.changes;
-        self.untagged.extend(other.untagged);
-    }
-}
+/// Paths that tagger did not take: they are longer than its keys.
+pub(crate) type Untagged = Vec<String>;
 
 /// Where batches go.
 pub(crate) struct Sender {
     shared: Arc<Shared>,
-    under_way: JoinSet<Result<Done>>,
+    under_way: JoinSet<Result<Untagged>>,
 }
 
 struct Shared {
@@ -138,20 +125,14 @@ impl Sender {
         Self { shared: Arc::new(shared), under_way: JoinSet::new() }
     }
 
-    /// Sends a batch, waiting for a place; gives what was done meanwhile.
-    ///
-    /// # Errors
-    /// What refused this or an earlier batch.
-    pub(crate) async fn send(&mut self, batch: Batch) -> Result<Done> {
-        let mut done = Done::default();
-        while self.under_way.len() >= IN_FLIGHT_MAX {
-            done.add(self.one().await?);
-        }
+    /// Sends a batch, waiting for a place; reports on the batches that ended meanwhile.
+    pub(crate) async fn send(&mut self, batch: Batch) -> Result<Untagged> {
+        let untagged = self.wait_until(IN_FLIGHT_MAX - 1).await?;
         if batch.len() > 0 {
             let shared = Arc::clone(&self.shared);
             self.under_way.spawn(async move { shared.send(batch).await });
         }
-        Ok(done)
+        Ok(untagged)
     }
 
     /// Gives up on what is under way. Some of it may be done.
@@ -159,16 +140,15 @@ impl Sender {
         self.under_way = JoinSet::new();
     }
 
-    /// Waits for all that is under way; gives what was done.
-    ///
-    /// # Errors
-    /// What refused a batch.
-    pub(crate) async fn settle(&mut self) -> Result<Done> {
-        let mut done = Done::default();
-        while !self.under_way.is_empty() {
-            done.add(self.one().await?);
+    /// Waits until at most `left` batches are under way.
+    pub(crate) async fn wait_until(&mut self, left: usize) -> Result<Untagged> {
+        let mut untagged = Vec::new();
+        while self.under_way.len() > left
+            && let Some(ended) = self.under_way.join_next().await
+        {
+            untagged.extend(ended.map_err(|e| Error::internal(format!("a batch of files: {e}")))??);
         }
-        Ok(done)
+        Ok(untagged)
     }
 
     /// Has tagger look at all files again whose rules changed, step by step. It has seen them all
@@ -189,27 +169,19 @@ impl Sender {
             before = remaining;
         }
     }
-
-    async fn one(&mut self) -> Result<Done> {
-        match self.under_way.join_next().await {
-            Some(Ok(done)) => done,
-            Some(Err(e)) => Err(Error::internal(format!("a batch of files: {e}"))),
-            None => Ok(Done::default()),
-        }
-    }
 }
 
 impl Shared {
-    async fn send(&self, batch: Batch) -> Result<Done> {
-        let mut done = Done { changes: batch.len(), untagged: Vec::new() };
+    async fn send(&self, batch: Batch) -> Result<Untagged> {
+        let mut untagged = Vec::new();
         if self.tags {
             let outputs = self.submit(vec![batch.tagging()?]).await?;
-            done.untagged = outputs.first().map_or_else(Vec::new, |output| skipped(output));
+            untagged = outputs.first().map_or_else(Vec::new, |output| skipped(output));
         }
         if !batch.instructions.is_empty() {
             self.submit(batch.instructions).await?;
         }
-        Ok(done)
+        Ok(untagged)
     }
 
     /// Submits instructions of which each must succeed, and gives their outputs.

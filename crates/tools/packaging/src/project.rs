@@ -212,16 +212,8 @@ impl Project {
         } else if !is_extension {
             self.manifest.check_is_for_program()?;
         }
-        let (hash, bytes) = (Hash::of(&image), image.len() as u64);
-        Ok(Built {
-            component,
-            manifest,
-            hash,
-            bytes,
-            is_extension,
-            is_task,
-            is_driver: is_driver(&image),
-        })
+        let (hash, bytes, is_driver) = (Hash::of(&image), image.len() as u64, is_driver(&image));
+        Ok(Built { component, manifest, hash, bytes, is_extension, is_task, is_driver })
     }
 
     /// Builds a plugin in Python into the directory `out`, and gives its file `NAME.py`.

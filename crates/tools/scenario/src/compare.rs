@@ -13,53 +13,37 @@ pub(crate) enum Extent {
 
 /// Where `got` is not what was expected, a line each; none when it is.
 pub(super) fn differences(expected: &Value, got: &Value, extent: Extent) -> Vec<String> {
-    let mut lines = Vec::new();
-    walk(expected, got, extent, &mut String::new(), &mut lines);
-    lines
+    differences_at("", Some(expected), Some(got), extent)
 }
 
-fn walk(expected: &Value, got: &Value, extent: Extent, path: &mut String, lines: &mut Vec<String>) {
+fn differences_at(
+    path: &str,
+    expected: Option<&Value>,
+    got: Option<&Value>,
+    extent: Extent,
+) -> Vec<String> {
     match (expected, got) {
-        (Value::Object(expected), Value::Object(got)) => {
-            for (name, expected) in expected {
-                within(path, &format!(".{name}"), |path| match got.get(name) {
-                    Some(got) => walk(expected, got, extent, path, lines),
-                    None => lines.push(line(path, &expected.to_string(), "nothing")),
-                });
-            }
-            let more = got.iter().filter(|(name, _)| !expected.contains_key(*name));
-            for (name, got) in more.filter(|_| extent == Extent::Whole) {
-                within(path, &format!(".{name}"), |path| {
-                    lines.push(line(path, "nothing", &got.to_string()));
-                });
-            }
+        (Some(Value::Object(expected)), Some(Value::Object(got))) => {
+            let more =
+                got.keys().filter(|name| extent == Extent::Whole && !expected.contains_key(*name));
+            let field = |name: &String| {
+                differences_at(&format!("{path}.{name}"), expected.get(name), got.get(name), extent)
+            };
+            expected.keys().chain(more).flat_map(field).collect()
         }
-        (Value::Array(expected), Value::Array(got)) => {
-            for at in 0..expected.len().max(got.len()) {
-                within(path, &format!("[{at}]"), |path| match (expected.get(at), got.get(at)) {
-                    (Some(expected), Some(got)) => walk(expected, got, extent, path, lines),
-                    (expected, got) => {
-                        let shown = |value: Option<&Value>| {
-                            value.map_or_else(|| "nothing".to_owned(), Value::to_string)
-                        };
-                        lines.push(line(path, &shown(expected), &shown(got)));
-                    }
-                });
-            }
+        (Some(Value::Array(expected)), Some(Value::Array(got))) => {
+            let item = |at: usize| {
+                differences_at(&format!("{path}[{at}]"), expected.get(at), got.get(at), extent)
+            };
+            (0..expected.len().max(got.len())).flat_map(item).collect()
         }
-        _ if expected == got => {}
-        _ => lines.push(line(path, &expected.to_string(), &got.to_string())),
+        _ if expected == got => Vec::new(),
+        _ => vec![line(path, expected, got)],
     }
 }
 
-fn within(path: &mut String, part: &str, walk: impl FnOnce(&mut String)) {
-    let length = path.len();
-    path.push_str(part);
-    walk(path);
-    path.truncate(length);
-}
-
-fn line(path: &str, expected: &str, got: &str) -> String {
+fn line(path: &str, expected: Option<&Value>, got: Option<&Value>) -> String {
+    let [expected, got] = [expected, got].map(|it| it.map_or("nothing".into(), Value::to_string));
     let path = if path.is_empty() { "answer" } else { path };
     format!("{path}: expected {expected}, got {got}")
 }

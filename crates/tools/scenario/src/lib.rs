@@ -35,9 +35,7 @@ fn files(dir: &Path, endings: &[&str]) -> Result<Vec<PathBuf>> {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => {}
         Err(e) => return Err(file_error(dir, &e)),
     }
-    let ending =
-        |file: &PathBuf| file.extension().and_then(|ending| ending.to_str().map(str::to_owned));
-    files.retain(|file| ending(file).is_some_and(|ending| endings.contains(&ending.as_str())));
+    files.retain(|file| file.extension().is_some_and(|own| endings.iter().any(|it| own == *it)));
     files.sort();
     Ok(files)
 }

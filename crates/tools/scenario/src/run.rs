@@ -49,6 +49,24 @@ pub struct Report {
     pub steps_in_all: usize,
 }
 
+impl Report {
+    pub(crate) fn new(scenario: &Path, steps_in_all: usize) -> Self {
+        Self {
+            scenario: scenario.display().to_string(),
+            passed: true,
+            steps: Vec::new(),
+            steps_in_all,
+        }
+    }
+
+    /// Gives whether the scenario goes on.
+    pub(crate) fn add(&mut self, done: Done) -> bool {
+        self.passed &= done.passed;
+        self.steps.push(done);
+        self.passed
+    }
+}
+
 /// A step that was run.
 #[derive(Debug, Serialize)]
 pub struct Done {
@@ -164,21 +182,13 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
     }
 
     async fn run(&self, scenario: &Scenario) -> Result<Report> {
-        let mut steps = Vec::new();
+        let mut report = Report::new(&scenario.path, scenario.steps.len());
         for step in &scenario.steps {
-            let done = self.step(step).await?;
-            let passed = done.passed;
-            steps.push(done);
-            if !passed {
+            if !report.add(self.step(step).await?) {
                 break;
             }
         }
-        Ok(Report {
-            scenario: scenario.path.display().to_string(),
-            passed: steps.iter().all(|step| step.passed),
-            steps,
-            steps_in_all: scenario.steps.len(),
-        })
+        Ok(report)
     }
 
     async fn step(&self, step: &Step) -> Result<Done> {
@@ -296,10 +306,6 @@ impl Got {
     }
 
     fn of_query(QueryAnswer { output, output_base64, fuel, .. }: QueryAnswer) -> Self {
-        Self {
-            output: output.unwrap_or(output_base64.into()),
-            fuel: Some(fuel),
-            events: Vec::new(),
-        }
+        Self { output: output.unwrap_or(output_base64.into()), fuel: Some(fuel), events: vec![] }
     }
 }

@@ -60,12 +60,8 @@ impl Marks {
         read: Freshness,
         top: &str,
     ) -> Result<BTreeMap<String, Held>> {
-        let mut input = ListInput {
-            prefix: top.into(),
-            recursive: true,
-            after: None,
-            limit: Some(PAGE_ITEMS_MAX),
-        };
+        let limit = Some(PAGE_ITEMS_MAX);
+        let mut input = ListInput { prefix: top.into(), recursive: true, after: None, limit };
         let mut all = BTreeMap::new();
         loop {
             let mut page = client.send(CAPSULE_LIST, &input, read).await?;

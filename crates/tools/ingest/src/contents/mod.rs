@@ -58,12 +58,8 @@ pub struct Contents<'a, W> {
 impl<'a, W: CapsuleWriter> Contents<'a, W> {
     /// Sends nothing yet.
     pub fn new(options: &'a Options, client: &'a Client, writer: &'a W) -> Self {
-        Self {
-            options,
-            client,
-            writer,
-            marks: Marks::new(&options.root, &options.prefix.to_string()),
-        }
+        let marks = Marks::new(&options.root, &options.prefix.to_string());
+        Self { options, client, writer, marks }
     }
 
     /// Brings the capsules of the touched files up to date.

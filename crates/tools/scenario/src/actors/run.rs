@@ -79,26 +79,18 @@ pub fn run(scenario: &Scenario, cast: &Cast) -> Result<Report> {
 }
 
 fn play(scenario: &Scenario, cast: &Cast) -> Result<Report> {
-    let mut steps = Vec::new();
+    let mut report = Report::new(&scenario.path, scenario.steps.len());
     match Stage::new(cast, &scenario.actors)? {
-        Err(not_begun) => steps.push(beginning(&not_begun)),
+        Err(not_begun) => _ = report.add(beginning(&not_begun)),
         Ok(mut stage) => {
             for step in &scenario.steps {
-                let done = self::step(&mut stage, step)?;
-                let passed = done.passed;
-                steps.push(done);
-                if !passed {
+                if !report.add(self::step(&mut stage, step)?) {
                     break;
                 }
             }
         }
     }
-    Ok(Report {
-        scenario: scenario.path.display().to_string(),
-        passed: steps.iter().all(|step| step.passed),
-        steps,
-        steps_in_all: scenario.steps.len(),
-    })
+    Ok(report)
 }
 
 /// What stands for an actor that did not begin, before all steps.

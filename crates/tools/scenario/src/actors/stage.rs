@@ -100,14 +100,10 @@ impl<'a> Stage<'a> {
     /// When this machine cannot run the component.
     pub(super) fn deliver(&mut self, to: &str, message: &[u8]) -> Result<Came> {
         let mut came = Came::default();
-        let (fuel, sends) = match self.turn(to, message, 0, &mut came)? {
-            (fuel, Ok(sends)) => (fuel, sends),
-            (fuel, Err(error)) => {
-                came.error = Some(error);
-                (fuel, Vec::new())
-            }
-        };
-        (came.fuel, came.sends) = (fuel, sends);
+        match self.turn(to, message, 0, &mut came)? {
+            (fuel, Ok(sends)) => (came.fuel, came.sends) = (fuel, sends),
+            (fuel, Err(error)) => (came.fuel, came.error) = (fuel, Some(error)),
+        }
         for _ in 0..DELIVERIES_MAX {
             let Some(actor) = self.turns.pop_front() else { return Ok(came) };
             let inbox = self.inboxes.entry(actor.clone()).or_default();

@@ -101,9 +101,6 @@ impl Context {
     }
 
     /// The data directory of the node on this machine.
-    ///
-    /// # Errors
-    /// `invalid`, when none is given and this user has no home.
     pub(crate) fn data(&self) -> Result<PathBuf> {
         let data = self.find_data()?;
         Ok(self.worked_in.get_or_init(|| data).clone())
@@ -217,9 +214,6 @@ impl Context {
     }
 
     /// Connects to the node. With `--key`, flushes the key's outbox.
-    ///
-    /// # Errors
-    /// `unavailable`, when none runs there.
     pub(crate) async fn remote(&self) -> Result<Remote> {
         self.connect(ANSWER_WAIT).await
     }
@@ -293,17 +287,11 @@ impl Context {
     }
 
     /// Connects to the node, for a question that takes it long.
-    ///
-    /// # Errors
-    /// `unavailable`, when none runs there.
     pub(crate) async fn patient_remote(&self) -> Result<Remote> {
         self.connect(ANSWER_WAIT_LONG).await
     }
 
     /// Where the node is, and the token to call it with.
-    ///
-    /// # Errors
-    /// `unavailable`, when none runs there.
     pub(crate) fn endpoint(&self) -> Result<Endpoint> {
         Ok(self.endpoints()?.remove(0))
     }
@@ -336,9 +324,6 @@ impl Remote {
     }
 
     /// Runs an operation whose name is known only at run time.
-    ///
-    /// # Errors
-    /// The operation's, and `unavailable`.
     pub(crate) async fn call(&self, operation: &str, input: Value) -> Result<Value> {
         self.client.call(operation, input, self.read).await
     }
@@ -372,9 +357,6 @@ impl Remote {
     }
 
     /// Runs a query without input that the command can do without. If the query fails, gives none.
-    ///
-    /// # Errors
-    /// `internal`, when the answer does not have the shape of `O`.
     pub(crate) async fn send_if_offered<O: DeserializeOwned>(
         &self,
         query: Op<Nothing, O>,

@@ -14,9 +14,6 @@ const BY_HAND: &str =
     "in a checkout of this version, run `cargo install --locked --path crates/models`";
 
 /// The path of the program. If the program is missing or outdated, builds it first.
-///
-/// # Errors
-/// `conflict`, with the command that builds the program by hand.
 pub(crate) async fn provide() -> Result<PathBuf> {
     let (program, folder) = (Program::default(), own_folder());
     let found = program.find().await;

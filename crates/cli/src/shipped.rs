@@ -57,9 +57,6 @@ pub(crate) struct Shipped {
 }
 
 /// All shipped programs, by name.
-///
-/// # Errors
-/// `internal`, when this binary holds a manifest that it does not understand.
 pub(crate) fn all() -> Result<Vec<Shipped>> {
     packages_in(&SOURCES)
 }

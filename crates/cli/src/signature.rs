@@ -94,9 +94,6 @@ impl Signature {
     }
 
     /// Signs `claim`, and writes that to `path`: the whole of it, or nothing.
-    ///
-    /// # Errors
-    /// What the file system says.
     pub(crate) fn write(path: &Path, key: &SecretKey, claim: ImageClaim<'_>) -> Result<Self> {
         let signed = claim.sign(key);
         let hex = |bytes: &[u8]| HEXLOWER_PERMISSIVE.encode(bytes);

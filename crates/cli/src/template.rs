@@ -80,10 +80,6 @@ pub(crate) struct File {
 }
 
 /// The files of a new project, by path.
-///
-/// # Errors
-/// `invalid` for a name that no realm takes, and for a language in which there are none of this kind;
-/// `internal`, when this binary was made of templates that do not fit together.
 pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Result<Vec<File>> {
     if [SYS, ACTOR].contains(&name.as_str()) {
         return Err(Error::invalid(format!(
@@ -117,9 +113,6 @@ pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Resul
 }
 
 /// The SDK for `language` and the worlds, as files below `prefix`.
-///
-/// # Errors
-/// `internal`, when this binary was made of sources that do not fit together.
 pub(crate) fn support(prefix: &Path, language: Language) -> Result<Vec<File>> {
     let sdk = SDKS
         .get_dir(language.name())
@@ -135,9 +128,6 @@ pub(crate) fn support(prefix: &Path, language: Language) -> Result<Vec<File>> {
 }
 
 /// Writes the files into the directory `dir`, which is made when it is not there.
-///
-/// # Errors
-/// `conflict` when there is something in it already.
 pub(crate) fn write(dir: &Path, files: &[File]) -> Result<()> {
     let is_taken = match fs::read_dir(dir) {
         Ok(mut entries) => entries.next().is_some(),

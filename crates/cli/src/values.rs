@@ -47,9 +47,6 @@ impl Source {
     }
 
     /// The bytes, at most `bytes_max` of them.
-    ///
-    /// # Errors
-    /// `not-found` and `denied` for a file, `invalid` when there is more than `bytes_max`.
     pub(crate) fn read(&self, bytes_max: usize) -> Result<Vec<u8>> {
         let bytes = match self {
             Self::Text(text) => text.clone().into_bytes(),
@@ -69,17 +66,11 @@ impl Source {
     }
 
     /// The bytes as text.
-    ///
-    /// # Errors
-    /// As [`Source::read`], and `invalid` where it is in an encoding that nobody can tell.
     pub(crate) fn read_text(&self, bytes_max: usize) -> Result<String> {
         text_of(&self.name(), self.read(bytes_max)?)
     }
 
     /// The bytes as a JSON value.
-    ///
-    /// # Errors
-    /// As [`Source::read`], and `invalid` with line and column where it is not JSON.
     pub(crate) fn read_json(&self, bytes_max: usize) -> Result<Value> {
         let text = self.read_text(bytes_max)?;
         serde_json::from_str(&text).map_err(|e| {
@@ -119,9 +110,6 @@ pub(crate) fn seconds(duration: std::time::Duration) -> u32 {
 
 /// The time that is `lifetime` from now by the log's clock, in microseconds since the Unix epoch, if there
 /// is one. Grants and invitations end by that clock, which may differ from this machine's.
-///
-/// # Errors
-/// When the node does not say how the realm is.
 pub(crate) async fn from_now_us(
     remote: &crate::context::Remote,
     lifetime: std::time::Duration,

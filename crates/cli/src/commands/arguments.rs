@@ -38,9 +38,6 @@ impl By {
 }
 
 /// Checks `input`, which names `program`, `method` and perhaps `args`.
-///
-/// # Errors
-/// `invalid`, naming the method or the argument that the program does not take.
 pub(super) async fn check(remote: &Remote, by: By, call: &CallInput) -> Result<()> {
     let wanted = DescribeInput { program: call.program.clone() };
     let asked = remote.send(PROGRAM_DESCRIBE, &wanted);

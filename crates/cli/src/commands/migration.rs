@@ -63,9 +63,6 @@ impl Activation {
 }
 
 /// Follows the upgrade to `image` that began in entry `begun`. With `wait`, waits for its end.
-///
-/// # Errors
-/// Why the upgrade was discarded.
 pub(super) async fn follow(
     context: &Context,
     remote: &Remote,

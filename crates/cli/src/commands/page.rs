@@ -64,9 +64,6 @@ async fn elsewhere(endpoint: &Endpoint) -> Result<Option<String>> {
 }
 
 /// `text` as a QR code for a dark or a light terminal.
-///
-/// # Errors
-/// `internal` when it is too long for one.
 pub(super) fn qr(text: &str) -> Result<String> {
     let code = qrcode::QrCode::with_error_correction_level(text, qrcode::EcLevel::L);
     let code = code.map_err(|error| Error::internal(format!("QR code: {error}")))?;
@@ -84,9 +81,6 @@ pub(super) fn for_welcome(
 
 /// The address that opens the page of the node at `endpoint`. The token is behind the `#`, so a browser
 /// never sends it as part of an address.
-///
-/// # Errors
-/// `invalid` when the token is none.
 pub(crate) fn address(endpoint: &Endpoint) -> Result<String> {
     let token = endpoint.token.expose();
     if token.is_empty() || !token.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_') {

@@ -62,9 +62,6 @@ fn drafts(role: &str, preset: Vec<May>) -> Vec<Grant> {
 }
 
 /// Gives `role` the grants of its preset, if it has one and the realm has no grants for the role yet. Says so.
-///
-/// # Errors
-/// When a grant is refused.
 pub(super) async fn prepare(remote: &Remote, role: &str) -> Result<Option<String>> {
     let preset = preset(role);
     if preset.is_empty() || !lacks_grants(remote, role).await? {

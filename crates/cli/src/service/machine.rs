@@ -51,9 +51,6 @@ pub(crate) fn or_own(own: PathBuf) -> PathBuf {
 }
 
 /// Gives the files that root has made in the machine's data directory to the user `althing`.
-///
-/// # Errors
-/// `unavailable` when `chown` fails.
 pub(super) fn hand_over() -> Result<()> {
     let mut chown = Command::new("chown");
     // -P: the user althing can make links here, and root must not follow them.

@@ -32,9 +32,6 @@ pub(crate) struct Share {
 
 impl Share {
     /// Shares the running node of `data` in `dir`.
-    ///
-    /// # Errors
-    /// `conflict` when `dir` is a data directory, or another node uses it; those of the file system.
     pub(crate) async fn open(data: &Path, dir: &Path) -> Result<Self> {
         if dir.join("realm").exists() {
             let text = format!("--share {}: is a data directory; name another", dir.display());

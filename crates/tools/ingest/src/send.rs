@@ -153,9 +153,6 @@ impl Sender {
 
     /// Has tagger look at all files again whose rules changed, step by step. It has seen them all
     /// by now, so this only settles its books.
-    ///
-    /// # Errors
-    /// What refused a step.
     pub(crate) async fn settle_rules(&self) -> Result<()> {
         let mut before = u64::MAX;
         loop {

@@ -10,9 +10,6 @@ use std::{
 };
 
 /// Runs `command` to its end, with its output on stderr. `remedy` is the advice in the error if the command fails.
-///
-/// # Errors
-/// `unavailable` when it cannot be started, `invalid` when it fails.
 pub(crate) fn run(command: &mut Command, remedy: &str) -> Result<()> {
     let name = name(command);
     // On a terminal, cargo shows its own progress.

@@ -122,9 +122,6 @@ pub(crate) fn debian_has(packages: &[&str]) -> bool {
 }
 
 /// Installs Debian packages, which needs `apt-get` and root. `advice` tells the user how to install them by hand.
-///
-/// # Errors
-/// `unavailable`, with the advice.
 pub(crate) fn debian_install(tools: &Tools, packages: &[&str], advice: &str) -> Result<()> {
     if !works(Command::new("apt-get").arg("--version")) || !is_root() {
         return Err(Error::unavailable(advice));

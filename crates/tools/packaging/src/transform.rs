@@ -44,9 +44,6 @@ pub(crate) fn refusal(module: &[u8]) -> Option<String> {
 }
 
 /// The package of the transform `name`: the compiled module without the SDK's component exports and sections.
-///
-/// # Errors
-/// `invalid` when the module imports something.
 pub(crate) fn package(name: &str, module: &[u8]) -> Result<Vec<u8>> {
     if let Some(refusal) = refusal(module) {
         return Err(Error::invalid(format!("{name}: {refusal}")));

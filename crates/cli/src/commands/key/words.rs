@@ -28,9 +28,6 @@ pub(super) fn sheet(words: &[&str]) -> Zeroizing<String> {
 }
 
 /// Reads the words from `file`. Without a file, or with `-`, asks on the terminal or reads stdin.
-///
-/// # Errors
-/// `invalid`, naming the word that is wrong; `not-found` and `denied` for the file.
 pub(crate) fn read(file: Option<&str>) -> Result<SecretKey> {
     let file = file.filter(|file| *file != "-");
     if file.is_some_and(|file| file.split_whitespace().count() >= WORDS) {

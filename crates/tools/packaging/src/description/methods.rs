@@ -52,9 +52,6 @@ fn in_order<S: Serializer>(fields: &[(String, Value)], serializer: S) -> Result<
 
 impl Described {
     /// Reads both enums, with a zero byte between them. None if `methods!` did not make both.
-    ///
-    /// # Errors
-    /// The reason why the enums cannot be described.
     pub(super) fn read(source: &str) -> Result<Option<Self>, String> {
         match source.split_once('\0') {
             Some((calls, queries)) if !calls.is_empty() && !queries.is_empty() => {

@@ -57,9 +57,6 @@ pub(super) struct NotBegun {
 
 impl<'a> Stage<'a> {
     /// Puts the actors on it, each with its first state.
-    ///
-    /// # Errors
-    /// When this machine cannot run the component.
     pub(super) fn new(
         cast: &'a Cast,
         actors: &BTreeMap<String, Actor>,
@@ -95,9 +92,6 @@ impl<'a> Stage<'a> {
     }
 
     /// Delivers a message to an actor, and then all that actors send each other, until none is left.
-    ///
-    /// # Errors
-    /// When this machine cannot run the component.
     pub(super) fn deliver(&mut self, to: &str, message: &[u8]) -> Result<Came> {
         let mut came = Came::default();
         match self.turn(to, message, 0, &mut came)? {

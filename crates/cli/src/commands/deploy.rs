@@ -269,7 +269,7 @@ async fn bring(
     if how.dry_run {
         return Ok(deployed(State::Checked));
     }
-    prepare(context, remote, package).await?;
+    prepare(context, remote, &hash).await?;
     stage(remote, package, own.and_then(|own| own.staged.as_ref())).await?;
     let input = ActivateInput { program: program.into(), image: hash.clone() };
     let Done { index } = remote.send(PROGRAM_ACTIVATE, &input).await?;

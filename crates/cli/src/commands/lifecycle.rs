@@ -5,6 +5,7 @@ use super::{
     deploy::{State, named, running, version_json},
     members,
     migration::{Activation, follow},
+    prepare::prepare,
     program,
     programs::{find, find_counted, keys, state, upgrades},
 };
@@ -122,6 +123,11 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let name = args.program.as_str();
     let mut activation = None;
     if !args.dry_run {
+        match prepare(context, &remote, &target.image).await {
+            Err(error) if error.kind == Kind::Unavailable => return Err(error.into()),
+            // A rollback needs neither the grant to prepare, nor the image on this node.
+            _ => {}
+        }
         let input = RollbackInput { program: name.into(), image: Some(target.image.clone()) };
         let Done { index } = remote.send(PROGRAM_ROLLBACK, &input).await?;
         activation = Some(match target.kind.as_str() {
@@ -192,7 +198,8 @@ async fn switch(
     does: &str,
 ) -> Outcome {
     let input = ProgramInput { program: program.into() };
-    let output = context.remote().await?.answer(op, &input).await?;
+    // The leader compiles a program before it enables it.
+    let output = context.patient_remote().await?.answer(op, &input).await?;
     context.out.show(&output, || format!("{program}: {does} from entry {}", output.index))
 }
 

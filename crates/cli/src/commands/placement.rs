@@ -71,7 +71,7 @@ pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outc
     let package = Package { program, manifest: Manifest::default(), image, hash, signature: None };
     let remote = context.patient_remote().await?;
     upload(context, &remote, &package).await?;
-    prepare(context, &remote, &package).await?;
+    prepare(context, &remote, &hash.to_string()).await?;
     let all = forecasts(&remote, &package, &test).await?;
     let shown = context.out.show(&all, || match all.capsules.is_empty() {
         true => format!("no capsule lies below {}", printable(&folder(&test.prefix))),

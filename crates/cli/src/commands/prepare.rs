@@ -1,68 +1,84 @@
-//! Compiling an image on the node, while a bar shows how far it is.
+//! Compiles an image on the node and the voters, and shows how far each is.
 
-use crate::{package::Package, prelude::*};
+use crate::prelude::*;
 use althing_node::{
     api::realm::{IMAGE_PREPARE, IMAGE_STATUS, ImageInput},
     outputs::programs::{ImageState, ImageStatus},
 };
-use althing_packaging::Patience;
-use std::time::Duration;
+use std::{
+    collections::HashSet,
+    time::{Duration, Instant},
+};
 
 /// How often the node is asked.
 const POLL: Duration = Duration::from_millis(100);
+/// How often the progress is printed where no bar is seen.
+const NOTE_EVERY: Duration = Duration::from_secs(5);
+/// How long nothing may move. Metering and linking count no functions, and an older member reports no count.
+const STILL_MINUTES_MAX: u64 = 10;
 
-/// Has the node compile an image that it has, and waits until it can be called: what comes after is
-/// quick.
-pub(super) async fn prepare(context: &Context, remote: &Remote, package: &Package) -> Result<()> {
-    let image = package.hash.to_string();
-    let input = ImageInput { image: image.clone() };
-    let mut status = remote.send(IMAGE_PREPARE, &input).await?;
-    let bar = context
-        .out
-        .bar("{msg} {bar:30} {pos}/{len} functions, {elapsed}")
-        .with_message(format!("compiling {}", package.program));
-    // Where no bar is seen.
-    let is_silent = bar.is_hidden() && !context.out.json();
-    let _patience = is_silent.then(|| Patience::with(format!("compiling {}", package.program)));
-    while status.state == ImageState::Compiling {
-        bar.set_length(status.functions_total.into());
-        bar.set_position(status.functions_done.into());
+/// Has an uploaded image compiled, and waits until it can be activated: what comes after is quick.
+pub(super) async fn prepare(context: &Context, remote: &Remote, image: &str) -> Result<()> {
+    let input = ImageInput { image: image.into() };
+    let bar = context.out.bar("compiling, {elapsed}: {msg}");
+    let (mut progress, mut noted) = (Progress::default(), Instant::now());
+    loop {
+        let mut status = remote.send(IMAGE_PREPARE, &input).await?;
+        if status.members.is_empty() {
+            if is_ready(image, &status)? {
+                return Ok(());
+            }
+            // An older node reports only its own count.
+            let (done, total) = (status.functions_done, status.functions_total);
+            status.members.push(format!("this node has compiled {done} of {total} functions"));
+        }
+        let words = progress.note(image, status.members, Instant::now())?;
+        if bar.is_hidden() && noted.elapsed() >= NOTE_EVERY {
+            context.out.note(&format!("compiling: {words}"));
+            noted = Instant::now();
+        }
+        bar.set_message(words);
         tokio::time::sleep(POLL).await;
-        status = remote.send(IMAGE_STATUS, &input).await?;
+        // A refusal or a failure ends the wait. The next `IMAGE_PREPARE` would begin a new attempt.
+        is_ready(image, &remote.send(IMAGE_STATUS, &input).await?)?;
     }
-    outcome(&image, status)
 }
 
-fn outcome(image: &str, status: ImageStatus) -> Result<()> {
-    let reason = status.reason.unwrap_or_default();
-    match status.state {
-        ImageState::Ready => Ok(()),
-        ImageState::Refused => Err(Error::invalid(reason)),
-        _ if reason.is_empty() => Err(Error::unavailable(format!(
+/// The reports of one wait. Only a new report is progress, so a member that comes and goes prolongs nothing.
+#[derive(Default)]
+struct Progress {
+    reports: HashSet<String>,
+    moved: Option<Instant>,
+}
+
+impl Progress {
+    /// Takes the members' reports, and gives them as one line. An error if nothing has moved for too long.
+    fn note(&mut self, image: &str, reports: Vec<String>, now: Instant) -> Result<String> {
+        let (words, known) = (reports.join(", "), self.reports.len());
+        self.reports.extend(reports);
+        self.moved.take_if(|_| self.reports.len() > known);
+        if (now - *self.moved.get_or_insert(now)).as_secs() / 60 < STILL_MINUTES_MAX {
+            return Ok(words);
+        }
+        Err(Error::unavailable(format!(
+            "image {image}: no progress for {STILL_MINUTES_MAX} minutes: {words}; see the log of each \
+             node that is not ready, then try again"
+        )))
+    }
+}
+
+/// Whether the node that was asked has compiled the image.
+fn is_ready(image: &str, status: &ImageStatus) -> Result<bool> {
+    match (status.state, status.reason.clone()) {
+        (ImageState::Ready, _) => Ok(true),
+        (ImageState::Compiling, _) => Ok(false),
+        (ImageState::Refused, reason) => Err(Error::invalid(reason.unwrap_or_default())),
+        (_, Some(reason)) => Err(Error::unavailable(reason)),
+        (_, None) => Err(Error::unavailable(format!(
             "image {image}: the node did not compile it; deploy it again"
         ))),
-        _ => Err(Error::unavailable(reason)),
     }
 }
 
 #[cfg(test)]
-mod tests {
-    #![allow(clippy::unwrap_used)]
-    use super::*;
-    use althing_protocol::Kind;
-
-    #[test]
-    fn what_is_not_ready_is_an_error_that_says_why() {
-        let after = |state, reason: Option<&str>| {
-            let reason = reason.map(Into::into);
-            outcome("abc", ImageStatus { state, functions_done: 0, functions_total: 0, reason })
-        };
-        after(ImageState::Ready, None).unwrap();
-        let refused = after(ImageState::Refused, Some("imports `x`")).unwrap_err();
-        assert_eq!((refused.kind, refused.message.as_str()), (Kind::Invalid, "imports `x`"));
-        let failed = after(ImageState::Present, Some("disk full")).unwrap_err();
-        assert_eq!((failed.kind, failed.message.as_str()), (Kind::Unavailable, "disk full"));
-        let gone = after(ImageState::Absent, None).unwrap_err();
-        assert!(gone.message.contains("image abc"), "{gone}");
-    }
-}
+mod tests;

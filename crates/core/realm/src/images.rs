@@ -50,7 +50,7 @@ pub(crate) struct NodeImages {
 }
 
 /// The state of an image on this node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ImageStatus {
     /// How far this node is with the image.
     pub state: ImageState,
@@ -61,13 +61,17 @@ pub struct ImageStatus {
     /// Why the image was refused, or why this node could not compile it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// From `image.prepare`: each member's progress, until this node, the leader and most voters are ready.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub members: Vec<String>,
 }
 
 /// How far an image is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ImageState {
     /// The image is not on this node.
+    #[default]
     Absent,
     /// The image is on this node, but not compiled.
     Present,
@@ -121,7 +125,10 @@ impl NodeImages {
 
     /// Names the image that apply waits for, if any.
     pub(crate) fn waits_for(&self) -> Option<String> {
-        self.image_cache().waits_for.map(|hash| format!("it waits for image {hash}"))
+        let image_cache = self.image_cache();
+        let hash = image_cache.waits_for?;
+        let verb = if image_cache.absent.contains(&hash) { "waits for" } else { "compiles" };
+        Some(format!("it {verb} image {hash}"))
     }
 
     /// The image that apply waits for, if no node that answers has it.
@@ -163,7 +170,7 @@ impl NodeImages {
     }
 
     pub(crate) fn status(&self, hash: &Hash) -> ImageStatus {
-        let at = |state| ImageStatus { state, functions_done: 0, functions_total: 0, reason: None };
+        let at = |state| ImageStatus { state, ..ImageStatus::default() };
         let image_cache = self.image_cache();
         if image_cache.ready.contains_key(hash) {
             return at(ImageState::Ready);
@@ -183,6 +190,22 @@ impl NodeImages {
                 ImageStatus { reason: Some(halt.to_string()), ..at(found) }
             }
             None => at(found),
+        }
+    }
+
+    /// How far an image is that is not ready. New words mean progress, so repeated attempts keep the same words.
+    pub(crate) fn progress(&self, hash: &Hash) -> String {
+        let bytes = self.blobs.stat(hash).map_or(0, |blob| blob.received);
+        let image_cache = self.image_cache();
+        if let Some(Failure::Node(halt)) = image_cache.failures.get(hash) {
+            return format!("tries again after a failure ({halt})");
+        }
+        let others: u32 = image_cache.jobs.values().map(|job| job.progress.functions().0).sum();
+        match image_cache.jobs.get(hash).map_or((0, 0), |job| job.progress.functions()) {
+            (_, 0) if others > 0 => format!("has compiled {others} functions of another image"),
+            (_, 0) => format!("has {bytes} bytes of it"),
+            (done, total) if done == total => "links it".into(),
+            (done, total) => format!("has compiled {done} of {total} functions"),
         }
     }
 

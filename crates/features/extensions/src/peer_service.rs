@@ -27,8 +27,8 @@ use tokio::{
 
 /// The topic of the peer service.
 pub(crate) const TOPIC: &str = "extensions";
-/// A small node compiles a large component within this time.
-const ANSWER_WAIT: Duration = Duration::from_secs(600);
+/// A small node compiles a large component within this time, even behind others.
+const ANSWER_WAIT: Duration = Duration::from_secs(3_600);
 /// An election, and the first look of the new leader, end within this time.
 const LEADER_WAIT: Duration = Duration::from_secs(5);
 /// A list does not wait longer for the lags of a member.

@@ -6,8 +6,10 @@ use althing_readings::Silence;
 
 /// An election takes a second or two, and nobody has to do anything about it.
 const ELECTION_US_MAX: u64 = 5_000_000;
-/// An image is fetched and compiled within this time, or something is wrong.
+/// An image is fetched within this time, or something is wrong.
 const IMAGE_WAIT_US_MAX: u64 = 60_000_000;
+/// A small board compiles for minutes, and a restart would make it begin again.
+const COMPILING_US_MAX: u64 = 3_600_000_000;
 /// A node that starts again measures again within this time.
 const SENSOR_SILENCE_US_MAX: u64 = 120_000_000;
 /// The realm keeps dead letters until newer ones need the room. Without an end, one letter would need a person forever.
@@ -113,6 +115,7 @@ fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Need> {
     let why = member.unfit().or_else(|| (is_here && facts.is_disk_low).then_some("disk"))?;
     let since_us = member.unfit_since_us;
     let lasts_us = since_us.map_or(0, |us| facts.now_us.saturating_sub(us));
+    let image_us_max = if why.contains("compiles") { COMPILING_US_MAX } else { IMAGE_WAIT_US_MAX };
     let (mut reason, mut command) = (words::said(why), None);
     // A member says why in words only, and an older one may use others: the last case takes them all.
     let (kind, title, remedy) = if why.contains("stopped") {
@@ -127,7 +130,7 @@ fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Need> {
         command = Some("timedatectl set-ntp true".to_owned());
         let title = format!("The clock of {name} is wrong");
         ("clock", title, "Let the machine take its time from the network.")
-    } else if why.contains("image") && lasts_us < IMAGE_WAIT_US_MAX {
+    } else if why.contains("image") && lasts_us < image_us_max {
         return None;
     } else {
         ("unfit", format!("{name} cannot lead"), "Look at what its node says, then start it again.")

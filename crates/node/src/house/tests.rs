@@ -180,6 +180,9 @@ fn what_a_machine_says_of_itself_is_told() {
     }
     let short = |facts: &mut Facts| unfit(facts, 3, "it waits for image abc", MINUTE_US / 6);
     assert_eq!(told(short, 3)[0], "All is well.");
+    let compiles = |us| move |facts: &mut Facts| unfit(facts, 3, "it compiles image abc", us);
+    assert_eq!(told(compiles(30 * MINUTE_US), 3)[0], "All is well.");
+    assert!(told(compiles(61 * MINUTE_US), 3)[2].starts_with("member-3-unfit"));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use super::kind;
 use crate::{
     blocking_with,
     halt::internal,
-    images::{ImageState, Lane},
+    images::{ImageState, Lane, NodeImages},
     realm::Core,
 };
 use althing_blobs::{Blobs, Chunk};
@@ -14,15 +14,15 @@ use althing_protocol::{Error, Hash, Result, decode, limits};
 use bytes::Bytes;
 use futures::future::join_all;
 use prost::Message;
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
 /// Timeout for one part.
 const PART_WAIT: Duration = Duration::from_secs(10);
 /// Timeout for a node's answer on whether an image is ready.
 const STATE_WAIT: Duration = Duration::from_secs(2);
-/// How long a quorum may take to be ready.
-const QUORUM_WAIT: Duration = Duration::from_secs(60);
+/// How long an activation is held for a quorum. Less than a command waits, so that its user sees the reason.
+const QUORUM_WAIT: Duration = Duration::from_secs(50);
 /// Pause between two polls of the voters' readiness.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
@@ -54,14 +54,16 @@ pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     Ok(Part { size, bytes }.encode_to_vec().into())
 }
 
-/// Answers whether an image is ready here, and starts to prepare it if not.
+/// Answers whether an image is ready here. If not, starts to prepare it and says how far it is.
 pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let hash = Hash::try_from(body)?;
-    let status =
-        blocking_with(core.execution.images(), move |it| it.prepare_from_anywhere(&hash)).await?;
-    // A refused image counts as ready, because apply does not wait for it.
-    let is_ready = matches!(status.state, ImageState::Ready | ImageState::Refused);
-    Ok(Bytes::copy_from_slice(&[u8::from(is_ready)]))
+    let answer = move |images: &NodeImages| match images.prepare_from_anywhere(&hash)?.state {
+        // A refused image counts as ready, because apply does not wait for it.
+        ImageState::Ready | ImageState::Refused => Ok(vec![1]),
+        // An older node reads any other answer than a single 1 as "not ready".
+        _ => Ok([&[0], images.progress(&hash).as_bytes()].concat()),
+    };
+    Ok(blocking_with(core.execution.images(), answer).await?.into())
 }
 
 /// Brings a blob here from another node, unless it is here. Such transfers take turns.
@@ -146,41 +148,50 @@ async fn fetch_from(core: &Arc<Core>, id: u64, hash: &Hash) -> Result<bool> {
 /// `unavailable`, naming the voters that are not ready.
 pub(crate) async fn quorum_has(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     let until = Instant::now() + QUORUM_WAIT;
-    loop {
-        let voters = core.cluster.standing()?.members.voters;
-        // A single voter waits for no other node, and apply reports a bad image.
-        if voters.len() <= 1 {
-            return Ok(());
-        }
-        let asked = join_all(voters.iter().map(|id| is_ready_on(core, *id, hash))).await;
-        let waiting: Vec<String> = asked.into_iter().filter_map(Result::err).collect();
-        let ready = voters.len() - waiting.len();
-        if ready > voters.len() / 2 {
-            return Ok(());
+    // A single voter waits for no other node, and apply reports a bad image.
+    while core.cluster.standing()?.members.voters.len() > 1 {
+        let members = distribute(core, hash, &[]).await?.join(", ");
+        if members.is_empty() {
+            break;
         }
         if Instant::now() >= until {
-            return Err(Error::unavailable(format!(
-                "image {hash}: {ready} of {} voters are ready to run it, more than half must \
-                 be: {}; try again",
-                voters.len(),
-                waiting.join(", ")
-            ))
-            .retry_after_ms(5_000));
+            let text = format!("image {hash}: most voters must be ready, but {members}; try again");
+            return Err(Error::unavailable(text).retry_after_ms(5_000));
         }
         sleep(ASK_AGAIN).await;
     }
+    Ok(())
 }
 
-/// The error says why the image is not ready on member `id`.
-async fn is_ready_on(core: &Arc<Core>, id: u64, hash: &Hash) -> Result<(), String> {
+/// Has all voters and the members `also` prepare an image at once, and gives the progress of each. Empty once these
+/// members and most voters are ready.
+pub(crate) async fn distribute(core: &Arc<Core>, hash: &Hash, also: &[u64]) -> Result<Vec<String>> {
+    let voters = core.cluster.standing()?.members.voters;
+    let ids: BTreeSet<u64> = voters.iter().chain(also).copied().collect();
+    let asked = join_all(ids.iter().map(|id| progress_on(core, *id, hash))).await;
+    let is_ready = |id: &u64| ids.iter().zip(&asked).any(|(of, it)| of == id && it.is_none());
+    let is_quorum = voters.iter().filter(|id| is_ready(id)).count() > voters.len() / 2;
+    if is_quorum && also.iter().all(is_ready) {
+        return Ok(Vec::new());
+    }
+    let words = asked.iter().map(|it| it.as_deref().unwrap_or("is ready"));
+    Ok(ids.iter().zip(words).map(|(id, words)| format!("member {id} {words}")).collect())
+}
+
+/// `None` if the image is ready on member `id`.
+async fn progress_on(core: &Arc<Core>, id: u64, hash: &Hash) -> Option<String> {
     let body = Bytes::copy_from_slice(&hash.0);
     let answer = match id == core.cluster.me {
         true => readiness(core, &body).await,
         false => core.cluster.links.ask(id, kind::READINESS, body, STATE_WAIT).await,
     };
-    match answer {
-        Ok(answer) if answer[..] == [1] => Ok(()),
-        Ok(_) => Err(format!("member {id} fetches or compiles it")),
-        Err(error) => Err(format!("member {id}: {error}")),
+    match answer.as_deref() {
+        Ok([1]) => None,
+        Ok([] | [_]) => Some("runs an older release, which reports no progress".into()),
+        Ok([_, words @ ..]) => Some(String::from_utf8_lossy(words).into()),
+        Err(error) => Some(format!("gives no status ({})", error.message)),
     }
 }
+
+#[cfg(test)]
+mod tests;

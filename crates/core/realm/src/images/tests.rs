@@ -65,7 +65,8 @@ async fn only_apply_waits_for_an_image_that_is_nowhere() {
         waiting.apply_is_here();
         waiting.image(&hash).map(|_| ())
     });
-    until("apply waits", async || images.waits_for().is_some()).await;
+    let waits = Some(format!("it waits for image {hash}"));
+    until("apply waits", async || images.waits_for() == waits).await;
     images.close();
     let halt = apply.join().unwrap().unwrap_err();
     assert!(halt.to_string().contains("the realm ends"), "{halt}");
@@ -104,4 +105,19 @@ async fn a_node_whose_apply_waits_for_an_image_can_be_stopped() {
     let Some(v1::outcome::Result::Output(output)) = outcome.result else { panic!("{outcome:?}") };
     assert!(String::from_utf8_lossy(&output).contains('4'), "{output:?}");
     realm.shutdown().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn progress_tells_of_the_bytes_and_keeps_a_failure_during_the_next_attempt() {
+    let dir = TempDir::new().unwrap();
+    let images = images(&dir, |_, _| nowhere()).await;
+    // No thread takes a job any more.
+    images.close();
+    let hash = images.blobs.put(BYTES).unwrap();
+    images.enqueue(&hash, true).unwrap();
+    assert_eq!(images.waits_for(), Some(format!("it compiles image {hash}")));
+    assert_eq!(images.progress(&hash), "has 12 bytes of it");
+    images.image_cache().end(&hash, Err(Halt::new("no memory")));
+    assert_eq!(images.prepare(&hash).unwrap().state, ImageState::Compiling);
+    assert!(images.progress(&hash).contains("no memory"));
 }

@@ -1,7 +1,7 @@
 //! Prepares images on this node before they are staged, and reports the progress.
 
 use super::{blocking, need_sys, on_sys, sys_query};
-use crate::{Realm, api, images::ImageStatus};
+use crate::{Realm, api, blocking_with, cluster::distribute, images::ImageStatus};
 use althing_operations::{Context, Operation, text, with};
 use althing_protocol::{Hash, Result};
 use schemars::JsonSchema;
@@ -14,7 +14,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::IMAGE_PREPARE,
-            "Compiles an uploaded image on this node, in the background; returns at once.",
+            "Begins to compile an uploaded image on this node and all voters; shows how far each is.",
             on_sys("stage"),
             |_: &ImageInput| need_sys("stage"),
             with(realm, prepare),
@@ -40,7 +40,13 @@ pub struct ImageInput {
 
 async fn prepare(realm: Arc<Realm>, _: Context, input: ImageInput) -> Result<ImageStatus> {
     let hash = text::hash("image", &input.image)?;
-    blocking(move || realm.core.execution.images().prepare(&hash)).await
+    let status = blocking_with(realm.core.execution.images(), move |it| it.prepare(&hash)).await?;
+    if realm.core.cluster.observes() {
+        return Ok(status);
+    }
+    // The leader compiles the image for `sys/stage`.
+    let also = [realm.me(), realm.standing()?.leader.unwrap_or(realm.me())];
+    Ok(ImageStatus { members: distribute(&realm.core, &hash, &also).await?, ..status })
 }
 
 async fn status(realm: Arc<Realm>, _: Context, input: ImageInput) -> Result<ImageStatus> {

@@ -1,0 +1,30 @@
+#![allow(clippy::unwrap_used)]
+use super::*;
+use crate::testing::{
+    component,
+    three::{Three, end, until},
+};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn voters_compile_an_image_that_no_entry_names_yet() {
+    let Three { dir: _dir, first, second, third } = Three::new().await;
+    let hash = second.core.blobs.put(&component(1)).unwrap();
+    // This member cannot fetch the image, and so cannot become ready.
+    let turn = third.core.cluster.fetching.lock().await;
+    let progress = async || distribute(&second.core, &hash, &[3]).await.unwrap();
+    let expected = ["member 1 is ready", "member 2 is ready", "member 3 has 0 bytes of it"];
+    until("two are ready", async || progress().await == expected).await;
+    // An activation needs no certain member.
+    quorum_has(&second.core, &hash).await.unwrap();
+    // An older node reads only whether the answer is a single 1.
+    assert_eq!(readiness(&third.core, &hash.0).await.unwrap()[0], 0);
+    drop(turn);
+    until("all are ready", async || progress().await.is_empty()).await;
+    assert_eq!(readiness(&third.core, &hash.0).await.unwrap()[..], [1]);
+
+    end(third).await;
+    let report = progress().await;
+    assert!(report[2].starts_with("member 3 gives no status"), "{report:?}");
+    end(first).await;
+    end(second).await;
+}

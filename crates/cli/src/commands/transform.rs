@@ -60,7 +60,9 @@ fn argument(text: &str) -> Result<(String, String), String> {
 
 pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     let input = read(&args.file)?;
-    let output = chain(args)?.stream(input);
+    let chain = chain(args)?;
+    chain.unused_args().for_each(|(_, note)| context.out.note(&note));
+    let output = chain.stream(input);
     let Some(out) = &args.out else { return Ok(print(output).await?) };
     let bytes = write(output, out).await?;
     context.out.show(&json!({ "file": out, "bytes": bytes }), || {
@@ -118,9 +120,8 @@ async fn write(mut output: Body, out: &Path) -> Result<u64> {
 fn chain(args: &Args) -> Result<Chain> {
     let (mut transforms, dir) = match (&args.policy, &args.image) {
         (Some(path), _) => {
-            let policy = Policy::parse(&values::read_text(path)?).map_err(|error| {
-                Error::new(error.kind, format!("{}: {}", path.display(), error.message))
-            })?;
+            let policy =
+                Policy::parse(&values::read_text(path)?).map_err(|it| it.at(path.display()))?;
             (policy.transform, path.parent().unwrap_or(Path::new("")).to_owned())
         }
         (None, Some(image)) => (vec![Transform::of(image, &args.arg)?], PathBuf::new()),

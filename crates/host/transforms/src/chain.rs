@@ -5,7 +5,8 @@
 //! ```
 
 use crate::{
-    guest::{self, Program},
+    Transform,
+    guest::{self, Image, Program},
     limits::{CHUNK_BYTES, RUNNING_MAX},
     pipe::{self, Batch},
     stage,
@@ -40,6 +41,18 @@ impl Chain {
     /// Whether a range of the input gives the same range of the output. True for an empty chain.
     pub fn is_seekable(&self) -> bool {
         self.is_seekable
+    }
+
+    /// The transforms whose modules cannot take their args, each with a note for its author.
+    pub fn unused_args(&self) -> impl Iterator<Item = (&Transform, String)> {
+        self.programs.iter().filter_map(|program| {
+            let Program { transform, image: Image::V0(module), .. } = &**program else {
+                return None;
+            };
+            let note = "its args are dropped, because its module has no export `configure`";
+            (!transform.args.is_empty() && module.get_export("configure").is_none())
+                .then(|| (transform, format!("transform {}: {note}", transform.name)))
+        })
     }
 
     /// Sends `input` through fresh guests. The output comes in pieces of 1 to [`CHUNK_BYTES`] bytes.

@@ -106,10 +106,12 @@ pub struct Transform {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Trigger {
-    /// Whenever a file is read.
+    /// Whenever a file is read. An input may also say `OnRead`.
     #[default]
+    #[serde(alias = "OnRead")]
     OnRead,
-    /// Once, before the file is kept.
+    /// Once, before the file is kept. An input may also say `OnWrite`.
+    #[serde(alias = "OnWrite")]
     OnWrite,
 }
 

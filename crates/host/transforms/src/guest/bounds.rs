@@ -106,9 +106,14 @@ impl Bounds {
     /// Why the guest has ended, with the remedy if a limit was the reason.
     fn reason(&self, error: &wasmtime::Error) -> String {
         let pages = self.resources.max_memory_pages;
+        // An input that passes one lowered limit usually fails at the other.
+        let both = match pages < limits::MEMORY_PAGES_MAX && self.resources.fuel_limit.is_some() {
+            true => ", or leave `resources` out, which lifts both max_memory_pages and fuel_limit",
+            false => "",
+        };
         match error.downcast_ref::<Trap>() {
             Some(Trap::OutOfFuel) => format!(
-                "a call needs more than {} units of fuel; raise resources.fuel_limit",
+                "a call needs more than {} units of fuel; raise resources.fuel_limit{both}",
                 self.fuel()
             ),
             Some(Trap::Interrupt) => format!(
@@ -120,7 +125,7 @@ impl Bounds {
                  allows; use a smaller input"
             ),
             _ if self.memory_bytes.was_short => format!(
-                "it needs more than {pages} pages of memory; raise resources.max_memory_pages, up to {}",
+                "it needs more than {pages} pages of memory; raise resources.max_memory_pages, up to {}{both}",
                 limits::MEMORY_PAGES_MAX
             ),
             _ if self.table_elements.was_short => format!(

@@ -57,10 +57,8 @@ impl Guest {
             refusal: instance.get_typed_func(&mut store, "refusal").ok(),
             store,
         };
-        match configure {
-            Some(configure) => guest.configure(&configure, &transform.args_json())?,
-            None if transform.args.is_empty() => {}
-            None => return Err(Error::invalid("args: this transform takes none; remove them")),
+        if let Some(configure) = configure {
+            guest.configure(&configure, &transform.args_json())?;
         }
         Ok(guest)
     }

@@ -92,3 +92,14 @@ async fn the_output_of_all_calls_together_is_bounded() {
     let output = Host::new().chain(&[all], "").unwrap().stream(body(&vec![0; CHUNK_BYTES + 1]));
     says(&length(output).await.unwrap_err(), "gives too much output");
 }
+
+#[test]
+fn if_both_limits_are_lowered_the_first_error_names_the_way_past_both() {
+    let both = "  resources: {max_memory_pages: 9, fuel_limit: 100000}\n";
+    for image in [module(10, &same()), module(1, &process(LOOP))] {
+        let way = "leave `resources` out, which lifts both max_memory_pages and fuel_limit";
+        says(&fails(image, both), way);
+    }
+    let error = fails(module(10, &same()), "  resources: {max_memory_pages: 9}\n");
+    assert!(!error.message.contains("fuel_limit"), "{error}");
+}

@@ -141,3 +141,16 @@ fn placement_is_a_name_or_a_program_with_arguments() {
     // A node that does not know the field refuses a rule that has it.
     assert!(!serde_json::to_string(&Policy::default()).unwrap().contains("placement"));
 }
+
+#[test]
+fn both_spellings_of_a_trigger_are_taken_and_one_is_written() {
+    for (typed, written) in
+        [("OnRead", "on-read"), ("OnWrite", "on-write"), ("on-write", "on-write")]
+    {
+        let text =
+            json!({"transform": [{"name": "a", "image": "b", "trigger": typed}]}).to_string();
+        let policy = Policy::parse(&text).unwrap();
+        assert_eq!(policy, serde_json::from_str::<Policy>(&text).unwrap());
+        assert_eq!(json!(policy)["transform"][0]["trigger"], written);
+    }
+}

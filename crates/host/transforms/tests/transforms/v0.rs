@@ -48,8 +48,6 @@ fn a_module_that_does_not_fit_is_refused_with_the_reason() {
         let error = fails(bytes, "");
         assert!(error.kind == Kind::Invalid && error.message.contains(reason), "{reason}: {error}");
     }
-    let error = fails(with(""), "  args: {width: 3}\n");
-    assert!(error.message.contains("takes none"), "{error}");
     let hash = "00".repeat(32);
     let error = fails(with(""), &format!("  verification: {{sha256: '{hash}'}}\n"));
     assert!(error.kind == Kind::Denied && error.message.contains("verification.sha256"), "{error}");
@@ -101,4 +99,18 @@ fn a_refusal_has_the_text_of_the_guest_if_that_text_can_be_read() {
         );
         says(&run(&[module(3, &exports)], "", b"a").result.unwrap_err(), expected);
     }
+}
+
+#[test]
+fn a_module_without_configure_runs_with_args_and_gets_a_note() {
+    let (plain, args) = ([module(1, &same())], "  args: {width: 3}\n");
+    assert_eq!(run(&plain, args, b"abc").output, b"abc");
+    let notes = |images: &[Vec<u8>], lines: &str| {
+        let chain = Host::new().chain(images, lines).unwrap();
+        String::from_iter(chain.unused_args().map(|(_, note)| note))
+    };
+    assert!(notes(&plain, args).contains("t0: its args are dropped"));
+    assert_eq!(notes(&plain, ""), "");
+    let takes = format!(r#"{} (func (export "configure") (param i32 i32))"#, same());
+    assert_eq!(notes(&[module(1, &takes)], args), "");
 }

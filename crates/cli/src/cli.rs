@@ -30,7 +30,7 @@ Examples:
   althing kv put /notes/first hello       write a key
   althing capsule put photo.jpg /photos/  keep a file of any size
   althing extension install receipts      read the receipts that you put below /receipts
-  althing new contract shop --lang python a project of your own: build, test, deploy it
+  althing new contract shop --lang rust   a project of your own: build, test, deploy it
   althing deploy counter.wasm             upload, stage and activate a program
   althing actor spawn bank/alice ledger   an actor of a program that is deployed
   althing job submit backup --wait        let a worker of the realm do a job

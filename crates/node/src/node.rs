@@ -18,7 +18,7 @@ use althing_capsules::{Outside, Supplier};
 use althing_client::Keystore;
 use althing_context::RunningNode;
 use althing_operations::task::spawn;
-use althing_protocol::{Error, PublicKey, Result};
+use althing_protocol::{Error, PublicKey, Result, prefix};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
 use futures::future::{BoxFuture, OptionFuture};
 use parking_lot::Mutex;
@@ -87,8 +87,8 @@ impl Node {
             // It is no member, and meets none.
             options.identity = None;
             let Observe { light, prefixes } = &settings.observer;
-            let prefixes = || prefixes.iter().map(|prefix| prefix.clone().into_bytes()).collect();
-            options.light = light.then(prefixes);
+            let prefixes = prefixes.iter().map(|it| prefix::read(it).map(String::into_bytes));
+            options.light = light.then(|| prefixes.collect::<Result<Vec<_>>>()).transpose()?;
         }
         let callers = Arc::new(callers);
         let opening = Opening::begin(options).await?;

@@ -2,7 +2,7 @@
 //!
 //! A field `value` has a sibling `value_base64`; exactly one of the two is there.
 
-use althing_protocol::{Error, Hash, PublicKey, Result};
+use althing_protocol::{Error, Hash, PublicKey, Result, prefix};
 use data_encoding::BASE64;
 use serde_json::{Map, Value};
 
@@ -33,6 +33,14 @@ pub fn optional_bytes(
             "{field}: given twice; give {field} (text) or {field}_base64, not both"
         ))),
     }
+}
+
+/// The prefix that a person means by the field `prefix`, or the very bytes of `prefix_base64`.
+pub(crate) fn typed_prefix(
+    text: Option<String>,
+    base64: Option<String>,
+) -> Result<Option<Vec<u8>>> {
+    optional_bytes("prefix", text.as_deref().map(prefix::read).transpose()?, base64)
 }
 
 /// The bytes that `base64` of `field` stands for.

@@ -22,6 +22,7 @@ pub mod leases;
 pub mod limits;
 mod member;
 mod need;
+pub mod prefix;
 mod publish;
 mod strict;
 mod text;

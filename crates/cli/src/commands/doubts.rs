@@ -18,18 +18,10 @@ pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
     ))
 }
 
-/// Commands for files add a missing slash to a path, and shells expand a star. But a grant compares bytes.
+/// Commands for files add a missing slash to a path, but a grant compares bytes.
 pub(super) fn of_prefix(program: &str, methods: &str, prefix: &str) -> Option<String> {
     let is_on_keys = program == SYS && methods.split('|').any(|method| ON_KEYS.contains(&method));
-    if !is_on_keys || prefix.is_empty() {
-        return None;
-    }
-    if prefix.ends_with('*') {
-        return Some(format!(
-            "the * of the prefix {prefix} is no wildcard; leave it out, because a prefix covers all paths below it"
-        ));
-    }
-    (!prefix.starts_with('/')).then(|| {
+    (is_on_keys && !prefix.is_empty() && !prefix.starts_with('/')).then(|| {
         format!("the prefix {prefix} has no slash in front, so it does not cover /{prefix}")
     })
 }

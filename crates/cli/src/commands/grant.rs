@@ -15,9 +15,9 @@ use althing_operations::{
     Nothing,
     api::{GRANT_ADD, GRANT_REVOKE},
     sys::{AddInput, RevokeInput},
-    text::optional_bytes,
+    text::{encode_base64, optional_bytes},
 };
-use althing_protocol::{ACTOR, Error, Kind, Result, SYS, grant::NOBODY, v1};
+use althing_protocol::{ACTOR, Error, Kind, Result, SYS, grant::NOBODY, prefix, v1};
 use serde_json::json;
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ use std::time::Duration;
 #[command(after_help = "\
 Examples:
   althing grant camera sys/put --prefix /photos
-  althing grant desktop 'sys/*' --prefix /processed_photos --exclusive
+  althing grant desktop 'sys/put|delete' --prefix /processed_photos --exclusive
   althing grant role:reader sys/get --expires 30d
   althing grant any counter/value")]
 pub(crate) struct Grant {
@@ -36,7 +36,7 @@ pub(crate) struct Grant {
     /// PROGRAM/METHOD; each may be *
     #[arg(value_name = "PROGRAM/METHOD")]
     method: String,
-    /// Only at this path and below it
+    /// Only at this path and below it; /photos/ and /photos/* mean /photos
     #[arg(long, value_name = "PATH")]
     prefix: Option<String>,
     /// Reserve this path: grants for shorter paths no longer apply here, until `althing private open`
@@ -66,10 +66,11 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     let remote = context.remote().await?;
     let names = Names::of(context, &remote).await;
     let subject = subject(&names, &args.subject)?;
+    let prefix = new_prefix(&remote, args.prefix.as_deref()).await?;
     let doubts = [
         doubts::of_subject(&names, &args.subject),
         doubts::of_methods(&remote, program, method).await,
-        args.prefix.as_deref().and_then(|prefix| doubts::of_prefix(program, method, prefix)),
+        doubts::of_prefix(program, method, &prefix),
     ];
     let mut notes = Vec::new();
     let expires_us = match args.expires {
@@ -87,8 +88,8 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         subject: subject.clone(),
         program: program.into(),
         method: method.into(),
-        prefix: args.prefix.clone(),
-        prefix_base64: None,
+        prefix: None,
+        prefix_base64: Some(encode_base64(prefix.as_bytes())),
         exclusive: args.exclusive,
         expires_us: expires_us.unwrap_or(0),
     };
@@ -103,7 +104,7 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     if let Some(expires_us) = expires_us.filter(|_| args.expires.is_some()) {
         notes.extend(lifetime::extend(&remote, &subject, expires_us).await?);
     }
-    if let Some(prefix) = args.prefix.filter(|_| args.exclusive) {
+    if args.exclusive {
         let (program, method, prefix) = (program.into(), method.into(), prefix.into());
         let grant = v1::Grant { subject, program, method, prefix, exclusive: true, expires_us: 0 };
         notes.extend(private::reserve(&remote, &names, output.id, grant).await?);
@@ -117,24 +118,27 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     })
 }
 
+/// The prefix of a new grant. A folder loses its final slash, because `/kid/` does not cover `/kid`.
+pub(super) async fn new_prefix(remote: &Remote, typed: Option<&str>) -> Result<String> {
+    let prefix = prefix::read(typed.unwrap_or_default())?;
+    let folder = prefix.strip_suffix('/').filter(|it| it.starts_with('/') && !it.ends_with('/'));
+    let Some(folder) = folder.map(str::to_owned) else { return Ok(prefix) };
+    // If the folder is reserved with its slash, a shorter grant does not count there.
+    let grants = Rights::if_shown(remote).await?.grants;
+    let is_reserved = grants.iter().any(|(_, it)| it.exclusive && it.prefix == prefix.as_bytes());
+    Ok(if is_reserved { prefix } else { folder })
+}
+
 /// A grant without path and end, which the realm does not have yet.
 pub(super) fn draft(subject: &str, program: &str, method: &str) -> admin::Grant {
-    admin::Grant {
-        id: 0,
-        subject: subject.into(),
-        program: program.into(),
-        method: method.into(),
-        prefix: None,
-        prefix_base64: None,
-        exclusive: false,
-        expires_us: None,
-    }
+    let (subject, program, method) = (subject.into(), program.into(), method.into());
+    admin::Grant { subject, program, method, ..admin::Grant::default() }
 }
 
 /// Adds a copy of `grant` to the realm, which chooses the id.
 pub(super) async fn add(remote: &Remote, grant: &admin::Grant) -> Result<()> {
-    let admin::Grant { subject, program, method, prefix, prefix_base64, exclusive, .. } =
-        grant.clone();
+    let admin::Grant { subject, program, method, exclusive, .. } = grant.clone();
+    let (prefix, prefix_base64) = (None, Some(encode_base64(&prefix(grant)?)));
     let expires_us = grant.expires_us.unwrap_or(0);
     let input = AddInput { subject, program, method, prefix, prefix_base64, exclusive, expires_us };
     remote.send(GRANT_ADD, &input).await.map(drop)

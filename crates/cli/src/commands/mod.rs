@@ -119,3 +119,6 @@ pub(super) fn confirm(yes: bool, question: &str) -> Outcome {
         _ => Err(Stop::Refuted),
     }
 }
+
+#[cfg(test)]
+mod tests;

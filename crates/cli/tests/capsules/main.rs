@@ -11,6 +11,7 @@ mod files;
 mod keys;
 mod languages;
 mod policies;
+mod prefixes;
 mod resume;
 mod sidecars;
 mod slips;

@@ -47,8 +47,8 @@ fn a_picture_is_resized_for_the_command_and_for_curl() {
         .replace("<optional ed25519 sig>", signed["signature"].as_str().unwrap());
     house.user.write("p.yaml", &tight);
     house.ends("policy test /photos p.yaml", 1, "max_memory_pages");
-    house.says("policy set /photos p.yaml");
-    house.ends("capsule get /photos/a.png small.png", 8, "max_memory_pages");
+    house.ends("policy set /photos p.yaml", 0, "a read of /photos/a.png fails now");
+    house.ends("capsule get /photos/a.png small.png", 8, "both max_memory_pages and fuel_limit");
 
     house
         .user
@@ -145,4 +145,22 @@ fn the_users_own_key_signs_under_an_exclusive_grant() {
     house.says("--key desk policy set /t rules/p.yaml");
     assert!(house.json("--key desk keys rotate")["index"].is_u64());
     assert_eq!(house.says("capsule get /t/d"), "DEF");
+}
+
+#[test]
+fn args_for_a_module_without_configure_get_a_note_and_are_not_stored() {
+    let house = House::new();
+    house.put("/t/a", "abc");
+    let module = wat::parse_str(althing_transforms::identity::V0).unwrap();
+    fs::write(house.user.path("same.wasm"), module).unwrap();
+    let lines = "    trigger: OnRead\n    args: {width: 1920}\n";
+    house.user.write("p.yaml", &(policy("file://same.wasm") + lines));
+    for line in
+        ["transform p.yaml --policy p.yaml", "policy test /t p.yaml", "policy set /t p.yaml"]
+    {
+        house.ends(line, 0, "no export `configure`");
+    }
+    assert_eq!(house.says("capsule get /t/a"), "abc");
+    let stored = house.says("policy get /t");
+    assert!(!stored.contains("width") && !stored.contains("OnRead"), "{stored}");
 }

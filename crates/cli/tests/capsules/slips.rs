@@ -31,13 +31,14 @@ fn a_token_that_opens_nothing_gets_a_note() {
     for (flags, note) in [
         ("a --role viewer", "role viewer has no grants"),
         ("b --role reader --prefix photos", "does not cover /photos"),
-        ("c --role reader --prefix /photos/*", "is no wildcard"),
     ] {
         let said = house.says(&format!("token new {flags}"));
         assert!(said.contains(note), "{said}");
     }
-    let good = house.says("token new d --role reader --prefix /photos");
-    assert_eq!(good.lines().count(), 2, "{good}");
+    for flags in ["c --role reader --prefix /photos/*", "d --role reader --prefix /photos"] {
+        let good = house.says(&format!("token new {flags}"));
+        assert_eq!(good.lines().count(), 2, "{good}");
+    }
 }
 
 #[test]

@@ -14,7 +14,8 @@ use althing_capsules::path::{self, SCRATCH};
 use althing_operations::{Descriptor, GrantNeeded, Registry, text::steers};
 use althing_outbound::http::place;
 use althing_protocol::{
-    ACTOR, Error, Need, ProgramId, Result, SYS, is_prefix, jobs, limits::METHOD_BYTES_MAX, v1,
+    ACTOR, Error, Need, ProgramId, Result, SYS, is_prefix, jobs, limits::METHOD_BYTES_MAX, prefix,
+    v1,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -166,6 +167,8 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<As
     for request in &manifest.grants {
         let types = request.job_types.iter().try_for_each(|name| fence::check_job_type(name));
         types.map_err(|error| Error::invalid(format!("manifest: {}", error.message)))?;
+        let path = request.path.as_deref().map(prefix::read).transpose();
+        let request = &Request { path: path.map_err(|it| it.at("manifest"))?, ..request.clone() };
         let mut permits = BTreeSet::new();
         for pattern in &request.operations {
             let of_pattern = of_pattern(pattern, request, &manifest.name, registry);

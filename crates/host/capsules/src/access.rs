@@ -30,8 +30,22 @@ pub(crate) fn may(context: &Context, method: &str, path: &str) -> bool {
 }
 
 /// A node prepares a write before any key signs, and bytes take disk space then. So the caller needs a grant.
-pub(crate) async fn allow_preparing(context: &Context, method: &str, path: &str) -> Result<()> {
-    if may(context, SEAL, path) { Ok(()) } else { context.allow(&need(method, path)).await }
+pub(crate) async fn allow_preparing(
+    realm: &Realm,
+    context: &Context,
+    method: &str,
+    path: &str,
+) -> Result<()> {
+    if may(context, SEAL, path) {
+        return Ok(());
+    }
+    // The denial advises a grant for the write, which would undo the reservation.
+    context.allow(&need(method, path)).await.map_err(|error| match realm.grants() {
+        Ok((grants, now_us)) if grants.is_reserved(&need(SEAL, path), now_us) => {
+            error.at("if another key signs, a grant for sys/seal here is enough; otherwise")
+        }
+        _ => error,
+    })
 }
 
 /// The grants of a new realm. They reserve policies and keys for `owners`, and give nodes their corner.

@@ -87,7 +87,7 @@ impl Capsules {
     pub async fn remove(self: &Arc<Self>, context: &Context, path: &str) -> Result<Change> {
         let path = path::parse(path)?;
         path::check_is_for_capsules(&path)?;
-        access::allow_preparing(context, "delete", &path).await?;
+        access::allow_preparing(&self.realm, context, "delete", &path).await?;
         let removal = self.look(Freshness::Linearizable, move |this, view| {
             this.records.require(view, &path)?;
             mount::check_is_writable(view, &path)?;

@@ -8,7 +8,7 @@ use crate::{
     record::Record,
 };
 use althing_operations::Context;
-use althing_protocol::{Error, PublicKey, Result};
+use althing_protocol::{Error, PublicKey, Result, prefix};
 use althing_realm::{Freshness, View, blocking, blocking_with, kv};
 use althing_transforms::{Chain, Policy, Transform, Trigger, sha256};
 use std::{
@@ -22,6 +22,7 @@ pub(crate) struct Pinned {
     pub(crate) rule: Rule,
     pub(crate) change: Change,
     pub(crate) on_read: Chain,
+    pub(crate) notes: Vec<String>,
 }
 
 impl Capsules {
@@ -33,7 +34,7 @@ impl Capsules {
         mut policy: Policy,
         uploads: &BTreeMap<String, String>,
     ) -> Result<Pinned> {
-        let prefix = path::prefix(prefix)?;
+        let prefix = path::prefix(&prefix::read(prefix)?)?;
         path::check_is_free(&prefix)?;
         policy.check()?;
         if let Some(placement) = &policy.placement {
@@ -66,11 +67,19 @@ impl Capsules {
             rule.policy.transform.push(transform);
         }
         let modules = Arc::new(modules);
-        self.chains.compile(rule.transforms(Trigger::OnWrite), Arc::clone(&modules)).await?;
+        let on_write =
+            self.chains.compile(rule.transforms(Trigger::OnWrite), Arc::clone(&modules)).await?;
         let on_read = self.chains.compile(rule.transforms(Trigger::OnRead), modules).await?;
         rule.seekable = on_read.is_seekable();
+        let mut notes = Vec::new();
+        for (unused, note) in on_write.unused_args().chain(on_read.unused_args()) {
+            // An older member refuses to run a module with such args.
+            let same = rule.policy.transform.iter_mut().filter(|it| **it == *unused);
+            same.for_each(|it| it.args.clear());
+            notes.push(note);
+        }
         let change = change.put(&Rule::key(&rule.prefix), rule.encode());
-        Ok(Pinned { rule, change, on_read })
+        Ok(Pinned { rule, change, on_read, notes })
     }
 
     /// Refuses a program that could not decide now. The rule pins no image: the program's active image decides.

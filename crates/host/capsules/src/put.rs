@@ -211,7 +211,7 @@ impl Capsules {
         is_raw: bool,
     ) -> Result<Target> {
         let path = path::parse(path)?;
-        access::allow_preparing(context, "put", &path).await?;
+        access::allow_preparing(&self.realm, context, "put", &path).await?;
         let (view, keys) = self.keyring.provide().await?;
         self.store.check_is_known()?;
         let find = move || {

@@ -163,7 +163,7 @@ impl Capsules {
         if offset == 0 {
             self.begin(id, Target { announced, ..self.target(context, &id.path, raw).await? })?;
         } else {
-            access::allow_preparing(context, "put", &id.path).await?;
+            access::allow_preparing(&self.realm, context, "put", &id.path).await?;
         }
         let ((pieces, put), mut body) = (self.uploads.resume(id, offset)?, timed(body));
         while let Some(piece) = body.try_next().await? {

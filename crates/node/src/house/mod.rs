@@ -13,6 +13,7 @@ mod private;
 mod read;
 mod recover;
 mod report;
+mod stars;
 mod summary;
 #[cfg(test)]
 mod tests;

@@ -1,11 +1,11 @@
 //! Collects the facts of the house, once for all readers.
 
-use super::{Facts, House, MemberFacts, private, report, unknown::Unknown};
+use super::{Facts, House, MemberFacts, private, report, stars, unknown::Unknown};
 use crate::api;
 use crate::features::NodeFeatures;
 use crate::names;
 use crate::observer::Observer;
-use althing_context::NeedReport;
+use althing_context::{NeedReport, Urgency};
 use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::{Silence, Silences};
@@ -137,7 +137,8 @@ impl Reader {
             false => spokes.standing(local).await.map(|list| list.spokes),
         };
         let spokes = unknown.unless("spokes", spokes, &["spoke-away-*"]);
-        let mut of_features = Vec::new();
+        let stars = unknown.unless("prefixes", stars::needs(&self.realm).await, &[stars::ID]);
+        let mut of_features = vec![(Urgency::Data, stars)];
         for feature in all.iter() {
             let (kinds, needs) = (feature.need_kinds(), feature.needs(now_us()).await);
             of_features.push((kinds.urgency, unknown.unless(feature.name(), needs, kinds.ids)));

@@ -50,7 +50,7 @@ pub struct TopicInput {
 }
 
 fn topic(input: TopicInput) -> Result<v1::ActorTopic> {
-    let prefix = text::optional_bytes("prefix", input.prefix, input.prefix_base64)?;
+    let prefix = text::typed_prefix(input.prefix, input.prefix_base64)?;
     if prefix.is_some() && (input.program.as_str(), input.topic.as_str()) != (SYS, KV) {
         return Err(Error::invalid(format!(
             "prefix: works only with program {SYS} and topic {KV}; leave it out"

@@ -62,7 +62,7 @@ pub struct AddInput {
     /// A method, or `*`. Queries are methods too.
     pub method: String,
     /// Path prefix of whole segments, as text. Without prefix and prefix_base64 the grant holds
-    /// everywhere.
+    /// everywhere. A final `/*` means the folder; any other star needs a backslash before it.
     pub prefix: Option<String>,
     /// Path prefix of whole segments, in base64.
     pub prefix_base64: Option<String>,
@@ -102,7 +102,7 @@ pub struct RoleInput {
 }
 
 fn grant(input: AddInput) -> Result<v1::Grant> {
-    let prefix = text::optional_bytes("prefix", input.prefix, input.prefix_base64)?;
+    let prefix = text::typed_prefix(input.prefix, input.prefix_base64)?;
     Ok(v1::Grant {
         subject: input.subject,
         program: input.program,

@@ -238,3 +238,12 @@ fn examples_work() {
         assert_eq!(made.len(), 1, "{}", descriptor.name);
     }
 }
+
+#[test]
+fn a_subscription_with_a_final_star_is_for_the_folder() {
+    let keys = |prefix| json!({"actor": "a", "program": "sys", "topic": "kv", "prefix": prefix});
+    for name in ["subscribe", "unsubscribe"] {
+        assert_eq!(plan(name, keys("/a/*")).unwrap(), plan(name, keys("/a")).unwrap());
+        refused(name, &keys("/a*").to_string(), r"write \*");
+    }
+}

@@ -476,3 +476,15 @@ fn descriptors_are_complete_and_their_examples_work() {
         assert_eq!(serde_json::to_value(read).unwrap(), json);
     }
 }
+
+#[test]
+fn the_text_of_a_prefix_is_read_and_its_base64_is_literal() {
+    let grant = |field: &str, prefix: &str| {
+        let input = json!({"subject": "any", "program": "sys", "method": "put", field: prefix});
+        plan("action:grant.add.v1", input)
+    };
+    assert_eq!(grant("prefix", "/a/*").unwrap(), grant("prefix", "/a").unwrap());
+    assert_ne!(grant("prefix", "/a/").unwrap(), grant("prefix", "/a").unwrap());
+    assert_eq!(grant("prefix", r"/a/\*").unwrap(), grant("prefix_base64", "L2EvKg==").unwrap());
+    assert_eq!(grant("prefix", "/a*").unwrap_err().kind, Kind::Invalid);
+}

@@ -4,5 +4,6 @@
 mod access_token;
 mod golden;
 mod join_token;
+mod prefix;
 mod publish;
 mod signatures;

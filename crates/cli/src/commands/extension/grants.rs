@@ -15,7 +15,7 @@ use althing_extensions::{
     api::{EXTENSION_GRANT, EXTENSION_REKEY, EXTENSION_REVOKE, GrantsInput},
 };
 use althing_operations::Nothing;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, prefix::escape};
 use clap::builder::NonEmptyStringValueParser;
 
 /// Give an extension a grant, or answer its requests
@@ -73,7 +73,8 @@ pub(super) async fn grant(context: &Context, args: &Grant) -> Outcome {
                 return Err(Error::invalid(format!("settings: no version waits; {remedy}")).into());
             }
             Extension { staged: None, active: Some(active), .. } => {
-                choices.answers.to_requests(&active)?.ok_or(Stop::Refuted)?
+                let asked = choices.answers.to_requests(&active)?.ok_or(Stop::Refuted)?;
+                asked.into_iter().map(|it| Permit { prefix: escape(&it.prefix), ..it }).collect()
             }
             waiting => {
                 return conclude(context, &decide(context, &remote, waiting, choices).await?);

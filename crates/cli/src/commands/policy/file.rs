@@ -7,7 +7,7 @@ use althing_capsules::{
     path::{IMAGES, rooted},
 };
 use althing_client::Upload;
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Error, Kind, Result, prefix::escape};
 use althing_transforms::{Policy, Transform, limits::IMAGE_BYTES_MAX};
 use std::{collections::BTreeMap, path::Path};
 
@@ -19,8 +19,7 @@ impl Proposal {
             "-" => (Source::Stdin, "stdin"),
             file => (Source::File(file.to_owned()), file),
         };
-        Policy::parse(&source.read_text(POLICY_BYTES_MAX)?)
-            .map_err(|error| Error::new(error.kind, format!("{name}: {}", error.message)))
+        Policy::parse(&source.read_text(POLICY_BYTES_MAX)?).map_err(|error| error.at(name))
     }
 
     /// Sends the images of `policy`, and gives the input for setting or testing it.
@@ -37,8 +36,8 @@ impl Proposal {
             send_part(&remote.client, &upload, 0, module.into()).await?;
             uploads.insert(image.clone(), upload.name);
         }
-        let (prefix, policy) = (self.prefix.clone(), policy.clone());
-        Ok(PolicySetInput { prefix, policy, uploads, sign: remote.signs() })
+        let (prefix, policy) = (escape(&self.prefix), policy.clone());
+        Ok(PolicySetInput { prefix, policy, uploads, sign: remote.signs(), samples_max: None })
     }
 
     /// The module of `transform`; none if the node finds the module itself.

@@ -15,14 +15,18 @@ use althing_capsules::{
     Rule,
     api::{
         POLICY_GET, POLICY_LIST, POLICY_REMOVE, POLICY_SET, POLICY_TEST, PolicyGetInput,
-        PolicyRemoveInput, Sample,
+        PolicyRemoveInput, PolicySetInput, Sample,
     },
 };
 use althing_operations::Nothing;
-use althing_protocol::Result;
+use althing_protocol::{Result, prefix};
 use althing_transforms::{Policy, Trigger};
-use clap::builder::NonEmptyStringValueParser;
+use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
 use serde_json::json;
+use std::time::Duration;
+
+/// `set` waits no longer for its trial, because the first capsule may be a film.
+const TRIAL_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Say how capsules are stored, and which programs change them
 #[derive(Debug, clap::Subcommand)]
@@ -62,7 +66,7 @@ pub(crate) enum Command {
 #[derive(Debug, clap::Args)]
 pub(crate) struct Proposal {
     /// The policy holds at this path and below it
-    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    #[arg(value_parser = NonEmptyStringValueParser::new().try_map(|it| prefix::read(&it)))]
     prefix: String,
     /// The policy in YAML; - for stdin. A relative file:// image begins at this file's directory
     file: String,
@@ -99,6 +103,19 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
             .out
             .note(&format!("no capsule lies below {} yet", select::folder(&proposal.prefix)));
     }
+    let trial = async {
+        let input = proposal.upload(&remote, &policy).await?;
+        remote.send(POLICY_TEST, &PolicySetInput { samples_max: Some(1), ..input }).await
+    };
+    // The policy is set, so a trial that cannot run is no error.
+    if !policy.transform.is_empty()
+        && let Ok(Ok(trial)) = tokio::time::timeout(TRIAL_TIME_MAX, trial).await
+    {
+        trial.notes.iter().for_each(|note| context.out.note(note));
+        if let [Sample { path, failure: Some(failure), .. }] = &trial.samples[..] {
+            context.out.note(&format!("a read of {path} fails now: {failure}"));
+        }
+    }
     context.out.show(&json!({ "index": index }), || {
         let (on_read, on_write) =
             (chain(&policy, Trigger::OnRead), chain(&policy, Trigger::OnWrite));
@@ -117,6 +134,7 @@ async fn test(context: &Context, proposal: &Proposal) -> Outcome {
     let remote = context.patient_remote().await?;
     let input = proposal.upload(&remote, &policy).await?;
     let trial = remote.send(POLICY_TEST, &input).await?;
+    trial.notes.iter().for_each(|note| context.out.note(note));
     let shown = context.out.show(&trial, || {
         let row = |sample: &Sample| {
             let read = |bytes: Option<u64>| bytes.map_or_else(|| "fails".to_owned(), size);

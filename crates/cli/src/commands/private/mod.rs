@@ -20,7 +20,7 @@ use althing_operations::text::shell_word;
 use althing_protocol::{
     Error, Result, SYS,
     grant::{NOBODY, OPENED, PAST},
-    is_prefix, sys,
+    is_prefix, prefix, sys,
     v1::Grant,
 };
 use serde_json::json;
@@ -101,8 +101,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 
 /// The folder that a person means. A prefix that matches no file would protect nothing.
 fn folder(typed: &str) -> Result<String> {
-    let path = format!("/{}", typed.strip_suffix("/*").unwrap_or(typed).trim_matches('/'));
-    let is_odd = |name: &str| ["", ".", ".."].contains(&name) || name.contains('*');
+    let path = format!("/{}", prefix::read(typed)?.trim_matches('/'));
+    let is_odd = |name: &str| ["", ".", ".."].contains(&name);
     if path.split('/').skip(1).any(is_odd) || is_of_realm(path.as_bytes()) {
         return Err(Error::invalid(format!(
             "path {typed:?}: cannot be private; name one folder, like /home/ann"
@@ -170,8 +170,11 @@ async fn give(remote: &Remote, grants: &[Grant]) -> Result<()> {
 
 /// Gives the path as the grants have it.
 async fn open(remote: &Remote, rights: &Rights, typed: &str, now_us: u64) -> Result<String> {
+    // The opening of a path that was stored with a star must not open the folder above it.
+    let is_stored = rights.grants.iter().any(|(_, it)| it.prefix == typed.as_bytes());
+    let meant = if is_stored { typed.to_owned() } else { prefix::read(typed)? };
     let is_meant = |prefix: &[u8]| {
-        String::from_utf8_lossy(prefix).trim_matches('/') == typed.trim_matches('/')
+        String::from_utf8_lossy(prefix).trim_matches('/') == meant.trim_matches('/')
             && !is_of_realm(prefix)
     };
     let closing =

@@ -7,7 +7,7 @@ use crate::{
     output::preview,
 };
 use althing_operations::text::shell_word;
-use althing_protocol::{Error, Result, grant::reservations, v1::Grant};
+use althing_protocol::{Error, Result, SYS, grant::reservations, v1::Grant};
 use std::collections::BTreeSet;
 
 /// Lets the path of the new exclusive grant outlast it. Gives notes for the grant's giver.
@@ -27,6 +27,9 @@ pub(in crate::commands) async fn reserve(
     give(remote, &reservations(&grants, &[id], 0)).await?;
     let mut notes =
         vec![format!("{path} stays reserved when this grant ends, until: {}", opener(&path))];
+    if grant.is_for(SYS, "*") {
+        notes.push("reads and sys/seal are reserved too, unlike with 'sys/put|delete'".into());
+    }
     if reserves_reads(&grant) {
         notes.extend(doubts::of_private_readings(&path));
         notes.push(access::readers(remote, names, &path).await);

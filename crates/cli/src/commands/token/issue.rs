@@ -78,10 +78,10 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
         lifetime::fix(remote, &key.parse()?, ends).await?;
     }
     let (mut notes, mut grants) = (Vec::new(), Vec::new());
-    let path = args.prefix.as_deref().unwrap_or_default();
+    let path = grant::new_prefix(remote, args.prefix.as_deref()).await?;
     for method in &args.grant {
         let (program, method) = grant::split(method)?;
-        let (program, method, prefix) = (program.into(), method.into(), path.into());
+        let (program, method, prefix) = (program.into(), method.into(), path.clone().into());
         grants.push(v1::Grant { program, method, prefix, ..v1::Grant::default() });
     }
     match &args.role {
@@ -93,11 +93,11 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
         // A role has no path, and older nodes let no member of a role end. So the token gets copies.
         Some(role) => {
             let (rights, now_us) = (Rights::of(remote).await?, lifetime::now_us(remote).await);
-            grants.extend(presets::copies(&rights, role, path, now_us)?);
+            grants.extend(presets::copies(&rights, role, &path, now_us)?);
         }
         None => {}
     }
-    notes.extend(grants.iter().find_map(|it| doubts::of_prefix(&it.program, &it.method, path)));
+    notes.extend(grants.iter().find_map(|it| doubts::of_prefix(&it.program, &it.method, &path)));
     for grant in grants {
         let expires_us =
             [ends, grant.expires_us].into_iter().filter(|us| *us > 0).min().unwrap_or(0);

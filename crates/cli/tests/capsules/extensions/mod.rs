@@ -157,3 +157,25 @@ fn a_rotation_that_the_user_signs_moves_the_grants() {
     assert!(after["key"] != before["key"] && after["needs_rekey"] == false, "{after}");
     assert_eq!(after["grants"], before["grants"]);
 }
+
+#[test]
+fn a_final_star_means_the_folder_in_a_manifest_and_in_a_grant() {
+    let house = House::new();
+    let prefixes = || {
+        let x = house.json("extension list x");
+        Value::from_iter(
+            x["grants"].as_array().unwrap().iter().map(|it| it["grant"]["prefix"].clone()),
+        )
+    };
+    house.package("1", &[&WRITES.replace("/a", "/a*")], "nop");
+    house.ends(&format!("{INSTALL} --grant all"), 2, "a * is a wildcard only");
+    house.package("1", &[&WRITES.replace("/a", "/a/*")], "nop");
+    house.says(&format!("{INSTALL} --grant all"));
+    assert_eq!(prefixes(), json!(["/a"]));
+    house.says("extension revoke x sys/put --prefix /a/*");
+    house.ends("extension grant x sys/get --prefix /b*", 2, "a * is a wildcard only");
+    house.says(r"extension grant x sys/get --prefix /b\*");
+    house.says("extension revoke x sys/get --prefix /b*");
+    house.says("extension grant x sys/get --prefix /c/*");
+    assert_eq!(prefixes(), json!(["/c"]));
+}

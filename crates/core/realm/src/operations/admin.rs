@@ -62,7 +62,7 @@ pub struct Grants {
 }
 
 /// A permission to use a method.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Grant {
     /// The grant's number. `action:grant.revoke.v1` needs it.
     pub id: u64,

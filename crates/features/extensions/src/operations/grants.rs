@@ -8,7 +8,7 @@ use crate::{
     signer::{Signer, grants_of},
 };
 use althing_operations::{Context, Freshness, Nothing, Operation};
-use althing_protocol::{Error, Result, limits::BATCH_PAYLOADS_MAX, v1};
+use althing_protocol::{Error, Result, limits::BATCH_PAYLOADS_MAX, prefix, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -38,13 +38,20 @@ pub struct GrantsInput {
     pub grants: Vec<Permit>,
 }
 
-async fn grant(owner: Owner, input: GrantsInput) -> Result<Extension> {
+async fn grant(owner: Owner, mut input: GrantsInput) -> Result<Extension> {
+    for permit in &mut input.grants {
+        permit.prefix = prefix::read(&permit.prefix)?;
+    }
     let edit = owner.edit(&input.name).await?;
     edit.grant(&input.grants).await?;
     edit.show().await
 }
 
-async fn revoke(owner: Owner, input: GrantsInput) -> Result<Extension> {
+async fn revoke(owner: Owner, mut input: GrantsInput) -> Result<Extension> {
+    for permit in &mut input.grants {
+        // A stored grant may have a star that no new grant can have.
+        permit.prefix = prefix::read(&permit.prefix).unwrap_or_else(|_| permit.prefix.clone());
+    }
     let (name, named) = (&input.name, singles(&input.grants)?);
     let is_named = |held: &Permit| {
         held.singles().iter().all(|held| named.iter().any(|named| named.covers(&held.need())))

@@ -9,7 +9,7 @@ use crate::{
     pin::{self, Pinned},
 };
 use althing_operations::{Context, Nothing, Operation};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, prefix};
 use althing_realm::{Freshness, View, kv};
 use althing_transforms::{Policy, Trigger};
 use futures::{TryStreamExt, future};
@@ -70,7 +70,8 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetInput {
-    /// The policy holds at this path and below it, unless a longer prefix has a policy.
+    /// The policy holds at this path and below it, unless a longer prefix has a policy. A final `/*` means the
+    /// folder; any other star needs a backslash before it.
     pub prefix: String,
     /// The policy.
     pub policy: Policy,
@@ -80,6 +81,9 @@ pub struct SetInput {
     /// Whether the client signs with its own key.
     #[serde(default)]
     pub sign: bool,
+    /// A test reads at most this many capsules. Default and most: 10.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub samples_max: Option<usize>,
 }
 
 async fn pinned(capsules: &Arc<Capsules>, context: &Context, input: &SetInput) -> Result<Pinned> {
@@ -108,6 +112,9 @@ pub struct Trial {
     pub capsules: u64,
     /// Reads of the first ten of them.
     pub samples: Vec<Sample>,
+    /// Parts of the policy that have no effect.
+    #[serde(default)] // An older node lacks the field.
+    pub notes: Vec<String>,
 }
 
 /// A read of one capsule, now and under the new policy.
@@ -124,7 +131,7 @@ pub struct Sample {
 }
 
 async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Result<Trial> {
-    let Pinned { rule, on_read, .. } = pinned(&capsules, &context, &input).await?;
+    let Pinned { rule, on_read, notes, .. } = pinned(&capsules, &context, &input).await?;
     capsules.records.catch_up(Freshness::Local).await?;
     let prefix = rule.prefix.clone();
     let reach = capsules.look(Freshness::Local, move |this, view| {
@@ -132,7 +139,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Res
     });
     let (before, (count, first)) = reach.await?;
     let mut samples = Vec::new();
-    for found in first {
+    for found in first.into_iter().take(input.samples_max.unwrap_or(SAMPLES_MAX)) {
         let before_bytes = capsules.measure(&found).await.ok().map(|measure| measure.size);
         let after = if rule.has(Trigger::OnRead) {
             let body = capsules
@@ -146,7 +153,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Res
         let (after_bytes, failure) = (after.clone().ok(), after.err().map(|error| error.message));
         samples.push(Sample { path: found.path, before_bytes, after_bytes, failure });
     }
-    Ok(Trial { before, after: rule, capsules: count, samples })
+    Ok(Trial { before, after: rule, capsules: count, samples, notes })
 }
 
 /// The number of capsules for which a policy at `prefix` would hold, and the first of them that the caller may read.
@@ -187,9 +194,12 @@ async fn remove(
     context: Context,
     input: RemoveInput,
 ) -> Result<Concluded> {
-    let prefix = path::prefix(&input.prefix)?;
+    let typed = path::prefix(&input.prefix)?;
     capsules.trash.fill(Freshness::Linearizable).await?;
     let change = capsules.look(Freshness::Linearizable, move |_, view| {
+        // A policy that was stored with a star goes before the policy of its folder.
+        let is_stored = kv::get(view, &Rule::key(&typed))?.is_some();
+        let prefix = if is_stored { typed } else { prefix::read(&typed)? };
         match kv::get(view, &Rule::key(&prefix))? {
             Some(_) => pin::removal(view, &prefix),
             None => Err(Error::not_found(format!(

@@ -1,0 +1,133 @@
+//! Prefixes with a star or a final slash, as people type them.
+
+use crate::House;
+use std::fs;
+
+impl House {
+    fn names_a_star(&self) -> bool {
+        let house = self.json("ops call query:house.show.v1 {}");
+        house["needs"].as_array().unwrap().iter().any(|need| need["id"] == "prefix-star")
+    }
+
+    /// The id of a grant at exactly `prefix`.
+    fn grant_at(&self, prefix: &str) -> Option<u64> {
+        let list = self.json("grants");
+        list["grants"].as_array().unwrap().iter().find(|it| it["prefix"] == prefix)?["id"].as_u64()
+    }
+}
+
+#[test]
+fn a_folder_with_a_star_is_reserved_for_its_writer() {
+    let house = House::new();
+    house.says("key new desktop");
+    house.says("key new phone");
+    house.says("grant phone sys/put");
+    house.says("grant desktop sys/put|delete --prefix /processed_photos/* --exclusive");
+    house.says("--key desktop kv put /processed_photos/a.jpg 1");
+    house.ends("--key phone kv put /processed_photos/a.jpg 2", 4, "reserves");
+    house.says("private open /processed_photos/*");
+    house.says("--key phone kv put /processed_photos/a.jpg 2");
+    assert!(!house.names_a_star());
+}
+
+#[test]
+fn a_star_within_a_prefix_is_refused_and_nothing_stays() {
+    let house = House::new();
+    house.user.write("p.yaml", "transform: []");
+    for line in [
+        "grant any sys/get --prefix /a/*.jpg",
+        "token new t --role reader --prefix /a*",
+        "private add /home/*/diary local",
+        "policy set /a/** p.yaml",
+        r#"ops call action:policy.set.v1 {"prefix":"/a*","policy":{}}"#,
+    ] {
+        house.ends(line, 2, r"write \*");
+    }
+    assert!(!house.names_a_star());
+    house.says("token new t --role reader --prefix /a");
+}
+
+#[test]
+fn a_token_for_a_folder_removes_the_folder() {
+    let house = House::new();
+    for (name, prefix) in [("a", "/kid/"), ("b", "/kid/*")] {
+        house.put("/kid/drawing", "x");
+        house.says(&format!("token new {name} --role household --prefix {prefix} --out {name}"));
+        house.says(&format!("--token-file {name} capsule rm -r /kid --yes"));
+        house.ends(&format!("--token-file {name} kv put /kids 1"), 4, "sys/put");
+    }
+}
+
+#[test]
+fn a_folder_that_is_reserved_with_its_slash_takes_new_holders() {
+    let house = House::new();
+    let old =
+        r#"{"subject":"role:old","program":"sys","method":"put","prefix":"/in/","exclusive":true}"#;
+    house.says(&format!("ops call action:grant.add.v1 {old}"));
+    house.says("key new phone");
+    house.says("grant phone sys/put --prefix /in/");
+    house.says("--key phone kv put /in/a 1");
+    assert_eq!(house.grant_at("/in"), None);
+}
+
+#[test]
+fn a_stored_grant_with_a_star_is_a_need_until_it_goes_or_a_key_has_the_star() {
+    let house = House::new();
+    house.says("grant any node/http_get --prefix https://*.example.com");
+    assert!(!house.names_a_star());
+    house.says(r"grant any sys/get --prefix /a/\*");
+    assert!(house.names_a_star());
+    house.says(&format!("revoke {}", house.grant_at("/a/*").unwrap()));
+    assert!(!house.names_a_star());
+
+    house.says(r"grant any sys/get --prefix /b/\* --exclusive");
+    house.says("private add /b/* local");
+    house.says("private open /b/*");
+    let private = house.json("private list");
+    assert_eq!(private["folders"].as_array().unwrap().len(), 1, "{private}");
+    assert_eq!(private["folders"][0]["path"], "/b");
+    assert!(house.names_a_star());
+    house.says("kv put /b/* 1");
+    assert!(house.says("kv list /b/*").contains("/b/*"));
+    assert!(!house.names_a_star());
+}
+
+#[test]
+fn a_policy_with_a_star_holds_for_the_folder_and_a_stored_star_can_be_removed() {
+    let house = House::new();
+    house.put("/letters/one", "abc");
+    house.take("target/transforms/uppercase.wasm", "loud.wasm");
+    house.user.write("p.yaml", "transform: [{name: loud, image: 'file://loud.wasm'}]");
+    house.ends("policy set /letters/* p.yaml", 0, "policy of /letters: set");
+    house.says(r"policy set /letters/\* p.yaml");
+    assert!(house.names_a_star());
+    house.says("policy rm /letters/*");
+    assert!(!house.names_a_star());
+    assert_eq!(house.says("capsule get /letters/one"), "ABC");
+    house.says("policy rm /letters/*");
+    assert_eq!(house.says("capsule get /letters/one"), "abc");
+}
+
+#[test]
+fn after_the_examples_of_grant_the_desktop_puts_files_and_the_owner_reads_them() {
+    let house = House::new();
+    house.says("key new camera");
+    house.says("key new desktop");
+    for example in house.says("grant --help").lines().filter_map(|it| it.strip_prefix("  althing "))
+    {
+        house.says(&example.replace('\'', ""));
+    }
+    fs::write(house.user.path("photo"), "bytes").unwrap();
+    house.says("--key desktop capsule put photo /processed_photos/");
+    assert_eq!(house.says("capsule get /processed_photos/photo"), "bytes");
+    house.ends("kv put /processed_photos/a 1", 4, "reserves");
+
+    house.ends(
+        "grant desktop sys/* --prefix /all --exclusive",
+        0,
+        "reads and sys/seal are reserved",
+    );
+    house.ends("--key desktop capsule put photo /all/", 4, "a grant for sys/seal");
+    house.says("grant local sys/seal --prefix /all");
+    house.says("--key desktop capsule put photo /all/");
+}

@@ -1,0 +1,37 @@
+//! Grants and policies with a star, which their authors probably took for a wildcard.
+
+use super::{Need, Needs};
+use althing_protocol::{Result, SYS, capsules::POLICIES, prefix::has_star};
+use althing_realm::{Freshness, Realm, blocking, kv};
+use std::ops::Bound;
+
+pub(super) const ID: &str = "prefix-star";
+
+/// All readers of the house get the same words, so the need names no path.
+pub(super) async fn needs(realm: &Realm) -> Result<Needs> {
+    let (view, (table, now_us)) = (realm.view(Freshness::Local).await?, realm.grants()?);
+    let found = blocking(move || {
+        let held = table.subjects().flat_map(|subject| table.live_grants(subject, now_us));
+        let grants = held.map(|(_, grant)| grant).chain(table.exclusive_grants(now_us));
+        let of_grants = grants.filter_map(|grant| str::from_utf8(&grant.prefix).ok());
+        let policies = kv::below(&view, POLICIES)?;
+        let mut prefixes = of_grants.chain(policies.iter().map(|(prefix, _)| prefix.as_str()));
+        // If a key has such a name, the star is meant.
+        let is_unused = |prefix: &str| {
+            let page = view.scan(SYS, Bound::Unbounded, prefix.as_bytes(), 1, usize::MAX);
+            page.is_ok_and(|page| page.pairs.is_empty())
+        };
+        Ok(prefixes.any(|prefix| has_star(prefix) && is_unused(prefix)))
+    });
+    let need = found.await?.then(|| Need {
+        id: ID.into(),
+        title: "A grant or a policy has a * in its prefix".into(),
+        reason: "This star is no wildcard, so the prefix covers nothing.".into(),
+        since_us: None,
+        remedy: "Set it again without the star. Remove the old one with `althing revoke`, \
+                 `althing private open` or `althing policy rm`."
+            .into(),
+        command: Some("althing grants; althing policy list".into()),
+    });
+    Ok(Needs { present: Vec::from_iter(need), pending: Vec::new() })
+}

@@ -68,14 +68,14 @@ impl Plugin {
     /// Reads the component or module `image`. `None` if it lacks the exports of a plugin.
     pub fn read(image: &[u8]) -> Option<Self> {
         if transform::is_transform(image) {
-            return Some(Self::transform(image, "module", transform::refusal(image)));
+            return Some(Self::checked(TRANSFORM, image, transform::refusal(image)));
         }
         let mut names = Names::default();
         let walked = names.walk(image);
         if names.exports.iter().any(|name| name.starts_with(TRANSFORMER)) {
             let refusal =
                 |name: &String| format!("imports `{name}`, and a transform may import nothing");
-            return Some(Self::transform(image, "component", names.imports.first().map(refusal)));
+            return Some(Self::checked(TRANSFORM, image, names.imports.first().map(refusal)));
         }
         if names.are_of_extension() {
             let remedy = "call an operation instead";
@@ -110,26 +110,20 @@ impl Plugin {
         Some(Self { kind, refusals })
     }
 
-    /// `form` is `module` or `component`; `imports` is the refusal of its imports.
-    fn transform(image: &[u8], form: &str, imports: Option<String>) -> Self {
-        let invalid = Validator::new().validate_all(image).err();
-        let invalid = invalid.map(|error| not_valid(form, &error));
-        let imports = imports.map(|why| format!("{form}: {why}"));
-        let refusals = invalid.into_iter().chain(imports).collect();
-        Self { kind: TRANSFORM.to_owned(), refusals }
+    /// Validates `image`. `imports` are the refusals of its imports.
+    fn checked(kind: &str, image: &[u8], imports: impl IntoIterator<Item = String>) -> Self {
+        let form = if Parser::is_core_wasm(image) { "module" } else { "component" };
+        let invalid = Validator::new().validate_all(image).err().map(|it| not_valid(form, &it));
+        let imports = imports.into_iter().map(|why| format!("{form}: {why}"));
+        Self { kind: kind.to_owned(), refusals: invalid.into_iter().chain(imports).collect() }
     }
 
     /// An extension or a task. `remedy` is for an import that its host lacks.
     fn hosted(kind: &str, image: &[u8], imports: &[String], remedy: &str) -> Self {
         let guest = Self { kind: kind.to_owned(), refusals: Vec::new() };
-        let form = if Parser::is_core_wasm(image) { "module" } else { "component" };
-        let invalid = Validator::new().validate_all(image).err();
-        let foreign = imports
-            .iter()
-            .filter(|name| !guest.offers(name))
-            .map(|name| format!("{form}: imports `{name}`, which {kind}s lack; {remedy}"));
-        let refusals = invalid.iter().map(|e| not_valid(form, e)).chain(foreign).collect();
-        Self { refusals, ..guest }
+        let foreign = imports.iter().filter(|name| !guest.offers(name));
+        let refusal = |name| format!("imports `{name}`, which {kind}s lack; {remedy}");
+        Self::checked(kind, image, foreign.map(refusal))
     }
 
     /// Whether the plugin is an extension.

@@ -32,7 +32,9 @@ struct InstanceLoop {
 
 pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedState>) {
     let (ended, instance_loop) =
-        (shared_state.ended.clone(), InstanceLoop { extensions, shared_state });
+        (shared_state.ended.clone(), Arc::new(InstanceLoop { extensions, shared_state }));
+    let ahead = Arc::clone(&instance_loop).compile_ahead().boxed();
+    instance_loop.extensions.node.tracker().spawn(ended.clone().run_until_cancelled_owned(ahead));
     // A disabled extension needs no lease. Its last holder says that it has stopped.
     let is_called = |duty: Option<Duty>, record: &Record| {
         duty.filter(|duty| *duty != Duty::Single || record.running().is_some())
@@ -52,29 +54,26 @@ pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedSta
     }
 }
 
-/// Fills the cache of compiled code on a node that may take over, because compiling an interpreter takes minutes.
-pub(crate) async fn compile_ahead(extensions: Arc<Extensions>, shared_state: Arc<SharedState>) {
-    let (this, mut cached) = (InstanceLoop { extensions, shared_state }, String::new());
-    let mut backoff = Backoff::new(PAUSE, PAUSE_MAX);
-    loop {
-        let wanted = this.until(|_, record| {
-            let version = record.running().filter(|version| version.image != cached)?;
-            let may_take_over = this.extensions.standing.borrow().may_take_over(record);
-            may_take_over.then(|| (record.clone(), version.clone()))
-        });
-        let (record, version) = wanted.await;
-        let loading = this.shared_state.loading.lock().await;
-        let loaded = Code::load(&this.extensions, &record, &version).await.map(drop);
-        drop(loading);
-        match loaded {
-            // After a start, the members that have the code may not answer yet.
-            Err(error) if error.kind != Kind::Invalid => sleep(backoff.pause()).await,
-            _ => cached = version.image,
+impl InstanceLoop {
+    /// Fills the cache of compiled code on a node that may take over, because compiling an interpreter takes minutes.
+    async fn compile_ahead(self: Arc<Self>) {
+        let (mut cached, mut backoff) = (String::new(), Backoff::new(PAUSE, PAUSE_MAX));
+        loop {
+            let wanted = self.until(|_, record| {
+                let version = record.running().filter(|version| version.image != cached)?;
+                self.extensions.standing.borrow().may_take_over(record).then(|| version.clone())
+            });
+            let (version, loading) = (wanted.await, self.shared_state.loading.lock().await);
+            let loaded = Code::load(&self.extensions, &Record::default(), &version).await.map(drop);
+            drop(loading);
+            match loaded {
+                // After a start, the members that have the code may not answer yet.
+                Err(error) if error.kind != Kind::Invalid => sleep(backoff.pause()).await,
+                _ => cached = version.image,
+            }
         }
     }
-}
 
-impl InstanceLoop {
     /// Waits until `find` finds something in the duty of this node and the record.
     async fn until<T>(&self, find: impl Fn(Option<Duty>, &Record) -> Option<T>) -> T {
         let mut standing = self.extensions.standing.subscribe();

@@ -171,10 +171,6 @@ impl Extensions {
                 let shared_state =
                     SharedState::new(name.to_owned(), record, self.node.stopping().child_token());
                 shared_states.insert(name.to_owned(), Arc::clone(&shared_state));
-                let ahead =
-                    instance_loop::compile_ahead(Arc::clone(self), Arc::clone(&shared_state));
-                let ahead = shared_state.ended.clone().run_until_cancelled_owned(Box::pin(ahead));
-                self.node.tracker().spawn(ahead);
                 let task = instance_loop::run(Arc::clone(self), shared_state);
                 self.node.spawn_graceful(format!("running {name}"), task);
             }

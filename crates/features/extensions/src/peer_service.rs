@@ -189,23 +189,14 @@ impl PeerService for Extensions {
                 self.shared_states.lock().get(&name).cloned().ok_or_else(unseated)?;
             Ok(Bytes::from(match question {
                 Question::Audit => encode(&shared_state.journal.audit()),
-                Question::Logs => encode(&Logs {
-                    lines: shared_state
-                        .lines
-                        .last(usize::MAX)
-                        .into_iter()
-                        .map(Into::into)
-                        .collect(),
-                }),
+                Question::Logs => {
+                    let lines = shared_state.lines.last(usize::MAX).into_iter();
+                    encode(&Logs { lines: lines.map(Into::into).collect() })
+                }
                 Question::Trial(record) => {
                     let trial = self.try_out(Arc::clone(&shared_state), &record);
-                    encode(
-                        &shared_state
-                            .ended
-                            .run_until_cancelled(trial)
-                            .await
-                            .ok_or_else(unseated)??,
-                    )
+                    let tried = shared_state.ended.run_until_cancelled(trial).await;
+                    encode(&tried.ok_or_else(unseated)??)
                 }
             }))
         })

@@ -15,22 +15,22 @@ use althing_realm::blocking;
 use serde_json::json;
 use std::{num::NonZeroU32, sync::Arc};
 use tokio::sync::OwnedSemaphorePermit;
-use wasmtime::component::ComponentExportIndex as Export;
+use wasmtime::component::ComponentExportIndex;
 
 const REMEDY: &str = "build it with althing-sdk: `althing extension new NAME` makes a project";
-const RAW_REMEDY: &str = "see \"The raw ABI\" in docs/writing-extensions.md";
-/// A guest needs a component. A core module joins the store of this one, so thread and limits are those of a component.
-const EMPTY_COMPONENT: &[u8] = b"\0asm\x0d\0\x01\0";
+
+/// A function that the host calls.
+#[derive(Clone)]
+pub(crate) enum Export {
+    Component(ComponentExportIndex),
+    Raw(raw::Module),
+}
 
 pub(crate) struct Compiled {
     pub(crate) program: Program<Gate>,
-    pub(crate) exports: Exports,
-}
-
-#[derive(Clone)]
-pub(crate) enum Exports {
-    Component { init: Export, cleanup: Option<Export>, on_event: Option<Export> },
-    Raw(raw::Linked),
+    pub(crate) init: Export,
+    pub(crate) cleanup: Option<Export>,
+    pub(crate) on_event: Option<Export>,
 }
 
 pub(crate) struct Code {
@@ -95,38 +95,23 @@ impl Extensions {
         let engine =
             self.engine.get_or_try_init(|| blocking(move || Engine::new(&dir).map(Arc::new)));
         let engine = Arc::clone(engine.await?);
-        let hears = !Interests::of(manifest).is_empty();
         let compiled = blocking(move || {
             let _turn = turn;
-            let (form, compiled, remedy) = match bytes.starts_with(b"\0asm\x01") {
-                true => ("module", link_raw(&engine, &bytes), RAW_REMEDY),
-                false => ("component", link(&engine, &bytes), REMEDY),
-            };
-            compiled.map_err(|error| {
-                Error::new(error.kind, format!("{form}: {}; {remedy}", error.message))
+            if bytes.starts_with(b"\0asm\x01") {
+                return raw::link(&engine, &bytes).map_err(|error| error.at("module"));
+            }
+            link(&engine, &bytes).map_err(|error| {
+                Error::new(error.kind, format!("component: {}; {REMEDY}", error.message))
             })
         });
         let compiled = compiled.await?;
-        let fault = match &compiled.exports {
-            Exports::Component { on_event: None, .. } if hears => {
-                "component: does not export on-event"
-            }
-            Exports::Raw(linked)
-                if hears && linked.module().get_export(raw::ON_EVENT).is_none() =>
-            {
-                "module: does not export plugin_on_event"
-            }
-            _ => return Ok(compiled),
-        };
-        Err(Error::invalid(format!(
-            "{fault}; add it, or take events and topics out of the manifest"
-        )))
+        if compiled.on_event.is_none() && !Interests::of(manifest).is_empty() {
+            return Err(Error::invalid(
+                "extension: does not export on-event, or as a core module plugin_on_event; add it, or take events and topics out of the manifest",
+            ));
+        }
+        Ok(compiled)
     }
-}
-
-fn link_raw(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
-    let exports = Exports::Raw(raw::link(engine, bytes)?);
-    Ok(Compiled { program: engine.load(EMPTY_COMPONENT, &engine.linker())?, exports })
 }
 
 fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
@@ -138,10 +123,10 @@ fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     let export = |interface: &str, function: &str| {
         let interface = component
             .get_export_index(None, format!("althing:extension/{interface}@1.0.0").as_str())?;
-        component.get_export_index(Some(&interface), function)
+        component.get_export_index(Some(&interface), function).map(Export::Component)
     };
     let init = export("start", "init")
         .ok_or_else(|| Error::invalid("does not export althing:extension/start"))?;
     let (cleanup, on_event) = (export("stop", "cleanup"), export("events", "on-event"));
-    Ok(Compiled { program, exports: Exports::Component { init, cleanup, on_event } })
+    Ok(Compiled { program, init, cleanup, on_event })
 }

@@ -50,27 +50,21 @@ pub(crate) struct Gate {
     _tracked: TaskTrackerToken,
 }
 
-type Store<'a> = StoreContextMut<'a, State<Gate>>;
+pub(crate) type Store<'a> = StoreContextMut<'a, State<Gate>>;
+type Texts = (WasmStr, Option<WasmStr>, WasmStr);
 
 /// The texts stay in the guest's memory until their size is checked.
 pub(crate) fn define(linker: &mut Linker<State<Gate>>) -> wasmtime::Result<()> {
     let mut host = linker.instance("althing:extension/host@1.0.0")?;
-    host.func_wrap(
-        "call",
-        |store: Store<'_>, (method, realm, payload): (WasmStr, Option<WasmStr>, WasmStr)| {
-            let text = |text: &WasmStr| {
-                text.to_str(&store).map_err(|_| {
-                    Error::invalid("call: has a text that is no Unicode; send bytes in base64")
-                })
-            };
-            let state = store.data();
-            let reply = text(&method).and_then(|method| {
-                let realm = realm.as_ref().map(text).transpose()?;
-                state.data.call(&method, realm.as_deref(), &text(&payload)?, state.yields())
-            });
-            Ok((reply.map_err(error_json),))
-        },
-    )?;
+    host.func_wrap("call", |store: Store<'_>, (method, realm, payload): Texts| {
+        let fault = |_| Error::invalid("call: has a text that is no Unicode; send bytes in base64");
+        let (text, state) = (|text: &WasmStr| text.to_str(&store).map_err(fault), store.data());
+        let reply = text(&method).and_then(|method| {
+            let realm = realm.as_ref().map(text).transpose()?;
+            state.data.call(&method, realm.as_deref(), &text(&payload)?, state.yields())
+        });
+        Ok((reply.map_err(error_json),))
+    })?;
     host.func_wrap("log", |store: Store<'_>, (level, text): (Level, WasmStr)| {
         store.data().lines.add(level, &text.to_str(&store)?);
         Ok(())

@@ -2,7 +2,7 @@
 
 use crate::{
     Extensions,
-    code::{Code, Exports},
+    code::{Code, Export},
     gate::Gate,
     letter::Letter,
     limits::{DRAIN_MAX, INIT_MAX},
@@ -22,7 +22,7 @@ use tokio::{sync::oneshot, time::timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use wasmtime::{
     AsContextMut, Store,
-    component::{self, ComponentExportIndex, ComponentNamedList, ComponentType, Lift, Lower},
+    component::{self, ComponentNamedList, ComponentType, Lift, Lower},
 };
 
 /// The events of a batch share the limits of one call. So no event begins after this time, or after this part of a limit.
@@ -64,16 +64,10 @@ impl Instance {
         let gate = Gate::new(extensions, shared_state, &code, ended.clone());
         let guest =
             Guest::start(bounds, "althing-ext", &code.compiled.program, &shared_state.lines, gate)?;
-        let (exports, config) = (code.compiled.exports.clone(), code.config.clone());
+        let (init, config) = (code.compiled.init.clone(), code.config.clone());
         let instance = Self { code, guest, _ends_calls: ended.drop_guard() };
-        let init =
-            move |store: &mut Store<State<Gate>>, instance: &component::Instance| match exports {
-                Exports::Component { init, .. } => {
-                    typed(init, (config,))(store, instance).map(|(started,)| started)
-                }
-                Exports::Raw(linked) => raw::init(store.as_context_mut(), &linked, &config),
-            };
-        let started: Result<(), String> = instance.run("init", INIT_MAX, init).await?;
+        let (started,): (Result<(), String>,) =
+            instance.run("init", INIT_MAX, typed(init, (config,), raw::init)).await?;
         started.map_err(|reason| Error::guest_failed(format!("init: {reason}")))?;
         Ok(instance)
     }
@@ -87,34 +81,29 @@ impl Instance {
         letters: Vec<Arc<Letter>>,
         done: Arc<AtomicUsize>,
     ) -> Result<Result<Handled, String>> {
-        let export = match self.code.compiled.exports {
-            Exports::Component { on_event: None, .. } => {
-                done.store(letters.len(), Ordering::Relaxed);
-                return Ok(Ok(Handled::Done));
-            }
-            Exports::Component { on_event, .. } => on_event,
-            Exports::Raw(_) => None,
+        let Some(export) = self.code.compiled.on_event.clone() else {
+            done.store(letters.len(), Ordering::Relaxed);
+            return Ok(Ok(Handled::Done));
         };
         let limits = self.code.limits();
         let tightest = Duration::from_millis(limits.cpu_ms_max.min(limits.wall_ms_max).into());
         let span = BATCH_MAX.min(tightest / BATCH_SHARE);
         let run = move |store: &mut Store<State<Gate>>, instance: &component::Instance| {
-            let on_event = export.map(|export| {
-                instance
-                    .get_typed_func::<(&str, &str), (Result<Handled, String>,)>(&mut *store, export)
-            });
-            let (on_event, begun) = (on_event.transpose()?, Instant::now());
+            let on_event = match export {
+                Export::Component(index) => Some(instance.get_typed_func(&mut *store, index)?),
+                Export::Raw(_) => None,
+            };
+            let begun = Instant::now();
             for letter in &letters {
-                let (answer,) = match &on_event {
-                    Some(on_event) => {
-                        on_event.call(&mut *store, (letter.topic(), &*letter.payload))?
-                    }
-                    None => (raw::on_event(store.as_context_mut(), letter)?,),
+                let event = (letter.topic(), letter.payload.as_str());
+                let answer = match &on_event {
+                    Some(on_event) => on_event.call(&mut *store, event)?,
+                    None => (raw::on_event(store.as_context_mut(), event)?,),
                 };
-                if answer != Ok(Handled::Done) {
-                    return Ok(answer);
-                }
-                done.fetch_add(1, Ordering::Relaxed);
+                match answer {
+                    (Ok(Handled::Done),) => done.fetch_add(1, Ordering::Relaxed),
+                    (answer,) => return Ok(answer),
+                };
                 if begun.elapsed() >= span {
                     break;
                 }
@@ -126,17 +115,10 @@ impl Instance {
 
     /// No code of the guest runs after its `cleanup`.
     pub(crate) async fn clean_up(self, shared_state: &SharedState) {
-        let export = match self.code.compiled.exports {
-            Exports::Component { cleanup: None, .. } => return,
-            Exports::Component { cleanup, .. } => cleanup,
-            Exports::Raw(_) => None,
-        };
-        let run = move |store: &mut Store<State<Gate>>, instance: &component::Instance| match export
+        if let Some(export) = self.code.compiled.cleanup.clone()
+            && let Err(error) =
+                self.run("cleanup", DRAIN_MAX, typed(export, (), raw::clean_up)).await
         {
-            Some(export) => typed(export, ())(store, instance),
-            None => raw::clean_up(store.as_context_mut()),
-        };
-        if let Err(error) = self.run("cleanup", DRAIN_MAX, run).await {
             shared_state.note(Level::Warn, &error.message);
         }
     }
@@ -161,10 +143,13 @@ impl Instance {
     }
 }
 
-fn typed<A, R>(export: ComponentExportIndex, args: A) -> impl Run<Gate, R>
+fn typed<A, R>(export: Export, args: A, raw: raw::Call<A, R>) -> impl Run<Gate, R>
 where
     A: ComponentNamedList + Lower + Send + 'static,
     R: ComponentNamedList + Lift + Send + 'static,
 {
-    move |store, instance| instance.get_typed_func::<A, R>(&mut *store, export)?.call(store, args)
+    move |store, instance| match export {
+        Export::Component(index) => instance.get_typed_func(&mut *store, index)?.call(store, args),
+        Export::Raw(module) => raw(store.as_context_mut(), &module, args),
+    }
 }

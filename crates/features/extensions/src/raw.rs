@@ -1,27 +1,24 @@
 //! The raw ABI: a core module in place of a component. This file only moves texts into and out of the module's memory.
 
 use crate::{
-    gate::{self, Gate},
+    code::{Compiled, Export},
+    gate::{self, Gate, Store},
     instance::Handled,
-    letter::Letter,
 };
 use althing_plugins::{Engine, Level, State};
 use althing_protocol::{Error, Result};
 use data_encoding::HEXLOWER;
 use std::ops::Range;
-use wasmtime::{AsContextMut, Caller, ExternType, Instance, InstancePre, Linker, Memory, Val};
+use wasmtime::{AsContextMut, Caller, Instance, Linker, Memory, Result as OrTrap, Val};
 
-pub(crate) const ON_EVENT: &str = "plugin_on_event";
-const INIT: &str = "plugin_init";
-const CONFIGURE: &str = "plugin_configure";
-const CLEANUP: &str = "plugin_cleanup";
-/// The functions that the host calls, with the number of their parameters.
-const FUNCTIONS: [(&str, usize); 6] =
-    [(INIT, 0), (CONFIGURE, 2), (ON_EVENT, 2), (CLEANUP, 0), ("wasm_alloc", 1), ("alloc", 1)];
+/// A guest needs a component. The module joins the store of this one, and so has its thread and its limits.
+const EMPTY_COMPONENT: &[u8] = b"\0asm\x0d\0\x01\0";
 const PAGE_BYTES: usize = 64 << 10;
 
-pub(crate) type Linked = InstancePre<State<Gate>>;
-type Store<'a> = wasmtime::StoreContextMut<'a, State<Gate>>;
+pub(crate) type Module = wasmtime::InstancePre<State<Gate>>;
+/// The counterpart of a component's export with the parameters `A` and the results `R`.
+pub(crate) type Call<A, R> = fn(Store<'_>, &Module, A) -> OrTrap<R>;
+type Answer<T = ()> = Result<T, String>;
 
 /// The host's side of a module's instance.
 #[derive(Default)]
@@ -32,60 +29,42 @@ pub(crate) struct RawState {
     pages: Range<usize>,
 }
 
-pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<Linked> {
+pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     let module = engine.load_module(bytes)?;
-    let has_memory = matches!(module.get_export("memory"), Some(ExternType::Memory(_)));
-    if !has_memory || module.get_export(INIT).is_none() {
-        return Err(Error::invalid(format!("must export `memory` and `{INIT}`")));
-    }
-    for (name, count) in FUNCTIONS {
-        let fits = |function: &wasmtime::FuncType| {
-            let are_i32 = function.params().chain(function.results()).all(|it| it.is_i32());
-            are_i32 && function.params().len() == count && function.results().len() <= 1
-        };
-        if module.get_export(name).is_some_and(|export| !export.func().is_some_and(fits)) {
-            return Err(Error::invalid(format!("`{name}` must take {count} i32, and give 0 or 1")));
-        }
-    }
-    Linker::new(engine.wasmtime())
+    let linked = Linker::new(engine.wasmtime())
         .func_wrap("spacedrive", "spacedrive_call", call)
         .and_then(|linker| linker.func_wrap("spacedrive", "spacedrive_log", log))
         .and_then(|linker| linker.instantiate_pre(&module))
-        .map_err(|error| Error::invalid(format!("does not fit this host: {error:#}")))
+        .map_err(|error| Error::invalid(format!("does not fit this host: {error:#}")))?;
+    let export = |name| module.get_export(name).map(|_| Export::Raw(linked.clone()));
+    let has_memory = module.get_export("memory").is_some_and(|it| it.memory().is_some());
+    let init = export("plugin_init").filter(|_| has_memory);
+    let init = init.ok_or_else(|| Error::invalid("must export `memory` and `plugin_init`"))?;
+    let (cleanup, on_event) = (export("plugin_cleanup"), export("plugin_on_event"));
+    let program = engine.load(EMPTY_COMPONENT, &engine.linker())?;
+    Ok(Compiled { program, init, cleanup, on_event })
 }
 
-/// Makes the instance. The inner error is the guest's answer.
-pub(crate) fn init(
-    mut store: Store<'_>,
-    linked: &Linked,
-    config: &str,
-) -> wasmtime::Result<Result<(), String>> {
-    let instance = linked.instantiate(&mut store)?;
+pub(crate) fn init(mut store: Store<'_>, module: &Module, args: (String,)) -> OrTrap<(Answer,)> {
+    let instance = module.instantiate(&mut store)?;
     let memory = instance.get_memory(&mut store, "memory");
     store.data_mut().data.raw.instance = memory.map(|memory| (instance, memory));
-    for (name, text) in [(CONFIGURE, Some(config)), (INIT, None)] {
-        let code = run(&mut store, name, text)?;
-        if code != 0 {
-            return Ok(Err(format!("{name} returned {code}")));
-        }
-    }
-    Ok(Ok(()))
+    run(&mut store, "plugin_configure", Some(&args.0))?;
+    let code = run(&mut store, "plugin_init", None)?;
+    Ok((if code == 0 { Ok(()) } else { Err(format!("plugin_init returned {code}")) },))
 }
 
-pub(crate) fn on_event(
-    mut store: Store<'_>,
-    letter: &Letter,
-) -> wasmtime::Result<Result<Handled, String>> {
-    let event = format!(r#"{{"topic":"{}","payload":{}}}"#, letter.topic(), letter.payload);
-    Ok(match run(&mut store, ON_EVENT, Some(&event))? {
+pub(crate) fn on_event(mut store: Store<'_>, event: (&str, &str)) -> OrTrap<Answer<Handled>> {
+    let event = format!(r#"{{"topic":"{}","payload":{}}}"#, event.0, event.1);
+    Ok(match run(&mut store, "plugin_on_event", Some(&event))? {
         0 => Ok(Handled::Done),
         1 => Ok(Handled::More),
-        code => Err(format!("{ON_EVENT} returned {code}")),
+        code => Err(format!("plugin_on_event returned {code}")),
     })
 }
 
-pub(crate) fn clean_up(mut store: Store<'_>) -> wasmtime::Result<()> {
-    run(&mut store, CLEANUP, None).map(drop)
+pub(crate) fn clean_up(mut store: Store<'_>, _: &Module, (): ()) -> OrTrap<()> {
+    run(&mut store, "plugin_cleanup", None).map(drop)
 }
 
 fn call(
@@ -95,14 +74,14 @@ fn call(
     library_at: u32,
     payload_at: u32,
     payload_bytes: u32,
-) -> wasmtime::Result<u32> {
+) -> OrTrap<u32> {
     let state = caller.data();
+    let own = state.data.extensions.realm().id();
     let memory = instance(state)?.1.data(&caller);
     let reply = text(memory, "method", method_at, method_bytes).and_then(|method| {
         let library = (library_at != 0).then(|| bytes(memory, "library id", library_at, 16));
         // A library id is the first half of a realm's id. The gate refuses each other realm.
-        let is_other =
-            |id: &String| !state.data.extensions.realm().id().to_string().starts_with(id);
+        let is_other = |id: &String| !own.to_string().starts_with(id);
         let realm = library.transpose()?.map(|id| HEXLOWER.encode(id)).filter(is_other);
         let payload = text(memory, "payload", payload_at, payload_bytes)?;
         state.data.call(method, realm.as_deref(), payload, state.yields())
@@ -110,7 +89,7 @@ fn call(
     give(&mut caller.as_context_mut(), &reply.unwrap_or_else(gate::error_json))
 }
 
-fn log(caller: Caller<'_, State<Gate>>, level: u32, at: u32, count: u32) -> wasmtime::Result<()> {
+fn log(caller: Caller<'_, State<Gate>>, level: u32, at: u32, count: u32) -> OrTrap<()> {
     let line = text(instance(caller.data())?.1.data(&caller), "line of the log", at, count);
     let level = [Level::Debug, Level::Info, Level::Warn].get(level as usize);
     let line = line.map_err(|error| wasmtime::Error::msg(error.message))?;
@@ -118,7 +97,7 @@ fn log(caller: Caller<'_, State<Gate>>, level: u32, at: u32, count: u32) -> wasm
     Ok(())
 }
 
-fn instance(state: &State<Gate>) -> wasmtime::Result<(Instance, Memory)> {
+fn instance(state: &State<Gate>) -> OrTrap<(Instance, Memory)> {
     let fault = "called the host from its allocator or its start function; call it from elsewhere";
     state.data.raw.instance.ok_or_else(|| wasmtime::Error::msg(fault))
 }
@@ -135,7 +114,7 @@ fn text<'a>(memory: &'a [u8], name: &str, at: u32, count: u32) -> Result<&'a str
 }
 
 /// Calls the export `name`. A missing export and a missing result count as 0.
-fn run(store: &mut Store<'_>, name: &str, text: Option<&str>) -> wasmtime::Result<i32> {
+fn run(store: &mut Store<'_>, name: &str, text: Option<&str>) -> OrTrap<i32> {
     let Some(function) = instance(store.data())?.0.get_func(&mut *store, name) else {
         return Ok(0);
     };
@@ -143,13 +122,15 @@ fn run(store: &mut Store<'_>, name: &str, text: Option<&str>) -> wasmtime::Resul
         Some(text) => vec![Val::I32(give(store, text)? as i32), Val::I32(text.len() as i32)],
         None => Vec::new(),
     };
-    let mut results = vec![Val::I32(0); function.ty(&*store).results().len()];
+    let (signature, count) = (function.ty(&*store), args.len());
+    wasmtime::ensure!(signature.params().len() == count, "{name} must take {count} i32");
+    let mut results = vec![Val::I32(0); signature.results().len()];
     function.call(store, &args, &mut results)?;
     Ok(results.first().and_then(Val::i32).unwrap_or(0))
 }
 
 /// Writes `text` and a zero byte into the guest's memory, and gives their address.
-fn give(store: &mut Store<'_>, text: &str) -> wasmtime::Result<u32> {
+fn give(store: &mut Store<'_>, text: &str) -> OrTrap<u32> {
     let ((instance, memory), count) = (instance(store.data())?, text.len() + 1);
     let mut find = |name| instance.get_func(&mut *store, name);
     let at = if let Some(allocator) = find("wasm_alloc").or_else(|| find("alloc")) {

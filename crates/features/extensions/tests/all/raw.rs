@@ -140,10 +140,11 @@ async fn a_fault_of_a_raw_module_ends_only_its_instance() {
         (log(65_536), String::new(), "lie outside the memory"),
         (log(48), String::new(), "is no UTF-8"),
         ("(result i32) (i32.const 7)".into(), String::new(), "plugin_init returned 7"),
+        ("(param i32)".into(), String::new(), "plugin_init must take 0 i32"),
         (grow.into(), String::new(), "more memory than its limit"),
         ("(loop (br 0))".into(), String::new(), "limits.cpu_ms_max"),
     ];
-    let names = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
+    let names = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"];
     for (name, (init, fields, words)) in names.into_iter().zip(cases) {
         let raw = Probe { node: &node, name };
         raw.activate(&module(&init, &fields), manifest(json!({"cpu_ms_max": 300}))).await;
@@ -162,9 +163,8 @@ async fn a_raw_module_that_does_not_fit_is_not_kept() {
     let foreign = r#"(module (import "env" "now" (func)) (memory (export "memory") 1) (func (export "plugin_init")))"#;
     for (bytes, manifest, words) in [
         (wat::parse_str(foreign).unwrap(), json!({}), "does not fit this host"),
-        (module("(param i32)", ""), json!({}), "`plugin_init` must take 0 i32"),
         (module("", "")[..40].to_vec(), json!({}), "module: "),
-        (module("", ""), json!({"events": ["/a"]}), "does not export plugin_on_event"),
+        (module("", ""), json!({"events": ["/a"]}), "plugin_on_event; add it"),
     ] {
         refused(raw.try_stage(&bytes, manifest).await, Invalid, words);
     }

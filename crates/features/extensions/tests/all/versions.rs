@@ -26,7 +26,7 @@ async fn only_a_component_of_the_world_with_a_sound_manifest_is_kept() {
     let node = alone().await;
     let small = Probe { node: &node, name: "small" };
     let of = |text: &str| wat::parse_str(text).unwrap();
-    let raw = r#"(module (import "spacedrive" "spacedrive_log" (func)))"#;
+    let raw = r#"(module (import "spacedrive" "spacedrive_log" (func (param i32 i32 i32))))"#;
     let many: Value = (0..101).map(|number| format!("/{number}")).collect();
     for (bytes, manifest, words) in [
         (of(raw), json!({}), "must export `memory` and `plugin_init`"),

@@ -120,16 +120,8 @@ impl Blobs {
     }
 
     fn read(&self, hash: &Hash) -> Result<Option<Vec<u8>>, BlobError> {
-        let path = self.dir.whole(hash);
-        let file = match File::open(&path) {
-            Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(error).at(&path),
-        };
-        let mut bytes = Vec::new();
         // One byte more than a blob may have: a file that grew does not fill the memory.
-        file.take(limits::IMAGE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes).at(&path)?;
-        Ok(Some(bytes))
+        Ok(self.part(hash, 0, limits::IMAGE_BYTES_MAX + 1)?.map(|(_, bytes)| bytes))
     }
 
     /// All whole blobs with their sizes in bytes, in order of their hashes.

@@ -13,7 +13,7 @@ use std::sync::mpsc;
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// The last entry that is purged. A copy of the log begins behind it.
     pub fn purged(&self) -> Result<Option<Id>> {
-        Ok(self.store.state().map_err(|error| self.fault.error(error))?.purged)
+        Ok(self.state()?.purged)
     }
 }
 
@@ -55,12 +55,6 @@ impl LogCopy {
             storage.close()
         };
         close().map_err(failed(&dir))
-    }
-}
-
-impl std::fmt::Debug for LogCopy {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "LogCopy in {}", self.dir.display())
     }
 }
 

@@ -115,13 +115,7 @@ impl<S: Stream + Unpin, V> Flight<S, V> {
 }
 
 /// Held by the side that reads the answers. Dropping it ends the requests.
-pub(crate) struct Landing<S, V>(Arc<Flight<S, V>>);
-
-impl<S, V> Landing<S, V> {
-    pub(crate) fn of(flight: Arc<Flight<S, V>>) -> Self {
-        Self(flight)
-    }
-}
+pub(crate) struct Landing<S, V>(pub(crate) Arc<Flight<S, V>>);
 
 impl<S, V> Deref for Landing<S, V> {
     type Target = Flight<S, V>;

@@ -30,7 +30,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// # Errors
     /// `conflict` when there is a gap before them, or an earlier leader proposed them.
     pub async fn follow(&self, decided: Vec<Record>) -> Result<()> {
-        let last = self.store.state().map_err(|error| self.fault.error(error))?.last;
+        let last = self.state()?.last;
         let next = last.map_or(0, |last| last.index + 1);
         let mut entries = Vec::with_capacity(decided.len());
         let mut end = last;

@@ -6,7 +6,7 @@ use crate::machine::Machine;
 use crate::metrics::Metrics;
 use crate::refusal::Refusal;
 use crate::replica::Replica;
-use crate::store::{Body, FlushStats, Record, State, Store};
+use crate::store::{Body, Record, State, Store};
 use crate::types::{Command, Types};
 use crate::{ENTRY_BYTES_MAX, LogConfig};
 use althing_protocol::{Error, Result};
@@ -199,7 +199,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     pub fn metrics(&self) -> Metrics {
         let seen = self.raft_metrics();
         let Leadership { leader, leads, .. } = self.standing();
-        let flush = self.store.stats().unwrap_or_else(|_| FlushStats::default());
+        let flush = self.store.stats().unwrap_or_default();
         let kept = self.state().ok().filter(|state| state.last > state.purged);
         Metrics {
             term: seen.current_term,
@@ -211,7 +211,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             first_kept: kept.map(|state| state.purged.map_or(0, |id| id.index + 1)),
             snapshot: seen.snapshot.map(|id| id.index),
             flush,
-            fault: self.fault.get().map(str::to_owned),
+            fault: self.fault(),
         }
     }
 
@@ -235,7 +235,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.engine.metrics().borrow_watched().clone()
     }
 
-    fn state(&self) -> Result<State> {
+    pub(crate) fn state(&self) -> Result<State> {
         self.store.state().map_err(|error| self.fault.error(error))
     }
 

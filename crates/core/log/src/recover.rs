@@ -10,9 +10,9 @@ use crate::types::{Membership, StoredMembership};
 use althing_protocol::{Error, Result};
 use openraft::impls::BasicNode;
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
-use std::{fmt, io};
 
 /// Entries are read and copied in pages of this size, in bytes.
 const PAGE_BYTES: usize = 4 << 20;
@@ -53,12 +53,6 @@ impl Rest {
     pub fn close(self) -> Result<u64> {
         let last = self.storage.state().last.map_or(0, |id| id.index);
         self.storage.close().map(|()| last).map_err(|error| failed(&self.dir, &error))
-    }
-}
-
-impl fmt::Debug for Rest {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Rest of {} from {}", self.dir.display(), self.next)
     }
 }
 

@@ -154,7 +154,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
 
     async fn open<T: AsyncRuntime>(&self, requests: Appends<R, T>) -> Asked<Exchange<R, T>, R, T> {
         let flight = Flight::new(requests);
-        let sent = Landing::of(flight.clone());
+        let sent = Landing(flight.clone());
         let acknowledged = self.acknowledged.clone();
         let frames = stream::poll_fn(move |cx| {
             flight.poll_next(cx, |request| {

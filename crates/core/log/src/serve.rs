@@ -12,7 +12,6 @@ use futures::StreamExt;
 use futures::stream::{self, BoxStream};
 use openraft::AsyncRuntime;
 use openraft::raft::{AppendEntriesResponse, StreamAppendError, StreamAppendResult};
-use std::fmt::Display;
 use std::sync::atomic::Ordering;
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
@@ -22,16 +21,16 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Ok(match Ask::<R::Response, T>::decode(from, message)? {
             Ask::Vote(request) => {
                 let answer = self.engine.vote(request).await;
-                wire::encode_vote_answer(&answer.map_err(|error| self.stopped(error))?)
+                wire::encode_vote_answer(&answer.map_err(|error| self.fault.error(error))?)
             }
             Ask::PreVote(request) => {
                 let answer = self.engine.pre_vote(request).await;
-                wire::encode_vote_answer(&answer.map_err(|error| self.stopped(error))?)
+                wire::encode_vote_answer(&answer.map_err(|error| self.fault.error(error))?)
             }
             Ask::Append(request) => {
                 let sent = Sent::of(&request);
                 let answer = self.engine.append_entries(request).await;
-                let answer = answer.map_err(|error| self.stopped(error))?;
+                let answer = answer.map_err(|error| self.fault.error(error))?;
                 wire::encode_append_answer::<R::Response, T>(&as_of_stream(answer, &sent))
             }
             Ask::Transfer(request) => {
@@ -41,7 +40,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
                 }
                 let answer = self.engine.handle_transfer_leader(request).await;
                 answer
-                    .map_err(|error| self.stopped(error))?
+                    .map_err(|error| self.fault.error(error))?
                     .map_err(|error| Error::conflict(error.to_string()))?;
                 Bytes::new()
             }
@@ -60,7 +59,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         frames: BoxStream<'static, Bytes>,
     ) -> BoxStream<'static, Bytes> {
         let flight = Flight::new(frames);
-        let landing = Landing::of(flight.clone());
+        let landing = Landing(flight.clone());
         let requests = stream::poll_fn(move |cx| {
             flight.poll_next(cx, |frame| {
                 let size = frame.len();
@@ -104,7 +103,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         if self.reaches_behind(&vote, &position)? {
             // Flush first: the answer promises that the entries up to the snapshot are durable here.
             let flushed = self.store.durably(|_| Ok(())).await;
-            flushed.map_err(|error| self.stopped(error))?;
+            flushed.map_err(|error| self.fault.error(error))?;
             return Ok(wire::encode_snapshot_answer(&vote));
         }
         let parts = machine::parts(&position);
@@ -113,7 +112,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let meta = SnapshotMeta { last_log_id, last_membership };
         let snapshot = Snapshot { meta, snapshot: file };
         let answer = self.engine.install_full_snapshot(vote, snapshot).await;
-        Ok(wire::encode_snapshot_answer(&answer.map_err(|error| self.stopped(error))?.vote))
+        Ok(wire::encode_snapshot_answer(&answer.map_err(|error| self.fault.error(error))?.vote))
     }
 
     /// Decodes an offer. Refuses it if its sender is a stale leader, or if it contradicts the committed entries.
@@ -143,12 +142,12 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// commit index, and needs no snapshot. The engine could not install one, because its write progress would go
     /// backwards.
     fn reaches_behind(&self, vote: &RaftVote, at: &Position) -> Result<bool> {
-        let last = self.store.state().map_err(|error| self.stopped(error))?.last;
+        let last = self.state()?.last;
         if self.raft_metrics().vote != *vote || last.is_none_or(|last| last.index <= at.index) {
             return Ok(false);
         }
         let found = self.store.read_page(at.index..at.index + 1, 1);
-        let found = found.map_err(|error| self.stopped(error))?;
+        let found = found.map_err(|error| self.fault.error(error))?;
         let id = Id { term: at.term, node: at.node, index: at.index };
         Ok(found.first().is_some_and(|record| record.id == id))
     }
@@ -161,10 +160,6 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             "node {} does not stand for election now; choose another node",
             self.config.node
         )))
-    }
-
-    fn stopped(&self, error: impl Display) -> Error {
-        self.fault.error(error)
     }
 }
 

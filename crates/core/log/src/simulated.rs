@@ -165,7 +165,6 @@ impl Disk {
             Ok(()) => inner.flushes.iter().take_while(|(needs, _)| *needs <= upto).count(),
             Err(_) => inner.flushes.len(),
         };
-        inner.stats.appends_max = inner.stats.appends_max.max(answered as u64);
         let answered: Vec<_> = inner.flushes.drain(..answered).collect();
         drop(inner);
         let count = answered.len();
@@ -226,7 +225,6 @@ impl Storage for Handle {
             let mut inner = self.inner()?;
             { inner.now.state }.append(record.id)?;
             inner.stats.entries += 1;
-            inner.stats.bytes += record.body.len() as u64;
             drop(inner);
             self.write(Operation::Append(record))?;
         }
@@ -311,9 +309,7 @@ impl Storage for Handle {
     }
 
     fn stats(&self) -> FlushStats {
-        let inner = self.disk.inner();
-        let disk_bytes = inner.now.records.values().map(|record| record.body.len() as u64).sum();
-        FlushStats { disk_bytes, ..inner.stats }
+        self.disk.inner().stats
     }
 
     fn close(mut self: Box<Self>) -> io::Result<()> {

@@ -9,7 +9,7 @@ use crate::{
 };
 use althing_protocol::{Need, PublicKey, Result, v1};
 use althing_state::{Scope, View};
-use std::{fmt, sync::Arc};
+use std::sync::Arc;
 
 /// A program that is part of the binary. Like every program it must give the same outcome on every
 /// node: it reads the scope and the context, nothing else.
@@ -130,13 +130,6 @@ pub(crate) struct Guests<'a> {
     pub(crate) fuel: &'a mut u64,
     /// The entry's field `Signed.prepared`.
     pub(crate) prepared: Option<&'a v1::Prepared>,
-}
-
-impl fmt::Debug for Call<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { scope, context, program, .. } = self;
-        write!(f, "Call of {program} {{ scope: {scope:?}, context: {context:?} }}")
-    }
 }
 
 impl Call<'_> {

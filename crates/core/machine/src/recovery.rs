@@ -49,12 +49,6 @@ pub struct SoleMember<'a> {
     pub has_image: &'a dyn Fn(&[u8]) -> bool,
 }
 
-impl std::fmt::Debug for SoleMember<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "SoleMember {}", self.member)
-    }
-}
-
 impl Recovery {
     /// The last recovery of the state in `view`, if there was one.
     pub fn of(view: &View) -> Result<Option<Self>, Halt> {

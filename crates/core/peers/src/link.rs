@@ -11,7 +11,7 @@ use crate::{
     source::Source,
     tls::TlsStream,
     traffic::Traffic,
-    wire::{Outlet, Wire},
+    wire::Outlet,
 };
 use althing_protocol::{Error, PublicKey};
 use std::{
@@ -169,9 +169,8 @@ impl Link {
         idle_max: impl Fn() -> Duration,
         lost: impl FnOnce(&str),
     ) {
-        let wire = Wire::new(tls, self.traffic.clone());
         let (first, first_stream) = oneshot::channel();
-        let mut driver = Driver::new(wire, self.dialled(), growth, opens, first, opened);
+        let mut driver = Driver::new(tls, self.dialled(), growth, opens, first, opened);
         let reason = tokio::select! {
             biased;
             () = self.over.cancelled() => "this node ended it".to_owned(),
@@ -253,7 +252,7 @@ struct Driver<F> {
 
 impl<F: FnMut(yamux::Stream)> Driver<F> {
     fn new(
-        wire: Wire,
+        tls: TlsStream,
         dialled: bool,
         growth: usize,
         opens: Opens,
@@ -265,7 +264,7 @@ impl<F: FnMut(yamux::Stream)> Driver<F> {
         let smallest = TRACKED_STREAMS_MAX * yamux::DEFAULT_CREDIT as usize;
         config.set_max_connection_receive_window(Some(smallest + growth));
         let mode = if dialled { yamux::Mode::Client } else { yamux::Mode::Server };
-        let outlet = Outlet::new(wire);
+        let outlet = Outlet::new(tls);
         let connection = yamux::Connection::new(outlet.clone(), config, mode);
         let (waiting, first) = if dialled { (Some(first), None) } else { (None, Some(first)) };
         Self { connection, outlet, opens, waiting, first, opened }

@@ -30,13 +30,6 @@ pub struct Peer {
     pub address: String,
 }
 
-/// The network settings of a node.
-#[derive(Clone, Debug, Default)]
-pub struct PeersConfig {
-    /// The address to listen on. Without one, peers reach the node only over connections that it dialled.
-    pub listen: Option<SocketAddr>,
-}
-
 /// The connections of this node with its peers. Cheap to clone; all end when the last clone goes.
 #[derive(Clone)]
 pub struct Peers {
@@ -46,12 +39,13 @@ pub struct Peers {
 }
 
 impl Peers {
-    /// Starts listening, if `config` has an address. A peer is dialled only when a call or pipe needs it.
+    /// Without `listen`, peers reach the node only over connections that it dialled.
+    /// A peer is dialled only when a call or pipe needs it.
     ///
     /// # Errors
     /// The address cannot be listened on.
     pub async fn start(
-        config: PeersConfig,
+        listen: Option<SocketAddr>,
         key: &SecretKey,
         handler: Arc<dyn Handler>,
     ) -> Result<Self, Error> {
@@ -59,7 +53,7 @@ impl Peers {
         let acceptor = identity.acceptor()?;
         let shared = Arc::new(Shared::new(identity, handler));
         let mut local_addr = None;
-        if let Some(address) = config.listen {
+        if let Some(address) = listen {
             let busy = |e| Error::unavailable(format!("listening for nodes on {address}: {e}"));
             let listener = TcpListener::bind(address).await.map_err(busy)?;
             local_addr = Some(listener.local_addr().map_err(busy)?);
@@ -74,7 +68,7 @@ impl Peers {
     /// # Errors
     /// TLS cannot use the key.
     pub async fn caller(key: &SecretKey) -> Result<Self, Error> {
-        Self::start(PeersConfig::default(), key, Arc::new(Deaf)).await
+        Self::start(None, key, Arc::new(Deaf)).await
     }
 
     /// The address that this node listens on.

@@ -247,7 +247,7 @@ impl Table {
         }
         slot.state = State::Idle;
         if now.duration_since(link.since) >= limits::STABLE_AFTER {
-            slot.backoff.reset();
+            slot.backoff = Backoff::default();
         } else if link.dialled() {
             slot.fail(now, link.broken());
         }

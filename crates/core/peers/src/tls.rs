@@ -127,16 +127,12 @@ impl Verifier {
 
     fn check_key(&self, spki: &CertificateDer<'_>) -> Result<(), rustls::Error> {
         let key = parse_spki(spki).ok_or(CertificateError::BadEncoding)?;
-        match self.expected {
-            Some(expected) => {
-                self.presented.get_or_init(|| key);
-                if key != expected {
-                    return Err(CertificateError::ApplicationVerificationFailure.into());
-                }
-                Ok(())
-            }
-            None => Ok(()),
+        let Some(expected) = self.expected else { return Ok(()) };
+        self.presented.get_or_init(|| key);
+        if key != expected {
+            return Err(CertificateError::ApplicationVerificationFailure.into());
         }
+        Ok(())
     }
 
     fn check_signature(

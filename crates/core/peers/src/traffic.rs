@@ -6,8 +6,6 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 /// Counters of one peer, over all its connections.
 #[derive(Debug, Default)]
 pub(crate) struct Traffic {
-    pub(crate) bytes_in: AtomicU64,
-    pub(crate) bytes_out: AtomicU64,
     pub(crate) frames_in: AtomicU64,
     pub(crate) frames_out: AtomicU64,
     pub(crate) connections: AtomicU64,
@@ -25,10 +23,6 @@ pub struct PeerStats {
     pub connected: bool,
     /// The last failure to dial, while there is no connection.
     pub failure: Option<String>,
-    /// Bytes received from it, encryption not counted.
-    pub bytes_in: u64,
-    /// Bytes sent to it, encryption not counted.
-    pub bytes_out: u64,
     /// Frames received from it.
     pub frames_in: u64,
     /// Frames sent to it.
@@ -52,8 +46,6 @@ impl Traffic {
             address,
             connected,
             failure,
-            bytes_in: self.bytes_in.load(Relaxed),
-            bytes_out: self.bytes_out.load(Relaxed),
             frames_in: self.frames_in.load(Relaxed),
             frames_out: self.frames_out.load(Relaxed),
             connections: self.connections.load(Relaxed),

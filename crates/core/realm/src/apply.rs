@@ -9,7 +9,7 @@ use crate::{
     divergence::Divergence,
     housekeeping::images_in_use,
     realm::Core,
-    replica::{Ran, Work, position},
+    replica::{Outcomes, Work, position},
 };
 use althing_log::{Committed, Halt, SnapshotFile};
 use althing_machine::{self as machine, EntryAt};
@@ -96,7 +96,7 @@ struct Applier {
 }
 
 impl Applier {
-    fn batch(&mut self, entries: &[Committed]) -> Result<Vec<Ran>, Halt> {
+    fn batch(&mut self, entries: &[Committed]) -> Result<Vec<Outcomes>, Halt> {
         self.check_runs()?;
         let more_follows = entries.len() >= REPLAY_BATCH;
         let mut ran = Vec::with_capacity(entries.len());
@@ -185,7 +185,7 @@ impl Applier {
         }
     }
 
-    fn entry(&mut self, committed: &Committed) -> Result<Option<Ran>, Halt> {
+    fn entry(&mut self, committed: &Committed) -> Result<Option<Outcomes>, Halt> {
         let Some(bytes) = &committed.bytes else {
             if let Some(membership) = &committed.membership
                 && !self.core.cluster.votes_alone(membership).map_err(|e| Halt(e.message))?
@@ -240,7 +240,7 @@ impl Applier {
         if is_signed {
             self.core.progress.count(&ran.result.outcomes);
         }
-        Ok(Some(Ran { outcomes: ran.result.outcomes }))
+        Ok(Some(ran.result.outcomes))
     }
 
     /// Runs an entry. A light observer is told the result instead.

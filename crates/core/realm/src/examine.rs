@@ -16,10 +16,7 @@ use althing_log::Kept;
 use althing_machine::Machine;
 use althing_protocol::{Error, Hash, Result, limits::IMAGE_BYTES_MAX, realm_id, v1};
 use althing_state::{Store, check_file};
-use std::{
-    fmt,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 /// The facts that a running and a stopped realm both have.
 #[derive(Clone, Debug, Default)]
@@ -124,12 +121,6 @@ impl AtRest {
     /// The state.
     pub fn view(&self) -> View {
         self.store.view()
-    }
-}
-
-impl fmt::Debug for AtRest {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "AtRest {}", self.dir.display())
     }
 }
 

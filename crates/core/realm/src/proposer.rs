@@ -3,9 +3,9 @@
 
 use crate::{
     intake::{Answer, GROUP_MAX, reply},
-    replica::{Ran, RealmLog},
+    replica::RealmLog,
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::Error;
 use futures::{
     FutureExt, Stream, StreamExt,
     future::{BoxFuture, Fuse, FusedFuture},
@@ -75,14 +75,10 @@ async fn propose(log: RealmLog, group: Vec<Proposal>) {
     for (answer, permits) in waiting {
         let result = results.next().unwrap_or_else(|| Err(unanswered().into()));
         if let Some(answer) = answer {
-            reply(answer, outcomes(result.map_err(Error::from)));
+            reply(answer, result.map(|(_, outcomes)| outcomes).map_err(Error::from));
         }
         drop(permits);
     }
-}
-
-fn outcomes(result: Result<(u64, Ran)>) -> Result<Vec<althing_protocol::v1::Outcome>> {
-    result.map(|(_, ran)| ran.outcomes)
 }
 
 fn unanswered() -> Error {

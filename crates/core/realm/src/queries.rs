@@ -22,7 +22,8 @@ const THREADS_MAX: usize = 16;
 /// The nice value of background threads: 0 is the normal priority, 19 the lowest.
 const NICENESS: i32 = 10;
 
-type Job = Box<dyn FnOnce(Wait) + Send>;
+/// Is called with the time for which it waited.
+type Job = Box<dyn FnOnce(Duration) + Send>;
 
 /// Runs queries.
 pub(crate) struct Queries {
@@ -42,9 +43,6 @@ struct Waiting {
     jobs: VecDeque<(Instant, Job)>,
     is_closed: bool,
 }
-
-/// How long a query waited for a thread.
-struct Wait(Duration);
 
 impl Queries {
     /// Uses two threads for each processor, but no more than `instances` or `THREADS_MAX`.
@@ -97,7 +95,7 @@ impl Queries {
     ) -> Result<T> {
         let (answer, answered) = oneshot::channel();
         let deadline_ms = self.deadline_ms;
-        self.shared.push(Box::new(move |Wait(waited)| {
+        self.shared.push(Box::new(move |waited: Duration| {
             if answer.is_closed() {
                 // The caller has gone.
                 return;
@@ -151,7 +149,7 @@ impl Shared {
                 waiting = self.changed.wait(waiting).unwrap_or_else(PoisonError::into_inner);
             };
             drop(waiting);
-            let run = std::panic::AssertUnwindSafe(|| job(Wait(since.elapsed())));
+            let run = std::panic::AssertUnwindSafe(|| job(since.elapsed()));
             // After a panic, the caller sees its channel close.
             if std::panic::catch_unwind(run).is_err() {
                 tracing::error!("a query panicked: a defect");

@@ -130,12 +130,6 @@ impl Opening {
     }
 }
 
-impl fmt::Debug for Opening {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Opening {}", self.0.core.id)
-    }
-}
-
 /// The threads and tasks that a shutdown ends in turn.
 pub(crate) struct Running {
     pub(crate) apply: JoinHandle<()>,

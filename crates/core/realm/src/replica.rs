@@ -18,15 +18,12 @@ pub(crate) type RealmLog = Log<LogReplica>;
 mod tests;
 
 /// The outcomes of an entry, for its proposer.
-#[derive(Debug)]
-pub(crate) struct Ran {
-    pub(crate) outcomes: Vec<v1::Outcome>,
-}
+pub(crate) type Outcomes = Vec<v1::Outcome>;
 
 /// A request to the apply thread.
 pub(crate) enum Work {
     /// Applies committed entries.
-    Entries(Vec<Committed>, oneshot::Sender<Result<Vec<Ran>, Halt>>),
+    Entries(Vec<Committed>, oneshot::Sender<Result<Vec<Outcomes>, Halt>>),
     /// Replaces the state with a snapshot.
     Install(SnapshotFile, oneshot::Sender<Result<(), Halt>>),
 }
@@ -43,7 +40,7 @@ pub(crate) struct LogReplica {
 }
 
 impl Replica for LogReplica {
-    type Response = Ran;
+    type Response = Outcomes;
 
     fn applied(&self) -> Position {
         position(self.core.store.view().applied())

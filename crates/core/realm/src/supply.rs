@@ -77,12 +77,6 @@ impl Fellows {
     }
 }
 
-impl std::fmt::Debug for Fellows {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Fellows of member {}", self.me)
-    }
-}
-
 impl Opening {
     /// The other members. They can be reached once the realm begins to replay.
     pub fn fellows(&self) -> Fellows {

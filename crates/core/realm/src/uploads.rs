@@ -43,9 +43,3 @@ impl Uploads {
         blocking_with(&self.blobs, move |blobs| receive_blob(blobs, &input)).await
     }
 }
-
-impl std::fmt::Debug for Uploads {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Uploads").finish_non_exhaustive()
-    }
-}

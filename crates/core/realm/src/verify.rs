@@ -102,9 +102,7 @@ impl Realm {
             return Ok((VerifyRange::Genesis, [start; 2], 0));
         }
         let store = self.core.store.clone();
-        let read = move || store.checkpoint_get(first - 1);
-        let values = spawn_blocking(read).await.map_err(internal)?;
-        match values.map_err(internal)? {
+        match blocking(move || store.checkpoint_get(first - 1).map_err(internal)).await? {
             Some(values) => Ok((
                 VerifyRange::Checkpoint(values.index),
                 [values.entry_chain, values.result_chain],

@@ -12,10 +12,7 @@ use crate::{
 };
 use althing_protocol::Hash;
 use redb::WriteTransaction;
-use std::{
-    fmt,
-    sync::{Arc, atomic::Ordering},
-};
+use std::sync::{Arc, atomic::Ordering};
 
 /// The thresholds at which the tip is due for a flush. At twice any of these, applying waits for the flusher.
 ///
@@ -196,11 +193,5 @@ pub(crate) fn write_state(
 impl Drop for Flusher {
     fn drop(&mut self) {
         self.shared.return_flusher();
-    }
-}
-
-impl fmt::Debug for Flusher {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Flusher {{ retired: {} }}", self.retired.len())
     }
 }

@@ -96,7 +96,7 @@ impl Store {
         guarded(|| f(&self.shared.db.begin_read()?))
     }
 
-    fn write_local(
+    pub(crate) fn write_local(
         &self,
         f: impl FnOnce(&WriteTransaction) -> Result<(), StateError>,
     ) -> Result<(), StateError> {

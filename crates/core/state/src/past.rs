@@ -2,8 +2,7 @@
 
 use crate::{
     Fingerprint, StateError, Store,
-    error::guarded,
-    tables::{NOTES, RESULTS, seal, write},
+    tables::{NOTES, RESULTS, seal},
 };
 
 /// A store's record of one entry.
@@ -22,20 +21,17 @@ pub struct Past {
 impl Store {
     /// Keeps results durably. Views show them once the store is opened again.
     pub fn past_put(&self, entries: &[Past]) -> Result<(), StateError> {
-        guarded(|| {
-            write(&self.shared.db, |txn| {
-                let (mut results, mut notes) = (txn.open_table(RESULTS)?, txn.open_table(NOTES)?);
-                let mut row = Vec::new();
-                for Past { index, chains, result, note } in entries {
-                    let value =
-                        [&chains.entry_chain.0[..], &chains.result_chain.0, result].concat();
-                    results.insert(index, seal(&mut row, &index.to_le_bytes(), &value))?;
-                    if let Some(note) = note {
-                        notes.insert(index, seal(&mut row, &index.to_le_bytes(), note))?;
-                    }
+        self.write_local(|txn| {
+            let (mut results, mut notes) = (txn.open_table(RESULTS)?, txn.open_table(NOTES)?);
+            let mut row = Vec::new();
+            for Past { index, chains, result, note } in entries {
+                let value = [&chains.entry_chain.0[..], &chains.result_chain.0, result].concat();
+                results.insert(index, seal(&mut row, &index.to_le_bytes(), &value))?;
+                if let Some(note) = note {
+                    notes.insert(index, seal(&mut row, &index.to_le_bytes(), note))?;
                 }
-                Ok(())
-            })
+            }
+            Ok(())
         })
     }
 }

@@ -5,7 +5,7 @@ use crate::{
     writes::weight,
 };
 use althing_protocol::{Error, limits};
-use std::{cell::RefCell, collections::BTreeMap, fmt, ops::Bound};
+use std::{cell::RefCell, collections::BTreeMap, ops::Bound};
 
 /// Old values that one scope sets aside, in bytes. Deletions are short, so no other limit bounds them.
 const ASIDE_BYTES_MAX: usize = 64 << 20;
@@ -254,11 +254,5 @@ pub(crate) fn check_pair(key: &Key, value: Option<&[u8]>) -> Result<(), Error> {
             limits::STORED_VALUE_BYTES_MAX
         ))),
         _ => Ok(()),
-    }
-}
-
-impl fmt::Debug for Scope {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Scope {{ view: {:?}, writes: {} }}", self.view, self.writes.len())
     }
 }

@@ -185,7 +185,9 @@ pub fn restore(
     let unpacking = Unpacking::begin(input, genesis)?;
     let header = unpacking.header.clone();
     Store::build(path, options, |db| {
-        tables::initialise(db, &header.genesis, &header.applied, |filler| unpacking.fill(filler))
+        tables::initialise(db, &header.genesis, &header.applied, |filler| {
+            unpacking.fill(filler, |_| true)
+        })
     })
 }
 
@@ -237,13 +239,8 @@ impl<R: Read> Unpacking<R> {
         Ok(Self { header, input })
     }
 
-    /// Fills a store with all pairs, and verifies them against the header.
-    pub(crate) fn fill(self, filler: &mut tables::Filler<'_>) -> Result<()> {
-        self.fill_with(filler, |_| true)
-    }
-
     /// Stores the pairs that `keeps` selects, and the number of the semantics. Verifies all pairs against the header.
-    pub(crate) fn fill_with(
+    pub(crate) fn fill(
         self,
         filler: &mut tables::Filler<'_>,
         keeps: impl Fn(&Key) -> bool,
@@ -393,18 +390,25 @@ fn in_frame(error: io::Error) -> SnapshotError {
 }
 
 /// Hashes the bytes that pass.
-struct Hashing<T> {
+pub struct Hashing<T> {
     inner: T,
     hasher: blake3::Hasher,
 }
 
 impl<T> Hashing<T> {
-    fn new(inner: T) -> Self {
+    /// Begins with no bytes.
+    pub fn new(inner: T) -> Self {
         Self { inner, hasher: blake3::Hasher::new() }
     }
 
-    fn hash(&self) -> Hash {
+    /// The BLAKE3 hash of the bytes so far.
+    pub fn hash(&self) -> Hash {
         Hash(*self.hasher.finalize().as_bytes())
+    }
+
+    /// The number of bytes so far.
+    pub fn count(&self) -> u64 {
+        self.hasher.count()
     }
 }
 

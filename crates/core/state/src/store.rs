@@ -67,20 +67,10 @@ impl Store {
     /// # Errors
     /// When there is a store already, a pair breaks a limit, or the disk fails.
     pub fn create(path: &Path, genesis: &[u8], writes: Writes) -> Result<Self, StateError> {
-        Self::create_with(path, genesis, writes, &Options::default())
-    }
-
-    /// [`create`](Self::create) with options.
-    pub fn create_with(
-        path: &Path,
-        genesis: &[u8],
-        writes: Writes,
-        options: &Options,
-    ) -> Result<Self, StateError> {
         if path.exists() {
             return Err(StateError::Exists(path.to_owned()));
         }
-        Self::build(path, options, |db| fill_genesis(db, genesis, &writes))
+        Self::build(path, &Options::default(), |db| fill_genesis(db, genesis, &writes))
     }
 
     /// Creates a store in a storage of the caller's, such as memory.
@@ -203,11 +193,6 @@ impl Store {
     pub fn durable_values(&self) -> (Applied, Hash) {
         let disk = self.shared.base().disk;
         ((*disk.applied).clone(), disk.sum.hash())
-    }
-
-    /// The encoded result of the entry at `index`, if it is published and kept.
-    pub fn result(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
-        self.view().result(index)
     }
 
     /// Has the next flush forget the values that entries before `below` dropped.

@@ -13,7 +13,7 @@ use crate::{
     writes::weight,
 };
 use althing_protocol::Hash;
-use std::{fmt, io, mem, sync::Arc};
+use std::{io, mem, sync::Arc};
 
 /// The single writer's head. Only one exists at a time.
 ///
@@ -252,7 +252,7 @@ impl Tip {
         let unpacking = Unpacking::begin(input, Some(&disk.genesis))?;
         let header = unpacking.header.clone();
         guarded_as(|| {
-            let fill = |filler: &mut tables::Filler<'_>| unpacking.fill_with(filler, &keeps);
+            let fill = |filler: &mut tables::Filler<'_>| unpacking.fill(filler, &keeps);
             tables::replace(&shared.db, &header.applied, meta, fill)
         })?;
 
@@ -271,11 +271,5 @@ impl Tip {
 impl Drop for Tip {
     fn drop(&mut self) {
         self.shared.return_tip();
-    }
-}
-
-impl fmt::Debug for Tip {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Tip {{ index: {}, load: {:?} }}", self.applied.index, self.load)
     }
 }

@@ -99,10 +99,6 @@ impl Index {
         self.segments.pop_front_if(|oldest| oldest.last <= Some(purged)).map(|oldest| oldest.start)
     }
 
-    pub(super) fn disk_bytes(&self) -> u64 {
-        self.segments.front().map_or(0, |oldest| self.end - oldest.start)
-    }
-
     /// See [`Storage::first_within`](super::Storage::first_within).
     pub(super) fn first_within(&self, bytes_max: u64) -> u64 {
         let mut closed = self.segments.iter().rev().skip(1);

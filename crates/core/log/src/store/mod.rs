@@ -6,7 +6,6 @@ mod codec;
 mod dir;
 mod files;
 mod guard;
-mod histogram;
 mod index;
 mod mark;
 mod page;
@@ -170,18 +169,6 @@ pub struct FlushStats {
     pub flushes: u64,
     /// Entries flushed.
     pub entries: u64,
-    /// Bytes flushed.
-    pub bytes: u64,
-    /// The most appends that shared one flush.
-    pub appends_max: u64,
-    /// The median duration of a flush, in microseconds.
-    pub flush_p50_us: u64,
-    /// The 99th percentile, in microseconds.
-    pub flush_p99_us: u64,
-    /// The slowest, in microseconds.
-    pub flush_max_us: u64,
-    /// Bytes of all segments.
-    pub disk_bytes: u64,
 }
 
 /// Called with the result of a flush, on a thread of the storage. It must not block.

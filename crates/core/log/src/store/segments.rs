@@ -162,7 +162,7 @@ impl Storage for Segments {
     }
 
     fn stats(&self) -> FlushStats {
-        self.writer.stats(&self.files)
+        self.writer.stats()
     }
 
     fn close(mut self: Box<Self>) -> io::Result<()> {

@@ -44,10 +44,6 @@ impl Tail {
         Ok(Self { files, mark, salt, segment_bytes_max, file, segment, buffer, unwritten })
     }
 
-    pub(super) fn end(&self) -> u64 {
-        self.segment.end
-    }
-
     /// Adds a change. A new segment begins only after the full one is durable.
     pub(super) fn push(&mut self, mut change: Change) -> io::Result<()> {
         if self.segment.end - self.segment.start > self.segment_bytes_max {

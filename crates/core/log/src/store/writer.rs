@@ -4,14 +4,13 @@
 //! queues its changes here, and goes on. All jobs that wait share one `fdatasync`.
 
 use super::codec::Change;
-use super::files::Files;
 use super::tail::Tail;
-use super::{Done, FlushStats, histogram::Histogram};
+use super::{Done, FlushStats};
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Jobs that share one flush, at most.
 const JOBS_MAX: usize = 2_048;
@@ -26,13 +25,7 @@ pub(super) struct Job {
 struct Progress {
     /// Entries that readers find in the files, of those that were appended since the log opened.
     entries: AtomicU64,
-    flushes: Mutex<(FlushStats, Histogram)>,
-}
-
-impl Progress {
-    fn flushes(&self) -> MutexGuard<'_, (FlushStats, Histogram)> {
-        self.flushes.lock().unwrap_or_else(PoisonError::into_inner)
-    }
+    flushes: AtomicU64,
 }
 
 /// The queue of jobs. Dropping it ends the thread, after the jobs that are queued.
@@ -66,16 +59,9 @@ impl Writer {
         self.progress.entries.load(Ordering::Acquire)
     }
 
-    pub(super) fn stats(&self, files: &Files) -> FlushStats {
-        let disk_bytes = files.index().disk_bytes();
-        let (stats, times) = &*self.progress.flushes();
-        FlushStats {
-            entries: self.entries_written(),
-            flush_p50_us: times.percentile(50).min(stats.flush_max_us),
-            flush_p99_us: times.percentile(99).min(stats.flush_max_us),
-            disk_bytes,
-            ..*stats
-        }
+    pub(super) fn stats(&self) -> FlushStats {
+        let flushes = self.progress.flushes.load(Ordering::Relaxed);
+        FlushStats { flushes, entries: self.entries_written() }
     }
 
     /// Waits for the jobs that are queued. Gives the first failure of the thread.
@@ -125,21 +111,14 @@ impl Writing {
     }
 
     fn flush(&mut self, jobs: &mut [Job]) -> io::Result<()> {
-        let (start, mut entries) = (self.tail.end(), 0);
+        let mut entries = 0;
         for change in jobs.iter_mut().flat_map(|job| job.changes.drain(..)) {
             entries += u64::from(matches!(change, Change::Append { .. }));
             self.tail.push(change)?;
         }
-        let begun = Instant::now();
         self.tail.flush()?;
-        let took_us = begun.elapsed().as_micros() as u64;
         self.progress.entries.fetch_add(entries, Ordering::Release);
-        let (stats, times) = &mut *self.progress.flushes();
-        times.record(took_us);
-        stats.flushes += 1;
-        stats.bytes += self.tail.end() - start;
-        stats.appends_max = stats.appends_max.max(jobs.len() as u64);
-        stats.flush_max_us = stats.flush_max_us.max(took_us);
+        self.progress.flushes.fetch_add(1, Ordering::Relaxed);
         Ok(())
     }
 }

@@ -10,7 +10,7 @@ use crate::{
 use althing_protocol::{PublicKey, v1};
 use althing_state::{Order, Range, View};
 use prost::Message;
-use std::{fmt, ops::Bound};
+use std::ops::Bound;
 
 /// id -> `Job`.
 pub(super) const JOB: &str = "jobs.job";
@@ -182,12 +182,6 @@ impl<'a> JobTables<'a> {
     /// Only for keyspaces whose rows have a small limit.
     pub(super) fn all<M: Message + Default>(self, space: &str) -> Result<Vec<(Vec<u8>, M)>, Halt> {
         rows::list(self.0, space, Range::of_prefix(b""), usize::MAX)
-    }
-}
-
-impl fmt::Debug for JobTables<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("JobTables")
     }
 }
 

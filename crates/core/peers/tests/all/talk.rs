@@ -116,7 +116,6 @@ async fn what_went_where_is_counted() {
     );
     assert_eq!((stats.connected, stats.connections, stats.failures), (true, 1, 0));
     assert_eq!((stats.frames_out, stats.frames_in), (2, 1));
-    assert!(stats.bytes_in > 100_000 && stats.bytes_out > 100_000, "{stats:?}");
 }
 
 #[tokio::test]

@@ -4,7 +4,7 @@
 //! run a guest, or may wait for the flusher, always goes to the thread.
 
 use super::{Applier, Shared};
-use crate::{checked::Checked, replica::Ran};
+use crate::{checked::Checked, replica::Outcomes};
 use althing_log::{Committed, Halt};
 use althing_protocol::{Batch, limits, v1};
 use prost::Message;
@@ -13,7 +13,10 @@ const ENTRY_BYTES_MAX: usize = 4 << 10;
 
 impl Shared {
     /// None if the apply thread must take the entries.
-    pub(crate) fn apply_in_place(&self, entries: &[Committed]) -> Option<Result<Vec<Ran>, Halt>> {
+    pub(crate) fn apply_in_place(
+        &self,
+        entries: &[Committed],
+    ) -> Option<Result<Vec<Outcomes>, Halt>> {
         let [only] = entries else { return None };
         let mut held = self.0.try_lock().ok()?;
         let applier = held.as_mut().filter(|applier| applier.is_quick(only))?;

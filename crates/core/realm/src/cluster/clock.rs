@@ -115,7 +115,7 @@ mod tests {
             three::{end, found, until},
         },
     };
-    use althing_peers::{Handler, Kind, PeerRole, Peers, PeersConfig, Pipe};
+    use althing_peers::{Handler, Kind, PeerRole, Peers, Pipe};
     use althing_protocol::{PublicKey, RealmId, sys, v1};
     use bytes::Bytes;
     use futures::{FutureExt, future::BoxFuture};
@@ -219,9 +219,9 @@ mod tests {
 
     /// Makes a node with key `n` a member that does no more than [`Other`].
     async fn add(realm: &Realm, n: u8, offset_s: i64) -> Peers {
-        let config = PeersConfig { listen: Some("127.0.0.1:0".parse().unwrap()) };
+        let listen = Some("127.0.0.1:0".parse().unwrap());
         let other = Other(offset_s, Instant::now() + 2 * ASK_PAUSE);
-        let peers = Peers::start(config, &key(n), Arc::new(other)).await.unwrap();
+        let peers = Peers::start(listen, &key(n), Arc::new(other)).await.unwrap();
         let token = invite(realm, key(200 + n), v1::MemberRole::Voter).await;
         let address = peers.local_addr().unwrap().to_string();
         let join = sys::member_join(&token.join(&key(n).public(), &address, Vec::new()));

@@ -6,7 +6,7 @@
 
 use super::{
     Cluster, kind,
-    live::{InLog, LiveMember, SILENT_MS_MAX},
+    live::{InLog, LiveMember},
     message::Outcomes,
     semantics::name_old_leader,
 };
@@ -278,9 +278,8 @@ impl Cluster {
         let directory = self.links.directory();
         let votes = |member: &&LiveMember| member.in_log() == InLog::Voter;
         let voters = live.members.values().filter(votes).count();
-        let is_away =
-            |member: &LiveMember| member.heard_ms_ago.is_some_and(|ms| ms > SILENT_MS_MAX);
-        let silent = live.members.iter().filter(|(_, member)| votes(member) && is_away(member));
+        let silent =
+            live.members.iter().filter(|(_, member)| votes(member) && member.silence().is_some());
         let silent: Vec<String> = silent
             .map(|(id, _)| match directory.peer(*id) {
                 Ok(peer) if !peer.address.is_empty() => format!("{id} ({})", peer.address),

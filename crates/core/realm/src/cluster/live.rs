@@ -57,7 +57,7 @@ pub(crate) enum InLog {
 }
 
 impl LiveMember {
-    fn silence(&self) -> Option<Duration> {
+    pub(super) fn silence(&self) -> Option<Duration> {
         self.heard_ms_ago.filter(|ms| *ms > SILENT_MS_MAX).map(Duration::from_millis)
     }
 }

@@ -75,7 +75,7 @@ use crate::{
 };
 use althing_log::Leadership;
 use althing_machine::{Machine, Recovery};
-use althing_peers::{Peers, PeersConfig};
+use althing_peers::Peers;
 use althing_protocol::{Error, PublicKey, RealmId, Result, SecretKey, check_address, v1};
 use althing_state::Store;
 use arc_swap::ArcSwapOption;
@@ -127,7 +127,7 @@ pub(crate) struct Cluster {
     /// An unknown key has sent a Raft message.
     heard_unknown_peer: AtomicBool,
     /// One blob is fetched at a time, beside the image that apply waits for.
-    pub(crate) fetching: Mutex<()>,
+    fetching: Mutex<()>,
     /// One snapshot is received at a time.
     pub(crate) receiving: Mutex<()>,
     /// Received and total bytes of the snapshot in transfer.
@@ -258,9 +258,8 @@ impl Cluster {
 /// Starts the connections to other nodes, if this node has an identity.
 pub(crate) async fn meet(core: &Arc<Core>) -> Result<()> {
     let Some(identity) = &core.cluster.identity else { return Ok(()) };
-    let config = PeersConfig { listen: identity.listen };
     let service = Arc::new(service::Service(Arc::clone(core)));
-    let peers = Peers::start(config, &identity.key, service).await?;
+    let peers = Peers::start(identity.listen, &identity.key, service).await?;
     if let Some(address) = peers.local_addr() {
         tracing::info!(%address, member = core.cluster.me, "listening for other nodes");
     }

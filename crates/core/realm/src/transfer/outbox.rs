@@ -8,7 +8,7 @@ use althing_state::{View, snapshot};
 use bytes::Bytes;
 use std::{
     fs::{self, File},
-    io::{self, BufWriter, Write},
+    io::{self, BufWriter},
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
     sync::{Arc, Mutex},
@@ -144,10 +144,11 @@ impl Outgoing {
     pub(super) fn make(dir: &Path, view: &View) -> Result<Self> {
         let temp = tempfile::NamedTempFile::new_in(dir).map_err(at(dir))?;
         let path = temp.path().to_owned();
-        let mut out = Tally::new(BufWriter::new(temp.as_file()));
+        let mut out = snapshot::Hashing::new(BufWriter::new(temp.as_file()));
         let header = snapshot::write(view, &mut out)
             .map_err(|error| Error::unavailable(format!("snapshot {}: {error}", path.display())))?;
-        let (file_hash, bytes) = out.end();
+        let (file_hash, bytes) = (out.hash(), out.count());
+        drop(out);
         let offer =
             Offer { applied: header.applied, state_hash: header.state_hash, file_hash, bytes };
         // The file need not outlive this process, so it is not synced.
@@ -203,35 +204,5 @@ impl Drop for Outgoing {
         if let Err(error) = fs::remove_file(&self.path) {
             tracing::warn!(path = %self.path.display(), %error, "removing a sent snapshot failed");
         }
-    }
-}
-
-/// Hashes and counts the written bytes.
-struct Tally<W> {
-    inner: W,
-    hasher: blake3::Hasher,
-    bytes: u64,
-}
-
-impl<W: Write> Tally<W> {
-    fn new(inner: W) -> Self {
-        Self { inner, hasher: blake3::Hasher::new(), bytes: 0 }
-    }
-
-    fn end(self) -> (Hash, u64) {
-        (Hash(*self.hasher.finalize().as_bytes()), self.bytes)
-    }
-}
-
-impl<W: Write> Write for Tally<W> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let written = self.inner.write(bytes)?;
-        self.hasher.update(&bytes[..written]);
-        self.bytes += written as u64;
-        Ok(written)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.inner.flush()
     }
 }

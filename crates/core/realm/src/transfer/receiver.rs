@@ -2,11 +2,11 @@
 
 use super::{CHUNK_BYTES_MAX, Offer, at, incoming_dir};
 use althing_log::SnapshotFile;
-use althing_protocol::{Error, Hash, Result, realm_id};
+use althing_protocol::{Error, Result, realm_id};
 use althing_state::snapshot::{self, SnapshotError};
 use std::{
     fs::{self, File},
-    io::{self, Read},
+    io,
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
     time::Duration,
@@ -118,7 +118,7 @@ impl Receiver {
 
     fn check(&self) -> Result<()> {
         let file = File::open(&self.path).map_err(at(&self.path))?;
-        let mut input = Hashing { inner: file, hasher: blake3::Hasher::new() };
+        let mut input = snapshot::Hashing::new(file);
         let checked = snapshot::check(&mut input, Some(&self.genesis));
         let refused = |why: String| {
             Err(Error::invalid(format!(
@@ -133,7 +133,7 @@ impl Receiver {
             Err(error) => return refused(error.to_string()),
         };
         // `snapshot::check` has read to the end of the file, so the hash covers every byte.
-        let file_hash = Hash(*input.hasher.finalize().as_bytes());
+        let file_hash = input.hash();
         if file_hash != self.offer.file_hash {
             return refused(format!(
                 "its hash is {file_hash}, {} was offered; transfer it again",
@@ -177,18 +177,4 @@ pub(crate) fn discard_old(dir: &Path) -> Result<()> {
         }
     }
     Ok(())
-}
-
-/// Hashes the bytes that are read.
-struct Hashing<R> {
-    inner: R,
-    hasher: blake3::Hasher,
-}
-
-impl<R: Read> Read for Hashing<R> {
-    fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
-        let read = self.inner.read(bytes)?;
-        self.hasher.update(&bytes[..read]);
-        Ok(read)
-    }
 }

@@ -71,9 +71,9 @@ fn a_flipped_result_or_blob_is_not_served() {
     }
     fs::write(&path, &file).unwrap();
     let store = Store::open(&path).unwrap();
-    assert!(matches!(store.result(41), Err(StateError::Corrupt(_))));
+    assert!(matches!(store.view().result(41), Err(StateError::Corrupt(_))));
     assert!(matches!(store.meta_get("name"), Err(StateError::Corrupt(_))));
-    assert_eq!(store.result(40).unwrap(), Some(crate::common::result(40)));
+    assert_eq!(store.view().result(40).unwrap(), Some(crate::common::result(40)));
 }
 
 /// Reads every pair. A read may fail, which gives `None`, but it must never return a wrong value.

@@ -49,7 +49,7 @@ fn results_below_the_floor_go_with_the_next_flush() {
     }
     assert!(tip.freeze());
     flusher.flush().unwrap();
-    assert_eq!(store.result(1).unwrap(), Some(crate::common::result(1)));
+    assert_eq!(store.view().result(1).unwrap(), Some(crate::common::result(1)));
 
     for _ in 0..10 {
         crate::common::entry(&mut tip, &[]);
@@ -58,7 +58,7 @@ fn results_below_the_floor_go_with_the_next_flush() {
     store.prune_results(5);
     assert!(tip.freeze());
     flusher.flush().unwrap();
-    let kept: Vec<u64> = (0..25).filter(|i| store.result(*i).unwrap().is_some()).collect();
+    let kept: Vec<u64> = (0..25).filter(|i| store.view().result(*i).unwrap().is_some()).collect();
     assert_eq!(kept, (14..=20).collect::<Vec<_>>());
 }
 

@@ -56,9 +56,9 @@ fn assert_found(store: &Store, possible: &[Boundary]) -> Boundary {
     assert_eq!(store.state_hash_durable(), crate::common::hash_from_scratch(&found.1));
     store.check().unwrap();
     for at in 1..=index {
-        assert_eq!(store.result(at).unwrap(), Some(crate::common::result(at)));
+        assert_eq!(store.view().result(at).unwrap(), Some(crate::common::result(at)));
     }
-    assert_eq!(store.result(index + 1).unwrap(), None);
+    assert_eq!(store.view().result(index + 1).unwrap(), None);
     found.clone()
 }
 

@@ -52,7 +52,10 @@ fn assert_replaced(store: &Store, header: &Header, model: &Model) {
     assert_eq!(store.check().unwrap().state_hash, header.state_hash);
     crate::common::assert_holds(&store.view(), model, &KEYSPACES);
     let index = header.applied.index;
-    assert!((0..=index).all(|at| store.result(at).unwrap().is_none()), "results of the old state");
+    assert!(
+        (0..=index).all(|at| store.view().result(at).unwrap().is_none()),
+        "results of the old state"
+    );
     let values = CheckpointValues {
         index,
         entry_chain: header.applied.entry_chain,
@@ -89,7 +92,7 @@ fn the_state_is_the_snapshots_and_goes_on_from_there() {
         assert_eq!(flushed.applied, crate::common::applied(46));
         assert_eq!(flushed.state_hash, crate::common::hash_from_scratch(&model));
         crate::common::assert_holds(&store.view(), &model, &KEYSPACES);
-        assert_eq!(store.result(46).unwrap(), Some(crate::common::result(46)));
+        assert_eq!(store.view().result(46).unwrap(), Some(crate::common::result(46)));
     }
 }
 

@@ -15,7 +15,7 @@ use althing_context::{Followed, Follower};
 use althing_machine::capsules as holds;
 use althing_protocol::{Hash, Result, is_prefix};
 use althing_realm::{Freshness, LogEntry, View, blocking_with, changed_keys, kv};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::{Bound, ControlFlow},
@@ -31,13 +31,7 @@ pub(crate) type Path = Arc<str>;
 pub(super) struct Catalog {
     /// The last entry that the index includes, and the number of realm keys that opened its records.
     position: tokio::sync::Mutex<(u64, usize)>,
-    index: Mutex<Index>,
-}
-
-impl Catalog {
-    pub(super) fn index(&self) -> MutexGuard<'_, Index> {
-        self.index.lock()
-    }
+    pub(super) index: Mutex<Index>,
 }
 
 #[derive(Default)]
@@ -176,7 +170,7 @@ impl Records {
             }
         }
         if let Some(released) = released.filter(|_| position.0 >= last) {
-            let mut index = self.catalog.index();
+            let mut index = self.index();
             index.forget_holds(released);
             index.census.set_fleet(fleet);
         } else {
@@ -188,14 +182,14 @@ impl Records {
 
     /// Notes the new holds. None if the state no longer says which holds have changed. Blocks.
     fn follow_holds(&self, view: &View, keys: &Keys) -> Result<Option<Released>> {
-        let seen = self.catalog.index().hold_changes;
+        let seen = self.index().hold_changes;
         let Some(changed) = holds::changed_since(view, seen).map_err(halted)? else {
             return Ok(None);
         };
         let mut ids = Vec::new();
         for id in changed {
             match holds::find(view, &id).map_err(halted)? {
-                Some(held) => self.catalog.index().note_hold(keys, &held),
+                Some(held) => self.index().note_hold(keys, &held),
                 None => ids.push(id),
             }
         }
@@ -205,7 +199,7 @@ impl Records {
     /// Notes the changes of some entries. Blocks.
     fn follow(&self, keys: &Keys, entries: Vec<LogEntry>) -> Result<()> {
         for entry in entries {
-            let (changes, mut index) = (changed_keys(&entry)?, self.catalog.index());
+            let (changes, mut index) = (changed_keys(&entry)?, self.index());
             for change in changes {
                 index.note(keys, &change.key, change.value.as_deref());
             }
@@ -225,7 +219,7 @@ impl Records {
             index.note_hold(keys, held);
             Ok(())
         })?;
-        *self.catalog.index() = index;
+        *self.index() = index;
         Ok((view.applied().index, keys.all().len()))
     }
 }

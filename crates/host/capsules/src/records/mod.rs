@@ -31,7 +31,7 @@ impl Records {
 
     /// The catalog, as of the last [`catch_up`](Self::catch_up).
     pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
-        self.catalog.index()
+        self.catalog.index.lock()
     }
 
     /// Reads a state that is as fresh as `read`, off the reactor.

@@ -4,7 +4,7 @@
 pub(crate) mod proxy;
 pub(crate) mod raw;
 
-use althing_peers::{Handler, Kind, Peer, PeerRole, Peers, PeersConfig, Pipe};
+use althing_peers::{Handler, Kind, Peer, PeerRole, Peers, Pipe};
 use althing_protocol::{Error, PublicKey, RealmId, SecretKey};
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -161,7 +161,7 @@ impl Node {
     pub(crate) async fn start_on(seed: u8, listen: Option<std::net::SocketAddr>) -> Self {
         let key = SecretKey::from_seed(&[seed; 32]);
         let does = Arc::new(Does::default());
-        let peers = Peers::start(PeersConfig { listen }, &key, does.clone()).await.unwrap();
+        let peers = Peers::start(listen, &key, does.clone()).await.unwrap();
         Self { key, does, peers }
     }
 

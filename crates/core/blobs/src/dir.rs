@@ -10,7 +10,6 @@ use std::{
 
 const FORMAT: &str = "althing blobs 1";
 
-/// The directory of a store.
 #[derive(Debug)]
 pub(crate) struct Dir {
     whole: PathBuf,

@@ -8,7 +8,6 @@ use std::sync::Arc;
 /// The largest raft id of a node. An entry's id on disk has 20 bits for the node.
 pub const NODE_MAX: u64 = (1 << 20) - 1;
 
-/// The most entries in one append to a follower.
 pub(crate) const APPEND_ENTRIES_MAX: u64 = 1_024;
 
 /// Options of a log. `LogConfig::new` has defaults for all but `dir` and `node`.

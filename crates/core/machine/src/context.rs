@@ -52,9 +52,6 @@ impl Events {
     }
 
     /// Adds an event.
-    ///
-    /// # Errors
-    /// `invalid` for a bad topic; `exhausted` when the instruction emitted too much.
     pub(crate) fn emit(&mut self, program: &str, topic: &str, data: &[u8]) -> Result<()> {
         if topic.is_empty() || topic.len() > limits::TOPIC_BYTES_MAX {
             return Err(Error::invalid(format!(

@@ -101,7 +101,6 @@ pub(crate) struct Trace {
 }
 
 impl Trace {
-    /// Notes a host call that has ended.
     pub(crate) fn add(&mut self, observed: Observed) {
         let callee = self.callee.take();
         if self.noted == HOST_CALLS_EXPLAINED_MAX {

@@ -246,7 +246,6 @@ impl GrantTable {
             .collect()
     }
 
-    /// Whether `key` is a member of `role`.
     pub(crate) fn has_role(&self, key: &PublicKey, role: &str) -> bool {
         self.roles.get(key).is_some_and(|roles| roles.contains(role))
     }
@@ -298,9 +297,6 @@ fn start(path: &[u8]) -> String {
 }
 
 /// Checks a grant before it enters the table.
-///
-/// # Errors
-/// `invalid`, naming the field.
 pub(crate) fn check_grant(grant: &v1::Grant) -> Result<()> {
     check_subject(&grant.subject)?;
     if grant.program != "*" {

@@ -13,7 +13,6 @@ use crate::{
 use althing_protocol::{PublicKey, Result, SYS, limits, v1};
 use althing_state::{Key, View};
 
-/// The id of the first member.
 const FIRST: u64 = 1;
 
 pub(crate) fn key(id: u64) -> Key {

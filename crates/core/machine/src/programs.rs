@@ -35,9 +35,6 @@ pub(crate) fn list(state: &impl Read) -> Result<Vec<v1::ProgramInfo>, Halt> {
 ///
 /// The managers are the owner, the members of the program's role, and the holders of `sys/grant`. So a program can
 /// still be managed after its owner has lost the key.
-///
-/// # Errors
-/// `denied`, naming the owner and the command that gives access.
 pub(crate) fn check_manager(
     state: &impl Read,
     table: &GrantTable,
@@ -81,10 +78,6 @@ struct Route {
 }
 
 /// The image that calls of `program` run.
-///
-/// # Errors
-/// `not-found`, saying whether the program is unknown or only staged; `conflict` while it is
-/// disabled.
 pub(crate) fn active(state: &impl Read, program: &str) -> Result<Result<v1::ImageInfo>, Halt> {
     let Some(bytes) = state.read_often(&key(program))? else {
         return Ok(Err(unknown(program)));
@@ -179,9 +172,6 @@ pub(crate) fn call_limits(image: &v1::ImageInfo) -> (u64, u64) {
 }
 
 /// Checks the fields of a manifest against their limits.
-///
-/// # Errors
-/// `invalid`, naming the field and its limit.
 pub(crate) fn check_manifest(manifest: &v1::Manifest) -> Result<()> {
     let at_most = |what: &str, value: u64, max: u64| match value <= max {
         true => Ok(()),

@@ -13,7 +13,6 @@ use althing_protocol::{Batch, Error, Result, SYS, decode, v1};
 use althing_state::{Key, View, encode_semantics};
 use std::sync::Arc;
 
-/// The method of `sys` that switches.
 pub(crate) const SWITCH: &str = "semantics";
 
 impl Machine {

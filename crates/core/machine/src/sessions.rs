@@ -23,7 +23,6 @@ pub struct Session {
     pub state: v1::SessionState,
 }
 
-/// The state of a sequence number.
 #[derive(Debug, PartialEq)]
 pub(crate) enum SequenceState {
     /// Not decided yet.
@@ -79,9 +78,6 @@ pub(crate) fn sequence_state(
 }
 
 /// The author's session.
-///
-/// # Errors
-/// `not-found` when the session was never opened, or is closed.
 pub(crate) fn find(
     state: &impl Read,
     author: &PublicKey,

@@ -17,7 +17,6 @@ const HEAD_BYTES: usize = 5;
 /// The most bytes reserved at a time while a body arrives.
 const READ_BYTES: usize = 64 << 10;
 
-/// The type of a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tag {
     /// The body is payload.
@@ -93,7 +92,6 @@ impl<R: AsyncRead + Unpin> Reader<R> {
         }
     }
 
-    /// The next frame.
     pub(crate) async fn frame(&mut self) -> Result<(Tag, Bytes), FrameError> {
         let head = self.head().await?;
         Ok((head.tag, self.body(head).await?))
@@ -162,7 +160,6 @@ pub(crate) fn encode_failure(error: &Error) -> Vec<u8> {
     v1::Failure::from(error).encode_to_vec()
 }
 
-/// Decodes the body of a frame of [`Tag::Failure`].
 pub(crate) fn decode_failure(body: &[u8]) -> Error {
     match v1::Failure::decode(body) {
         Ok(failure) => Error::from(&failure),

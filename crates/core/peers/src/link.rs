@@ -106,17 +106,14 @@ impl Link {
         (Arc::new(link), Undriven(receiver))
     }
 
-    /// Whether this node dialled.
     pub(crate) fn dialled(&self) -> bool {
         self.source.is_none()
     }
 
-    /// Whether the peer dialled and is not a member.
     pub(crate) fn uninvited(&self, handler: &dyn Handler) -> bool {
         !self.dialled() && handler.standing(&self.key).ok() != Some(PeerRole::Member)
     }
 
-    /// Ends the connection.
     pub(crate) fn cut(&self, reason: &str) {
         self.reason.get_or_init(|| reason.to_owned());
         self.over.cancel();

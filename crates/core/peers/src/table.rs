@@ -23,7 +23,6 @@ use std::{
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// The result of a dial.
 pub(crate) type Outcome = Result<Arc<Link>, Error>;
 /// Announces that result to the waiting callers.
 pub(crate) type Outcomes = watch::Receiver<Option<Outcome>>;

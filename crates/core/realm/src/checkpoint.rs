@@ -17,7 +17,6 @@ use std::{
 /// little endian. This node did not find them, so it does not vouch for them.
 pub(crate) const COPIED: &str = "copied";
 
-/// The keys of the voters in `view`.
 pub(crate) fn voter_keys(machine: &Machine, view: &View) -> Result<BTreeSet<PublicKey>, Halt> {
     let members = machine.members(view)?;
     let keys = members.iter().filter(|member| member.is_voter());
@@ -67,12 +66,10 @@ pub(crate) struct SigningRound {
 }
 
 impl SigningRound {
-    /// The index of the checkpoint.
     pub(crate) fn index(&self) -> u64 {
         self.index
     }
 
-    /// Whether there is one voter at most.
     pub(crate) fn is_of_one(&self) -> bool {
         self.voters.len() <= 1
     }

@@ -27,8 +27,6 @@ impl StopReason {
         self.0.get().map(String::as_str)
     }
 
-    /// # Errors
-    /// `unavailable`, when the realm stopped.
     pub(crate) fn check(&self) -> Result<()> {
         self.reason().map_or(Ok(()), |reason| Err(stopped(reason)))
     }

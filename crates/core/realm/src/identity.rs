@@ -25,9 +25,6 @@ pub(crate) fn write(dir: &Path, id: &RealmId) -> Result<()> {
 }
 
 /// Reads the id of the directory's realm.
-///
-/// # Errors
-/// `unavailable` when the file is missing, malformed, or of another version.
 pub(crate) fn read(dir: &Path) -> Result<RealmId> {
     let file = path(dir);
     let text = fs::read_to_string(&file).map_err(|e| {
@@ -47,8 +44,6 @@ pub(crate) fn read(dir: &Path) -> Result<RealmId> {
         .map_err(|e: Error| Error::unavailable(format!("{}: {}", file.display(), e.message)))
 }
 
-/// # Errors
-/// `unavailable` when the directory says that it holds another realm, or is of another version.
 pub(crate) fn check(dir: &Path, id: &RealmId) -> Result<()> {
     match read(dir)? {
         found if found == *id => Ok(()),

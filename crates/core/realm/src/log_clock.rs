@@ -74,7 +74,6 @@ fn accepted_us(store: &Store) -> Result<u64> {
     Ok(stored.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_le_bytes))
 }
 
-/// The clock of one node's log.
 #[derive(Debug)]
 pub(crate) struct LogClock(Mutex<Anchor>);
 

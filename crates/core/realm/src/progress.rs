@@ -46,7 +46,6 @@ impl ApplyProgress {
         self.applied.send_replace(index);
     }
 
-    /// Waits until this node has applied entry `index`.
     pub(crate) async fn reach(&self, index: u64) -> Result<()> {
         let mut applied = self.applied.subscribe();
         match timeout(AT_LEAST_WAIT, applied.wait_for(|now| *now >= index)).await {

@@ -14,7 +14,6 @@ use futures::{
 use std::pin::pin;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
-/// An entry to propose.
 pub(crate) struct Proposal {
     pub(crate) entry: Vec<u8>,
     /// None when nobody waits.

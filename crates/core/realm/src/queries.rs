@@ -25,7 +25,6 @@ const NICENESS: i32 = 10;
 /// Is called with the time for which it waited.
 type Job = Box<dyn FnOnce(Duration) + Send>;
 
-/// Runs queries.
 pub(crate) struct Queries {
     shared: Arc<Shared>,
     threads: usize,
@@ -53,9 +52,6 @@ impl Queries {
     }
 
     /// Starts the threads. They end once [`close`](Self::close) is called.
-    ///
-    /// # Errors
-    /// When the system has no threads.
     pub(crate) fn start(&self) -> Result<Vec<JoinHandle<()>>> {
         let start = |number| {
             let shared = Arc::clone(&self.shared);

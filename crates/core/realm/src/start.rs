@@ -192,9 +192,6 @@ pub(crate) fn images_to_run(machine: &Machine, store: &Store) -> Result<BTreeSet
 }
 
 /// The engine of guests, as this node has chosen and this system allows.
-///
-/// # Errors
-/// `invalid` when there are too few instances for apply, for compiling and for one query.
 fn engine(options: &Options) -> Result<Engine> {
     if options.guest_instances_max <= RESERVED_INSTANCES {
         return Err(Error::invalid(format!(

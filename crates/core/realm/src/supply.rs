@@ -105,7 +105,6 @@ impl NodeContents {
         Self { supply: OnceLock::new(), apply: OnceLock::new(), waits }
     }
 
-    /// Marks the calling thread as the apply thread.
     pub(crate) fn apply_is_here(&self) {
         self.apply.set(thread::current().id()).ok();
     }
@@ -114,7 +113,6 @@ impl NodeContents {
         self.apply.get() == Some(&thread::current().id())
     }
 
-    /// The patience of the calling thread.
     pub(crate) fn patience(&self) -> Patience {
         Patience::new(Arc::clone(&self.waits), self.is_apply())
     }

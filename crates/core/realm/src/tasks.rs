@@ -26,8 +26,6 @@ pub async fn blocking<T: Send + 'static>(
     spawn_blocking(run).await.map_err(internal)?
 }
 
-/// # Errors
-/// `unavailable` when the system has no thread left.
 pub(crate) fn spawn_thread(
     name: &str,
     stack_bytes: usize,

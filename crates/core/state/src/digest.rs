@@ -16,7 +16,6 @@ static PAIR: LazyLock<ContextKey> =
 static STATE: LazyLock<ContextKey> =
     LazyLock::new(|| hash_derive_key_context("althing state hash v1"));
 
-/// Bytes of a stored [`StateSum`].
 pub(crate) const SUM_BYTES: usize = 2 * LtHash::NUM_ELEMENTS;
 
 /// The homomorphic sum over all pairs of the state: adding and removing pairs in any order gives

@@ -73,7 +73,6 @@ pub(crate) fn guarded<T>(f: impl FnOnce() -> Result<T, StateError>) -> Result<T,
     guarded_as(f)
 }
 
-/// [`guarded`] for another error type.
 pub(crate) fn guarded_as<T, E: From<StateError>>(f: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     catch_unwind(AssertUnwindSafe(f)).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str);

@@ -44,7 +44,6 @@ impl Packing {
         Self { compression, encryption, dedupe, is_exact: false }
     }
 
-    /// Without compression and without dedupe.
     pub(crate) const fn plainly(encryption: Encryption) -> Self {
         Self { compression: Compression::None, encryption, dedupe: false, is_exact: false }
     }
@@ -63,7 +62,6 @@ impl Packing {
         self.dedupe.then(|| keys.hash(purpose, plain))?.0.first_chunk().copied()
     }
 
-    /// The bytes to store for `plain`.
     pub(crate) fn pack(self, keys: &Keys, plain: &[u8]) -> Result<Vec<u8>> {
         let (compression, payload) = self.compress(plain);
         let encryption = match self.encryption {

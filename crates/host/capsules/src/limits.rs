@@ -31,7 +31,6 @@ pub(crate) const UNSIGNED_MAX: usize = 1_024;
 pub const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
 /// A client or another node must send or take the next bytes within this time. Work waits for its turn as long.
 pub const STALL_MAX: Duration = Duration::from_secs(60);
-/// Results of transforms in the cache of a node.
 pub(crate) const CACHED_RESULTS_MAX: usize = 16_384;
 /// Versions in the trash, without those of snapshots. Beyond this number, the oldest ones go.
 pub(crate) const TRASH_VERSIONS_MAX: usize = 1_000_000;

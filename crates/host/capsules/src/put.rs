@@ -74,7 +74,6 @@ pub(crate) struct Target {
 }
 
 impl Target {
-    /// The packing that the policy asks for.
     pub(crate) fn packing(&self) -> Packing {
         Packing::of(&self.rule.policy)
     }
@@ -83,7 +82,6 @@ impl Target {
         !self.is_raw && self.rule.has(Trigger::OnWrite)
     }
 
-    /// The change that writes `record` here.
     pub(crate) fn write(&self, record: &Record) -> Result<Change> {
         let path = &self.path;
         path::check_is_for_capsules(path)?;

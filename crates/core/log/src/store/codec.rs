@@ -29,7 +29,6 @@ pub(crate) const TERM_MAX: u64 = u64::MAX >> NODE_BITS;
 /// The largest index accepted. No real log reaches it, and counting on from here cannot overflow.
 pub(crate) const INDEX_MAX: u64 = 1 << 62;
 
-/// One change of the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Change {
     Vote(Vote),

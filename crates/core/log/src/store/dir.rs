@@ -32,7 +32,6 @@ impl Dir {
         Self::open(path, node)
     }
 
-    /// Opens the directory of `node`.
     pub(crate) fn open(path: &Path, node: u64) -> Result<Self, Error> {
         let (name, text) = read_format(path)?;
         let (owner, salt) = parse_format(&text, &name)?;

@@ -32,7 +32,6 @@ pub(super) fn list(dir: &Path) -> io::Result<Vec<u64>> {
     Ok(starts)
 }
 
-/// A directory of segments.
 pub(super) struct Files {
     pub(super) dir: PathBuf,
     index: Mutex<Index>,

@@ -82,7 +82,6 @@ impl Index {
         });
     }
 
-    /// The first stretch that has one of `entries`.
     pub(super) fn find(&self, entries: &Range<u64>) -> Option<&Stretch> {
         let at = self.stretches.partition_point(|stretch| stretch.entries.end <= entries.start);
         self.stretches.get(at).filter(|found| found.entries.start.max(entries.start) < entries.end)

@@ -42,7 +42,6 @@ impl Recent {
         }
     }
 
-    /// Drops the entries from `next` on.
     pub(crate) fn truncate(&mut self, next: u64) {
         while self.next > next
             && let Some(record) = self.records.pop_back()
@@ -53,7 +52,6 @@ impl Recent {
         self.next = self.next.min(next);
     }
 
-    /// The first index in the cache.
     pub(crate) fn first(&self) -> u64 {
         self.next - self.records.len() as u64
     }

@@ -57,7 +57,6 @@ impl Segments {
         Ok(Self { files, writer, state, recent, changes: Vec::new(), appended: 0, _dir: dir })
     }
 
-    /// The part of `range` that is held.
     fn held(&self, range: Range<u64>) -> Range<u64> {
         let held = self.state.held();
         range.start.max(held.start)..range.end.min(held.end)

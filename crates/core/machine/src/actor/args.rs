@@ -3,7 +3,6 @@
 use super::{timers, topics};
 use althing_protocol::{ACTOR, ActorId, Error, Need, ProgramId, Result, decode, json, limits, v1};
 
-/// A decoded call.
 pub(super) enum Args {
     Spawn(v1::ActorSpawn),
     Send(v1::ActorSend),
@@ -81,7 +80,6 @@ impl Args {
         }
     }
 
-    /// The actor that the call addresses.
     pub(super) fn actor(&self) -> &str {
         match self {
             Self::Spawn(args) => &args.actor,

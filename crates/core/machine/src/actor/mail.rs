@@ -309,7 +309,6 @@ impl Actors<'_> {
     }
 }
 
-/// A message from the author of an instruction.
 pub(super) fn signed(author: &PublicKey, message: Vec<u8>, index: u64) -> v1::ActorMail {
     let sender = Sender::Key(author.0.to_vec());
     let from = Some(v1::ActorSender { sender: Some(sender) });

@@ -98,7 +98,6 @@ pub(crate) fn ready_key(turn: u64, actor: &str) -> Key {
     Key::new(READY, &[&turn.to_be_bytes()[..], actor.as_bytes()].concat())
 }
 
-/// The actor in a key of [`READY`].
 pub(crate) fn split_ready(key: &[u8]) -> Result<&str, Halt> {
     let actor = key.split_first_chunk::<8>().and_then(|(_, id)| std::str::from_utf8(id).ok());
     actor.ok_or_else(|| Halt::new("state: a place in the queue of actors is malformed"))
@@ -149,7 +148,6 @@ pub(crate) fn topic_of_subscribed(key: &[u8]) -> Option<Key> {
     Some(Key::new(TOPIC, &joined(&[program, topic, actor, prefix])))
 }
 
-/// Decodes a key of [`SUBSCRIBED`].
 pub(crate) fn split_subscribed(key: &[u8]) -> Result<v1::ActorTopic, Halt> {
     let mut parts = key.splitn(4, |byte| *byte == 0);
     let mut part = || parts.next().map(<[u8]>::to_vec).unwrap_or_default();
@@ -203,7 +201,6 @@ pub(crate) fn state(state: &impl Read, actor: &str, step: u64) -> Result<Option<
     Ok(state.read(&numbered_key(STATE, actor, step))?)
 }
 
-/// One step of an actor's history.
 pub(crate) fn step(
     state: &impl Read,
     actor: &str,

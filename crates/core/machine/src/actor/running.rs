@@ -82,8 +82,6 @@ fn level_of(text: &str) -> (&'static str, &str) {
     found.unwrap_or(("info", text))
 }
 
-/// # Errors
-/// `invalid`, when the program is no actor.
 pub(crate) fn check_actor(program: &str, image: &v1::ImageInfo) -> Result<()> {
     if image.kind() == Kind::Actor {
         return Ok(());
@@ -98,8 +96,6 @@ pub(crate) fn unknown(actor: &str) -> Error {
     Error::not_found(format!("actor {actor}: does not exist; `althing actor spawn` makes one"))
 }
 
-/// # Errors
-/// `conflict` while the actor is being removed.
 pub(crate) fn check_whole(info: &v1::ActorInfo) -> Result<()> {
     if info.status() != Status::Removing {
         return Ok(());
@@ -110,8 +106,6 @@ pub(crate) fn check_whole(info: &v1::ActorInfo) -> Result<()> {
     )))
 }
 
-/// # Errors
-/// `conflict`, when the actor takes no messages any more.
 pub(crate) fn check_running(info: &v1::ActorInfo) -> Result<()> {
     match info.status() {
         Status::Running => Ok(()),
@@ -124,8 +118,6 @@ pub(crate) fn check_running(info: &v1::ActorInfo) -> Result<()> {
     }
 }
 
-/// # Errors
-/// `conflict`, while the actors of `program` are being upgraded.
 pub(super) fn check_upgrade(state: &impl Read, program: &str) -> Result<(), Fault> {
     if records::program(state, program)?.upgrade.is_none() {
         return Ok(());

@@ -12,7 +12,6 @@ use crate::{
 use althing_protocol::{ACTOR, Need, PublicKey, SYS, limits, v1};
 use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 
-/// A subscription.
 #[derive(Debug)]
 pub(crate) struct Subscriber {
     pub(super) topic: v1::ActorTopic,

@@ -279,7 +279,6 @@ pub(super) fn split_due(key: &[u8]) -> Result<(u64, &str, &str), Halt> {
     parts().ok_or_else(|| Halt::new("state: the time of a timer is malformed"))
 }
 
-/// The time of the next timer.
 pub(super) fn next_due(state: &View) -> Result<Option<u64>, Halt> {
     let page = state.scan(records::DUE, Bound::Unbounded, b"", 1, usize::MAX)?;
     page.pairs.first().map(|(key, _)| Ok(split_due(key)?.0)).transpose()

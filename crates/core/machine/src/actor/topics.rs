@@ -24,7 +24,6 @@ pub(super) const KV: &str = "kv";
 /// Caches the subscriptions of the most recently used state.
 pub(crate) type TopicCache = Cached<Topics>;
 
-/// All subscriptions of `state`.
 pub(crate) fn topics_of(cache: &TopicCache, state: &impl Read) -> Result<Arc<Topics>, Halt> {
     cache.get(state, &version_key(), Topics::load)
 }
@@ -55,8 +54,6 @@ pub(super) fn check(topic: &v1::ActorTopic) -> Result<()> {
     Ok(())
 }
 
-/// # Errors
-/// `invalid` for an actor program, which emits no events.
 fn check_emits(program: &v1::ProgramInfo) -> Result<()> {
     let mut images = program.active.iter().chain(&program.staged);
     if images.all(|image| image.kind() != Kind::Actor) {

@@ -11,7 +11,6 @@ use v1::{actor_sender::Sender, actor_step::Kind};
 /// Bytes of an outcome reserved for a reply's encoding, and for its fields other than state and sent messages.
 const REPLY_BYTES: usize = 24 << 10;
 
-/// A message that was handled.
 pub(super) struct Handled {
     pub(super) step: v1::ActorStep,
     pub(super) chain: Vec<u8>,
@@ -27,7 +26,6 @@ pub(super) struct Answer {
 }
 
 impl Actors<'_> {
-    /// Runs the guest.
     pub(super) fn ask(
         &mut self,
         info: &v1::ActorInfo,

@@ -78,9 +78,6 @@ fn program_info(state: &impl Read, program: &str) -> Result<v1::ProgramInfo, Hal
 impl Actors<'_> {
     /// Starts an upgrade to `image`, which later ticks carry out. Returns false if no migration is needed: the
     /// component is unchanged, or the program has no actors.
-    ///
-    /// # Errors
-    /// `conflict` while an upgrade goes on.
     pub(crate) fn begin_upgrade(
         &mut self,
         info: &v1::ProgramInfo,
@@ -121,9 +118,6 @@ impl Actors<'_> {
     }
 
     /// Forgets a program that is removed.
-    ///
-    /// # Errors
-    /// `conflict` while it has actors.
     pub(crate) fn forget_program(&mut self, program: &str) -> Result<(), Fault> {
         let of = self.program(program)?;
         if of.actors > 0 {
@@ -324,8 +318,6 @@ impl Actors<'_> {
     }
 }
 
-/// # Errors
-/// `conflict`, while an earlier change of the program's version goes on.
 fn check_settled(of: &v1::ActorProgram) -> Result<()> {
     let (program, actors) = (&of.program, of.actors);
     if let Some(upgrade) = &of.upgrade {

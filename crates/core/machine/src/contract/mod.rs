@@ -54,7 +54,6 @@ impl Work {
     }
 }
 
-/// One program to run.
 struct Run<'a> {
     program: &'a str,
     image: &'a v1::ImageInfo,
@@ -73,7 +72,6 @@ struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    /// The run of an author's instruction.
     fn of(
         instruction: &'a v1::Instruction,
         context: &Context,

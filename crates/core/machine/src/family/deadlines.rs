@@ -7,7 +7,6 @@ use std::ops::Bound;
 
 const FLOOR: &[u8] = b"alarms";
 
-/// The deadlines of one family.
 pub(crate) struct Deadlines {
     /// time (8 bytes, big-endian) ‖ name -> nothing.
     pub(crate) space: &'static str,

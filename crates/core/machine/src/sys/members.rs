@@ -189,8 +189,6 @@ fn accept(state: &impl Read, invite: &[u8], now_us: u64) -> Result<v1::MemberRol
     Ok(open.role())
 }
 
-/// # Errors
-/// `conflict`, when `known` joined some other way, or is a member no more.
 fn check_retry(known: &v1::Member, invite: &[u8]) -> Result<()> {
     let (id, key) = (known.id, HEXLOWER.encode(&known.key));
     if !known.is_current() {
@@ -299,8 +297,6 @@ fn user<'a>(all: &'a [v1::Member], invite: &[u8]) -> Option<&'a v1::Member> {
     all.iter().find(|member| member.invite == invite)
 }
 
-/// # Errors
-/// `conflict`, when no voter is left without member `id`.
 fn keep_a_voter(all: &[v1::Member], id: u64) -> Result<()> {
     let is_other_voter = |member: &v1::Member| member.is_voter() && member.id != id;
     if all.iter().any(is_other_voter) {

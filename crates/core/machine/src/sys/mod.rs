@@ -55,7 +55,6 @@ impl Sys {
     }
 }
 
-/// A decoded call.
 enum Args {
     Put(v1::Put),
     Delete(v1::Delete),

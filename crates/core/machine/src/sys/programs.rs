@@ -191,8 +191,6 @@ fn switch(
     Ok(info)
 }
 
-/// # Errors
-/// `denied`, when the program has publishers and none of them signed.
 fn check_publisher(info: &v1::ProgramInfo, signature: Option<&v1::ImageSignature>) -> Result<()> {
     let publishers = info.publishers.as_ref().map_or(&[][..], |publishers| &publishers.keys);
     let program = &info.program;

@@ -46,7 +46,6 @@ fn need(op: &v1::Op) -> Result<Need> {
     Ok(Need::new(SYS, method).at(key.as_slice()))
 }
 
-/// The keys that one branch puts.
 pub(crate) fn put_keys(ops: &[v1::Op]) -> Vec<Vec<u8>> {
     let key = |op: &v1::Op| match &op.op {
         Some(op::Op::Put(put)) => Some(put.key.clone()),

@@ -22,7 +22,6 @@ use std::{ops::Range, sync::Arc};
 /// Entries that are read at once, and their bytes.
 const WINDOW_ENTRIES: u64 = 250;
 const WINDOW_BYTES: usize = 4 << 20;
-/// Entries that one search looks at.
 const LOOKED_ENTRIES_MAX: u64 = 10_000;
 /// A search ends once it has looked at so many bytes of entries.
 const LOOKED_BYTES_MAX: usize = 64 << 20;
@@ -44,7 +43,6 @@ pub(crate) struct Search {
 }
 
 impl Realm {
-    /// One page of the audit.
     pub(crate) async fn audit(
         self: Arc<Self>,
         read: Freshness,

@@ -17,7 +17,6 @@ const OPEN_MAX: usize = 3;
 #[derive(Default)]
 pub(super) struct Signer(Mutex<Option<OpenSession>>);
 
-/// A session that is open.
 struct OpenSession {
     session: u64,
     /// The next number.

@@ -85,9 +85,6 @@ impl Cluster {
 
     /// Asks the other voters for their clocks, and judges this node's. Stops waiting once the missing answers cannot
     /// matter.
-    ///
-    /// # Errors
-    /// `unavailable` when this node's clock is off.
     pub(super) async fn check_clock(&self, voters: &BTreeSet<u64>) -> Result<()> {
         let others = voters.iter().filter(|id| **id != self.me);
         let mut asked: FuturesUnordered<_> = others.map(|id| hear_patiently(self, *id)).collect();

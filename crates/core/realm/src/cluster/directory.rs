@@ -58,9 +58,6 @@ impl MemberDirectory {
     }
 
     /// The key and address of member `id`.
-    ///
-    /// # Errors
-    /// `unavailable` when the member is unknown or was removed.
     pub(crate) fn peer(&self, id: u64) -> Result<Peer> {
         let member = self.members.get(&id).filter(|member| self.is_here(member));
         let member = member.ok_or_else(|| {
@@ -70,7 +67,6 @@ impl MemberDirectory {
         Ok(Peer { key, address: member.address.clone() })
     }
 
-    /// Which member has `key`.
     pub(crate) fn id(&self, key: &PublicKey) -> Option<u64> {
         let id = *self.ids.get(key)?;
         self.members.get(&id).filter(|member| self.is_here(member)).map(|member| member.id)
@@ -83,9 +79,6 @@ impl MemberDirectory {
     }
 
     /// Whether `key` may connect.
-    ///
-    /// # Errors
-    /// `denied` for a removed member.
     pub(crate) fn standing(&self, key: &PublicKey) -> Result<PeerRole> {
         match self.ids.get(key).and_then(|id| self.members.get(id)) {
             None => Ok(PeerRole::Stranger),

@@ -21,7 +21,6 @@ use std::{
 };
 use tokio::time::sleep;
 
-/// Timeout for a node's answer with its chains.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(2);
 /// Pause before the search for the first difference is repeated.
 const ASK_AGAIN: Duration = Duration::from_secs(5);
@@ -111,7 +110,6 @@ pub(crate) fn question(index: u64) -> Bytes {
     Bytes::copy_from_slice(&index.to_le_bytes())
 }
 
-/// Decodes the answer to [`question`].
 pub(crate) fn answer(bytes: &[u8]) -> Result<Chains> {
     decode("chains of a node", bytes)
 }

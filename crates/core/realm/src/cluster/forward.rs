@@ -36,7 +36,6 @@ const AWAY_WAIT: Duration = Duration::from_millis(2_500);
 /// How long callers are asked to wait while too few voters answer, in milliseconds: a person must act.
 const AWAY_RETRY_MS: u64 = 30_000;
 
-/// Where the leader is.
 pub(super) enum Leader {
     Here,
     At(u64),
@@ -69,7 +68,6 @@ enum Next {
     Give(Error),
 }
 
-/// The tries of one envelope.
 #[derive(Debug, Default)]
 struct Tries {
     /// Whether a try may have brought the envelope into the log.

@@ -24,7 +24,6 @@ use std::{
 
 /// How often the others are asked.
 const TICK: Duration = Duration::from_secs(1);
-/// Timeout for a member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
 /// How long an answer counts as fresh.
 const FRESH: Duration = Duration::from_secs(5);
@@ -230,7 +229,6 @@ async fn ask(cluster: &Cluster, id: u64) -> Option<String> {
     error.and_then(refused)
 }
 
-/// Asks member `id` for its health.
 pub(super) async fn of(cluster: &Cluster, id: u64, wait: Duration) -> Result<Health> {
     decode("health", &cluster.links.ask(id, kind::HEALTH, Bytes::new(), wait).await?)
 }

@@ -43,7 +43,6 @@ pub struct OtherHistory {
     pub is_former: bool,
 }
 
-/// The answer of a node to a probe.
 pub(crate) enum Answer {
     /// It takes this node for a member, and has applied this entry.
     Applied(u64),

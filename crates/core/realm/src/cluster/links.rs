@@ -72,7 +72,6 @@ impl Links {
         peers.stats().iter().any(|stats| stats.key == peer.key && stats.connected)
     }
 
-    /// Ends all connections.
     pub(crate) async fn close(&self) {
         if let Some(peers) = self.0.peers.swap(None) {
             peers.shutdown().await;

@@ -8,7 +8,6 @@ use bytes::Bytes;
 use prost::Message;
 use std::{collections::BTreeMap, time::Duration};
 
-/// Timeout for the leader's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 /// A member that is silent for longer counts as away. Each member is polled every second.
 pub(crate) const SILENT_MS_MAX: u64 = 3_000;
@@ -28,7 +27,6 @@ pub(crate) struct Live {
     pub(crate) members: BTreeMap<u64, LiveMember>,
 }
 
-/// One member in a [`Live`] report.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct LiveMember {
     #[prost(enumeration = "InLog", tag = "1")]

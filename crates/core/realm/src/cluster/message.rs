@@ -23,7 +23,6 @@ pub(crate) struct Outcomes {
     pub(crate) not_begun: Option<v1::Failure>,
 }
 
-/// The answer to a successful join.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Joined {
     /// The new member.

@@ -113,7 +113,6 @@ pub struct Identity {
     pub labels: Vec<v1::Label>,
 }
 
-/// This node's view of the cluster.
 pub(crate) struct Cluster {
     /// Raft id of this node.
     pub(crate) me: u64,
@@ -203,7 +202,6 @@ impl Cluster {
         }
     }
 
-    /// The other members.
     fn others(&self) -> Vec<u64> {
         self.links.others(self.me)
     }
@@ -220,16 +218,11 @@ impl Cluster {
 
     /// Whether this node is the only voter of a membership, as the log keeps it. The founder's first
     /// entry makes it that.
-    ///
-    /// # Errors
-    /// `internal` when it is malformed.
     pub(crate) fn votes_alone(&self, membership: &[u8]) -> Result<bool> {
         let voters = althing_log::voters(membership).map_err(internal)?;
         Ok(if voters.is_empty() { self.is_founder() } else { voters.into_iter().eq([self.me]) })
     }
 
-    /// # Errors
-    /// `unavailable` before the log is open, and after it was closed.
     pub(crate) fn log(&self) -> Result<Arc<RealmLog>> {
         self.log.load_full().ok_or_else(|| {
             Error::unavailable(
@@ -288,13 +281,11 @@ impl Realm {
     }
 }
 
-/// A number in a message.
 fn number(what: &str, bytes: &[u8]) -> Result<u64> {
     let number = <[u8; 8]>::try_from(bytes).map(u64::from_le_bytes);
     number.map_err(|_| Error::invalid(format!("{what}: has {} bytes, wants 8", bytes.len())))
 }
 
-/// The members as of the state of a store.
 fn members(store: &Store, machine: &Machine) -> Result<message::Members> {
     let view = store.view();
     let members = machine.members(&view).map_err(internal)?;
@@ -309,9 +300,6 @@ fn directory(store: &Store, machine: &Machine, in_log: BTreeSet<u64>) -> Result<
 
 /// Records new addresses of members locally. A realm needs this when all its nodes have moved: the state has the old
 /// addresses, and changing them takes a connected majority.
-///
-/// # Errors
-/// `not-found` for a key that no member has.
 pub(crate) fn meet_elsewhere(store: &Store, machine: &Machine, met: &[Elsewhere]) -> Result<()> {
     if met.is_empty() {
         return Ok(());
@@ -337,7 +325,6 @@ pub(crate) fn meet_elsewhere(store: &Store, machine: &Machine, met: &[Elsewhere]
     store.meta_put(TOLD, &known.encode_to_vec()).map_err(internal)
 }
 
-/// Which member the node of a store is.
 pub(crate) fn member_of(store: &Store) -> Result<u64> {
     match store.meta_get(MEMBER).map_err(internal)? {
         None => Ok(FIRST),

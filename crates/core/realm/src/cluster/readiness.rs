@@ -114,9 +114,6 @@ impl Cluster {
     }
 
     /// Applies all that was decided before this node led in `term`.
-    ///
-    /// # Errors
-    /// `unavailable` when it does not lead.
     async fn become_level(&self, progress: &ApplyProgress, term: u64) -> Result<()> {
         let level_in = &self.readiness.level_in;
         if level_in.load(Ordering::Relaxed) != term {

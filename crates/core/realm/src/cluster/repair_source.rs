@@ -24,7 +24,6 @@ pub(crate) struct Seed {
     pub(crate) members: Vec<v1::Member>,
 }
 
-/// Asks for a part of the file.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct SeedPart {
     /// Hash of the file.

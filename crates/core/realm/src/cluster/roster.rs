@@ -22,7 +22,6 @@ use std::{
 const TICK: Duration = Duration::from_millis(500);
 /// Pause between two requests for the list of members.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
-/// Timeout for a member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
 /// Has the directory follow the state and the log. Runs until the log ends.
@@ -76,7 +75,6 @@ pub(super) fn tell(core: &Core, body: &[u8]) -> Result<Bytes> {
     Ok(if is_news { here.encode_to_vec().into() } else { Bytes::new() })
 }
 
-/// Raft's voters and learners.
 fn all(standing: &Leadership) -> BTreeSet<u64> {
     let members = &standing.members;
     members.voters.union(&members.learners).copied().collect()

@@ -88,7 +88,6 @@ impl Handler for Service {
     }
 }
 
-/// Raft id of the member with `key`.
 fn member(cluster: &Cluster, key: &PublicKey) -> Result<u64> {
     cluster.links.directory().id(key).ok_or_else(|| stranger(key))
 }

@@ -20,7 +20,6 @@ use prost::Message;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 
-/// Timeout for a voter's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 /// Pause before the missing voters are asked again.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -115,7 +114,6 @@ async fn collect(core: &Core, index: u64) -> Result<v1::Checkpoint> {
     }
 }
 
-/// Asks the voters that have not voted.
 async fn ask_voters(core: &Core, round: &mut SigningRound) -> Option<v1::Checkpoint> {
     let index = round.index();
     let asked = round.missing().map(|voter| ask_voter(core, *voter, index));

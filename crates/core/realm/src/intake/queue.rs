@@ -70,9 +70,6 @@ impl Intake {
     }
 
     /// Proposes an entry of the realm's own.
-    ///
-    /// # Errors
-    /// `unavailable` when the realm ends on this node.
     pub(crate) async fn propose(&self, entry: Vec<u8>, answer: Option<Answer>) -> Result<()> {
         let proposal = Proposal { entry, answer, _permits: None };
         let closed = || Error::unavailable("realm: is shutting down on this node");

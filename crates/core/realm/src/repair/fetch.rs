@@ -19,7 +19,6 @@ use std::{collections::BTreeSet, time::Duration};
 
 /// Timeout for a member's offer. The member may have to write the snapshot first.
 const OFFER_WAIT: Duration = Duration::from_secs(600);
-/// Timeout for one part of the snapshot.
 const PART_WAIT: Duration = Duration::from_secs(30);
 
 /// A member that offers a state from which this node's log can continue.

@@ -22,7 +22,6 @@ const SLOW: Duration = Duration::from_secs(2);
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// The waits of one node.
 #[derive(Debug)]
 pub(crate) struct Waits {
     runtime: Option<Handle>,

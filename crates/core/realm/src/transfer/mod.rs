@@ -113,12 +113,10 @@ impl Offer {
     }
 }
 
-/// Files that this node sends.
 fn outgoing_dir(realm: &Path) -> PathBuf {
     realm.join("transfer").join("out")
 }
 
-/// The file that this node receives.
 fn incoming_dir(realm: &Path) -> PathBuf {
     realm.join("transfer").join("in")
 }

@@ -64,7 +64,6 @@ impl Outbox {
         files.iter().find(|outgoing| Some(&outgoing.path) == file.path.as_ref()).cloned()
     }
 
-    /// The file that is offered under this hash.
     pub(crate) fn named(&self, file_hash: &Hash) -> Option<Arc<Outgoing>> {
         lock(&self.files).iter().find(|outgoing| outgoing.offer.file_hash == *file_hash).cloned()
     }
@@ -140,7 +139,6 @@ pub(crate) async fn offer_state(core: &Arc<Core>) -> Result<Arc<Outgoing>> {
 }
 
 impl Outgoing {
-    /// Writes the state of `view` to a file in `dir`.
     pub(super) fn make(dir: &Path, view: &View) -> Result<Self> {
         let temp = tempfile::NamedTempFile::new_in(dir).map_err(at(dir))?;
         let path = temp.path().to_owned();

@@ -17,7 +17,6 @@ use std::{
 };
 use uuid::Uuid;
 
-/// Warnings that one answer shows.
 const WARNINGS_MAX: usize = 16;
 
 type Backlogs = BTreeMap<u64, Result<RepairBacklog>>;

@@ -71,7 +71,6 @@ const LOOK: Duration = Duration::from_millis(500);
 const BACKOFF_MAX: u32 = 16;
 /// Between two looks for work that is seldom there.
 const SLOW_LOOK: Duration = Duration::from_secs(5);
-/// Between two looks at the schedules.
 const SCHEDULE_LOOK: Duration = Duration::from_secs(60);
 
 /// The parts of the work on one node. A start makes all of them anew.

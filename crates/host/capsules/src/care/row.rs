@@ -83,7 +83,6 @@ impl Row {
         self.moving_from.is_none()
     }
 
-    /// The UUID in the key of a row.
     pub(crate) fn id(key: &str) -> Option<Uuid> {
         key.strip_prefix(LAYOUTS)?.parse().ok()
     }

@@ -79,7 +79,6 @@ struct Claim {
 /// The parts that must lie elsewhere before a part goes, each with its member and one capsule that needs it.
 type Proofs = HashMap<(u64, Part), Uuid>;
 
-/// The result of a pass.
 #[derive(Default)]
 struct Pass {
     freed: Vec<Part>,

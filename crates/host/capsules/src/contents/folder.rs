@@ -107,7 +107,6 @@ impl Folder {
         Ok(stamp)
     }
 
-    /// The ids of the capsules here.
     pub(super) fn list(&self) -> Result<Vec<Hash>> {
         Ok(self.checked(named_by_hashes(&self.dir))?.map(|(id, _)| id).collect())
     }

@@ -121,7 +121,6 @@ impl Cache {
     }
 }
 
-/// One result in the cache.
 #[derive(Clone)]
 pub(super) struct Entry {
     cache: Arc<Cache>,

@@ -157,7 +157,6 @@ impl Results {
     }
 }
 
-/// The bytes of `body` in `range`.
 fn cut(body: Body, range: Range<u64>) -> Body {
     let next = |(mut body, mut range): (Body, Range<u64>)| async move {
         while !range.is_empty() {

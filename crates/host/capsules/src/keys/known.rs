@@ -33,7 +33,6 @@ impl Known {
         self.keys.lock().clone()
     }
 
-    /// The public key of this node.
     pub(crate) fn node(&self) -> PublicKey {
         self.node.public()
     }

@@ -23,7 +23,6 @@ pub(crate) const LABEL_BYTES: usize = ID_BYTES + SALT_BYTES;
 /// The tag behind each encrypted message.
 pub(crate) const TAG_BYTES: usize = 16;
 
-/// One realm key.
 #[derive(Clone)]
 pub(crate) struct Secret {
     bytes: Zeroizing<[u8; 32]>,

@@ -126,7 +126,6 @@ impl Index {
         alike.filter(|path| is_prefix(prefix.as_bytes(), path.as_bytes())).cloned().collect()
     }
 
-    /// The paths of the capsule `id`.
     pub(crate) fn paths_of(&self, id: Uuid) -> Vec<Path> {
         let paths = self.paths.iter().filter(|(_, (found, _))| *found == id);
         paths.map(|(path, _)| Arc::clone(path)).collect()

@@ -168,7 +168,6 @@ pub(crate) fn read_part(file: &Path, part: Part) -> io::Result<Option<Vec<u8>>> 
     Ok(part.is(&bytes).then_some(bytes))
 }
 
-/// Names `path` in an error of its disk.
 pub(crate) fn failed(path: &Path) -> impl Fn(io::Error) -> Error + Copy {
     move |error| Error::unavailable(format!("{}: {error}; check this disk", path.display()))
 }

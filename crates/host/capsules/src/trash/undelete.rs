@@ -38,7 +38,6 @@ impl Choice {
     }
 }
 
-/// One transaction of an undelete.
 #[derive(Default)]
 pub(crate) struct Undeletion {
     pub(crate) change: Change,

@@ -48,7 +48,6 @@ impl Basis {
     }
 }
 
-/// The state of the reviews on this node.
 #[derive(Default)]
 struct Reviews {
     basis: Arc<Basis>,

@@ -38,7 +38,6 @@ impl Trail {
     }
 }
 
-/// The result of a search.
 pub(super) struct Gathered {
     pub(super) bytes: Vec<u8>,
     /// The forms whose files on this node are not whole.

@@ -22,7 +22,7 @@ pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
     let tables = JobTables::of(view);
     let (totals, rules) = (tables.totals()?, tables.rules()?);
     let after = |us: u64| Due::at(us.saturating_add(SWEEP_WAIT_US), now_us);
-    let sweeps = shelves(&totals, &rules).map(|finished_jobs| match finished_jobs.excess {
+    let sweeps = by_end(&totals, &rules).map(|finished_jobs| match finished_jobs.excess {
         0 => after(finished_jobs.oldest_us.saturating_add(rules.keep_us)),
         1..SWEEP_JOBS => after(totals.changed_us),
         _ => Due::Now,
@@ -89,7 +89,7 @@ struct FinishedJobs {
     excess: u64,
 }
 
-fn shelves(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item = FinishedJobs> {
+fn by_end(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item = FinishedJobs> {
     JobState::ENDS.into_iter().filter_map(|state| {
         let count = totals.counts.as_ref()?.of(state);
         let oldest_us = *totals.oldest_us.get(state as usize)?;
@@ -106,7 +106,7 @@ fn sweep(editor: &mut Editor<'_>) -> Result<bool, Fault> {
     let (mut totals, rules, now_us) =
         (editor.tables().totals()?, editor.tables().rules()?, editor.now_us);
     let is_old = |ended_us: u64| ended_us.saturating_add(rules.keep_us) <= now_us;
-    let Some(finished_jobs) = shelves(&totals, &rules)
+    let Some(finished_jobs) = by_end(&totals, &rules)
         .find(|finished_jobs| finished_jobs.excess > 0 || is_old(finished_jobs.oldest_us))
     else {
         return Ok(false);

@@ -38,7 +38,7 @@ pub(super) struct MergedCalls {
 /// a compare-and-swap would miss the second write.
 pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<MergedCalls> {
     let view = core.store.view();
-    let mut parcels = VecDeque::<MergedCalls>::new();
+    let mut batches = VecDeque::<MergedCalls>::new();
     let (mut written, mut bytes) = (HashSet::new(), 0);
     for call in calls {
         let (keys, size) = match call.instructions.as_slice() {
@@ -48,12 +48,12 @@ pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<MergedCalls> {
         };
         let fits = bytes + size <= ARGS_BYTES_MAX
             && keys.as_ref().is_some_and(|keys| !keys.iter().any(|key| written.contains(key)));
-        match parcels.back_mut() {
+        match batches.back_mut() {
             Some(last) if fits && !last.is_apart && last.calls.len() < CALLS_MAX => {
                 last.calls.push(call)
             }
             _ => {
-                parcels.push_back(MergedCalls { calls: vec![call], is_apart: keys.is_none() });
+                batches.push_back(MergedCalls { calls: vec![call], is_apart: keys.is_none() });
                 written.clear();
                 bytes = 0;
             }
@@ -61,7 +61,7 @@ pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<MergedCalls> {
         written.extend(keys.into_iter().flatten());
         bytes += size;
     }
-    parcels
+    batches
 }
 
 impl MergedCalls {

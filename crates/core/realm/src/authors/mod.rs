@@ -101,9 +101,9 @@ impl Author {
 
     async fn serve(self: Arc<Self>, core: Arc<Core>, key: SecretKey) {
         while let Some(calls) = self.take_waiting() {
-            let mut parcels = merged_calls::pack(&core, calls);
-            while !parcels.is_empty() {
-                parcels = self.round(&core, &key, parcels).await;
+            let mut batches = merged_calls::pack(&core, calls);
+            while !batches.is_empty() {
+                batches = self.round(&core, &key, batches).await;
             }
         }
     }
@@ -116,17 +116,17 @@ impl Author {
         self: &Arc<Self>,
         core: &Arc<Core>,
         key: &SecretKey,
-        mut parcels: VecDeque<MergedCalls>,
+        mut batches: VecDeque<MergedCalls>,
     ) -> VecDeque<MergedCalls> {
         let mut admitted = FuturesUnordered::<BoxFuture<'_, Vec<MergedCalls>>>::new();
         let mut later = VecDeque::new();
-        while let Some(merged_calls) = parcels.pop_front() {
+        while let Some(merged_calls) = batches.pop_front() {
             if merged_calls.is_apart {
                 self.send_apart(core, key, merged_calls);
                 continue;
             }
             let passed = Arc::new(Notify::new());
-            let is_awaited = !parcels.is_empty();
+            let is_awaited = !batches.is_empty();
             let mut sending =
                 self.send(core, key, merged_calls, is_awaited.then(|| Arc::clone(&passed))).boxed();
             loop {
@@ -134,7 +134,7 @@ impl Author {
                     biased;
                     // These futures may hold the lock of the session, so they must be polled.
                     Some(again) = admitted.next() => later.extend(again),
-                    again = &mut sending => break again.into_iter().rev().for_each(|half| parcels.push_front(half)),
+                    again = &mut sending => break again.into_iter().rev().for_each(|half| batches.push_front(half)),
                     () = passed.notified() => break admitted.push(sending),
                 }
             }

@@ -29,6 +29,10 @@ const WINDOW_LOG: u32 = 26;
 const LEVEL: i32 = 19;
 const HEAD_BYTES_MAX: u64 = 256;
 const FILE_BYTES_MAX: u64 = 256 << 20;
+/// The interpreter for Python, compiled for the binary's processor.
+const IMAGE: &str = "plugins/python.image";
+/// The hash of the component that `IMAGE` was compiled from. Empty if the bundle has no image.
+const IMAGE_SOURCE: &str = "plugins/python.hash";
 
 /// The files of a bundle, as paths below the folder in which `cargo xtask guests` builds them.
 pub(crate) fn names() -> Result<Vec<String>> {
@@ -44,12 +48,17 @@ pub(crate) fn names() -> Result<Vec<String>> {
     Ok(names)
 }
 
-/// Appends the files `names` of the folder `built` to `binary`, in place of an earlier bundle. Gives the
-/// bundle's size.
+/// Appends the files `names` of the folder `built` to `binary`, in place of an earlier bundle. `image` is
+/// the compiled interpreter. Gives the bundle's size.
 ///
 /// # Errors
 /// Those of the file system. If a file of `names` is missing, `binary` stays as it is.
-pub(crate) fn append(binary: &Path, built: &Path, names: &[String]) -> Result<u64> {
+pub(crate) fn append(
+    binary: &Path,
+    built: &Path,
+    names: &[String],
+    image: Option<&Path>,
+) -> Result<u64> {
     let mut files = Vec::new();
     for name in names {
         let path = built.join(name);
@@ -57,7 +66,13 @@ pub(crate) fn append(binary: &Path, built: &Path, names: &[String]) -> Result<u6
             let Error { kind, message, .. } = file_error(&path, &error);
             Error::new(kind, format!("{message}; `cargo xtask guests` builds this file"))
         })?;
-        files.push((name, bytes));
+        files.push((name.as_str(), bytes));
+    }
+    let source = files.iter().find(|(name, _)| image.is_some() && *name == "plugins/python.wasm");
+    let source = source.map(|(_, bytes)| Hash::of(bytes).0.to_vec());
+    files.push((IMAGE_SOURCE, source.unwrap_or_default()));
+    if let Some(image) = image {
+        files.push((IMAGE, fs::read(image).map_err(|error| file_error(image, &error))?));
     }
     // A reader stops at its file. So only a reader of a large file unpacks large files.
     files.sort_by_key(|(_, bytes)| bytes.len());
@@ -74,7 +89,7 @@ pub(crate) fn append(binary: &Path, built: &Path, names: &[String]) -> Result<u6
     write().map_err(|error| file_error(binary, &error))
 }
 
-fn compress(files: &[(&String, Vec<u8>)]) -> io::Result<Vec<u8>> {
+fn compress(files: &[(&str, Vec<u8>)]) -> io::Result<Vec<u8>> {
     let mut plain = Vec::new();
     for (name, bytes) in files {
         writeln!(plain, "{name} {} {}", bytes.len(), Hash::of(bytes))?;
@@ -113,20 +128,37 @@ pub(crate) fn unpack(folder: &str, name: &str, dir: &Path) -> Result<Option<Path
     Ok(Some(dir.join(format!("{name}.wasm"))))
 }
 
+/// The hash of the interpreter whose compiled image this binary has.
+pub(crate) fn compiled_interpreter() -> Result<Option<Hash>> {
+    Ok(read(Path::new(OWN_BINARY), IMAGE_SOURCE)?.and_then(|hash| hash.try_into().ok()).map(Hash))
+}
+
+/// Writes that image to `out`, a piece at a time. After an error, the written bytes must not be used.
+pub(crate) fn copy_image(out: &mut impl Write) -> Result<()> {
+    copy(Path::new(OWN_BINARY), IMAGE, out).map(drop)
+}
+
 fn read(binary: &Path, name: &str) -> Result<Option<Vec<u8>>> {
+    let mut bytes = Vec::new();
+    Ok(copy(binary, name, &mut bytes)?.then_some(bytes))
+}
+
+/// Gives whether `binary` has a bundle.
+fn copy(binary: &Path, name: &str, out: &mut impl Write) -> Result<bool> {
     // Without /proc, the sources still serve.
-    let Ok(mut file) = File::open(binary) else { return Ok(None) };
-    let mut search = || -> io::Result<Option<Vec<u8>>> {
-        let Some((start, size)) = locate(&file)? else { return Ok(None) };
+    let Ok(mut file) = File::open(binary) else { return Ok(false) };
+    let mut search = || -> io::Result<bool> {
+        let Some((start, size)) = locate(&file)? else { return Ok(false) };
         file.seek(SeekFrom::Start(start))?;
         let mut stream = zstd::Decoder::new((&file).take(size))?;
         stream.window_log_max(WINDOW_LOG)?;
-        find(&mut BufReader::new(stream), name).map(Some)
+        find(&mut BufReader::new(stream), name, out).map(|()| true)
     };
-    search().map_err(|error| {
-        Error::internal(format!(
+    search().map_err(|error| match error.kind() {
+        io::ErrorKind::StorageFull => Error::exhausted(format!("{name}: {error}; free some space")),
+        _ => Error::internal(format!(
             "{name}: its copy in this binary is damaged ({error}); install althing again"
-        ))
+        )),
     })
 }
 
@@ -144,7 +176,7 @@ fn locate(file: &File) -> io::Result<Option<(u64, u64)>> {
     Ok(Some((start, size)))
 }
 
-fn find(stream: &mut impl BufRead, wanted: &str) -> io::Result<Vec<u8>> {
+fn find(stream: &mut impl BufRead, wanted: &str, out: &mut impl Write) -> io::Result<()> {
     loop {
         let mut head = String::new();
         stream.take(HEAD_BYTES_MAX).read_line(&mut head)?;
@@ -157,10 +189,13 @@ fn find(stream: &mut impl BufRead, wanted: &str) -> io::Result<Vec<u8>> {
             io::copy(&mut file, &mut io::sink())?;
             continue;
         }
-        let mut bytes = Vec::new();
-        file.read_to_end(&mut bytes)?;
-        let is_whole = Hash::of(&bytes).to_string() == hash;
-        return if is_whole { Ok(bytes) } else { Err(io::Error::other("the hash differs")) };
+        let (mut hasher, mut piece) = (blake3::Hasher::new(), vec![0; 64 << 10]);
+        while let len @ 1.. = file.read(&mut piece)? {
+            hasher.update(&piece[..len]);
+            out.write_all(&piece[..len])?;
+        }
+        let is_whole = Hash(hasher.finalize().into()).to_string() == hash;
+        return if is_whole { out.flush() } else { Err(io::Error::other("the hash differs")) };
     }
 }
 
@@ -185,7 +220,7 @@ mod tests {
         }
         files.iter().for_each(|(name, bytes)| fs::write(dir.join(name), bytes).unwrap());
         let names: Vec<_> = files.iter().map(|(name, _)| (*name).to_owned()).collect();
-        append(&binary, dir, &names).unwrap();
+        append(&binary, dir, &names, None).unwrap();
         binary
     }
 
@@ -203,7 +238,7 @@ mod tests {
         assert!(bytes.starts_with(PROGRAM) && bytes.len() < 1_000);
         assert_eq!(read(&binary, "c").unwrap().unwrap(), b"c");
 
-        let missing = append(&binary, dir.path(), &["d".to_owned()]).unwrap_err();
+        let missing = append(&binary, dir.path(), &["d".to_owned()], None).unwrap_err();
         assert!(missing.message.contains("cargo xtask guests"), "{missing}");
         assert_eq!(fs::read(&binary).unwrap(), bytes);
     }
@@ -229,7 +264,8 @@ mod tests {
     #[test]
     fn heads_and_files_are_bounded() {
         let huge = format!("a {} hash\n", FILE_BYTES_MAX + 1);
-        assert!(find(&mut huge.as_bytes().chain(BufReader::new(io::repeat(0))), "a").is_err());
-        assert!(find(&mut BufReader::new(io::repeat(b'a')), "a").is_err());
+        let mut huge = huge.as_bytes().chain(BufReader::new(io::repeat(0)));
+        assert!(find(&mut huge, "a", &mut io::sink()).is_err());
+        assert!(find(&mut BufReader::new(io::repeat(b'a')), "a", &mut io::sink()).is_err());
     }
 }

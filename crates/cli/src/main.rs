@@ -1,9 +1,11 @@
 //! The `althing` command: a thin caller of operations, and `up`, which runs a node.
 
+mod allocator;
 mod answer;
 mod bundle;
 mod cli;
 mod commands;
+mod compiler;
 mod context;
 mod diagnostics;
 mod exit;
@@ -25,14 +27,12 @@ mod synonyms;
 mod template;
 mod values;
 
-use mimalloc::MiMalloc;
 use std::process::ExitCode;
 
-#[global_allocator]
-static ALLOCATOR: MiMalloc = MiMalloc;
-
 fn main() -> ExitCode {
+    allocator::configure();
     service::resolver::confine();
+    compiler::serve_if_child();
     althing_jobs::serve_if_helper();
     commands::lock::serve_if_guard();
     cli::main()

@@ -2,7 +2,7 @@
 
 use crate::{shipped, template::SKIPPED, values::file_error};
 use althing_packaging::{Project, write_if_changed};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Hash, Result};
 use include_dir::{Dir, include_dir};
 use std::{
     fs,
@@ -14,6 +14,7 @@ static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/plugi
 
 /// The project of the interpreter that all plugins in Python share.
 pub(crate) const INTERPRETER: &str = "python";
+const INTERPRETER_FILE: &str = "interpreters/python.wasm";
 
 /// A file of a machine's folder: names of plugins, a line each.
 const INSTALLED: &str = "installed-once";
@@ -135,9 +136,14 @@ impl Folder {
         remove(&self.0.join("saved").join(name).with_extension("running"))
     }
 
+    /// The hash of the interpreter for Python, if it is there.
+    pub(crate) fn interpreter(&self) -> Option<Hash> {
+        fs::read(self.0.join(INTERPRETER_FILE)).ok().map(|bytes| Hash::of(&bytes))
+    }
+
     /// Puts the interpreter for Python in.
     pub(crate) fn put_interpreter(&self, bytes: &[u8]) -> Result<()> {
-        write(&self.0.join("interpreters/python.wasm"), bytes)
+        write(&self.0.join(INTERPRETER_FILE), bytes)
     }
 }
 

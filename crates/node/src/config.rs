@@ -74,7 +74,7 @@ section! {
         /// Free bytes of the disk below which writes are refused.
         disk_low_water_bytes: u64 = 256 << 20,
         /// Pages of the state kept in memory.
-        cache_bytes: usize = 16 << 20,
+        cache_bytes: usize = althing_operations::memory::share(16 << 20),
         /// What is applied becomes durable in the state after this long.
         flush_idle_ms: u64 = 60_000,
     }
@@ -132,7 +132,7 @@ pub enum Reservation {
     Auto,
     /// 4 GiB each, in slots.
     Full,
-    /// What a guest may have, in 16 slots at most.
+    /// What a guest may have, in slots.
     Small,
     /// What a guest may have, asked for at each call.
     OnDemand,

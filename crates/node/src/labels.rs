@@ -1,5 +1,6 @@
 //! What a node says of itself, so that others can choose it: what it finds out, and what it is told.
 
+use althing_operations::memory::Memory;
 use althing_protocol::{Error, PublicKey, Result, check_labels, limits, v1};
 use std::{collections::BTreeMap, fs, thread};
 
@@ -55,7 +56,7 @@ fn found() -> impl Iterator<Item = (String, String)> {
     let found = [
         ("arch", Some(std::env::consts::ARCH.to_owned())),
         ("cores", cores.map(|cores| cores.to_string())),
-        ("memory", memory_mib().map(|mib| mib.to_string())),
+        ("memory", Memory::now().map(|memory| (memory.limit_bytes >> 20).to_string())),
         ("os", Some(std::env::consts::OS.to_owned())),
     ];
     found.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?)))
@@ -78,14 +79,6 @@ pub(crate) fn host_name() -> Option<String> {
     let name = name.trim();
     let fits = (1..=limits::LABEL_VALUE_BYTES_MAX).contains(&name.len());
     (fits && !name.contains(char::is_control)).then(|| name.to_owned())
-}
-
-/// All of this machine's memory, where the system says it in `/proc`.
-fn memory_mib() -> Option<u64> {
-    let text = fs::read_to_string("/proc/meminfo").ok()?;
-    let total = text.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;
-    let kib: u64 = total.trim().strip_suffix("kB")?.trim().parse().ok()?;
-    Some(kib / 1_024)
 }
 
 #[cfg(test)]

@@ -16,6 +16,7 @@ mod context;
 mod descriptor;
 pub mod jobs;
 mod known;
+pub mod memory;
 mod name;
 mod op;
 mod operation;

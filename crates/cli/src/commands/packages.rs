@@ -64,6 +64,9 @@ struct Bundle {
     /// The directory in which `cargo xtask guests` has built the packages
     #[arg(long, value_name = "DIR", default_value = "target")]
     from: PathBuf,
+    /// The interpreter for Python, as that binary has compiled it
+    #[arg(long, value_name = "FILE")]
+    image: Option<PathBuf>,
 }
 
 /// Build transforms, each as NAME.wasm; no node is needed
@@ -99,9 +102,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         None | Some(Command::List) => list(context, &context.remote().await?).await,
         Some(Command::Install(args)) => install(context, &context.remote().await?, args).await,
         Some(Command::Build(args)) => build(context, args).await,
-        Some(Command::Bundle(Bundle { binary, from })) => {
+        Some(Command::Bundle(Bundle { binary, from, image })) => {
             let names = bundle::names()?;
-            let bytes = bundle::append(&binary, &from, &names)?;
+            let bytes = bundle::append(&binary, &from, &names, image.as_deref())?;
             context.out.show(&json!({ "files": names, "bytes": bytes }), || {
                 format!("{}: holds {} files in {}", binary.display(), names.len(), size(bytes))
             })

@@ -324,6 +324,17 @@ async fn take(folder: &Folder, file: &Path, python: &mut Interpreter) -> Result<
     Ok(name.to_owned())
 }
 
+/// After an upgrade, replaces the interpreter with the one that this binary has compiled. A small board could not
+/// compile the old one.
+pub(super) async fn renew_interpreter(data: &Path) -> Result<()> {
+    let Some(compiled) = bundle::compiled_interpreter()? else { return Ok(()) };
+    let folder = Folder::of(data)?;
+    match folder.interpreter().is_some_and(|installed| installed != compiled) {
+        true => Interpreter::default().provide(&folder).await,
+        false => Ok(()),
+    }
+}
+
 /// The interpreter for Python, which a command needs once at most.
 #[derive(Default)]
 struct Interpreter {

@@ -4,6 +4,7 @@ use super::{
     deploy, init, observe, packages, page, plugins, semantics::unless_too_new, settings::Settings,
 };
 use crate::{
+    allocator,
     context::{ANSWER_WAIT, Context, Remote},
     exit::{Outcome, Stop},
     models_program,
@@ -73,6 +74,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let config = config(context, &data, &args)?;
     let is_simulated = config.settings.board.kind == BoardKind::Simulated;
     let needs_program = config.settings.ai.run_models && config.settings.ai.program.is_empty();
+    plugins::renew_interpreter(&data).await?;
     let node = start(context, &mut signals, config).await?;
     let _share = match &args.share {
         Some(dir) => Some(Share::open(&data, dir).await?),
@@ -170,6 +172,7 @@ pub(super) async fn serve(
         () = signals.any() => context.out.say("stopping"),
         ended = end(context, node) => ended,
         never = supervision::supervise(node) => match never {},
+        never = allocator::give_back() => match never {},
     };
     supervision::stopping();
     let stopped = node.shutdown().await;

@@ -25,6 +25,7 @@ use std::{
     thread,
     time::SystemTime,
 };
+use tempfile::NamedTempFile;
 use wasmtime::{Module, component::Component};
 
 const MAGIC: &[u8; 16] = b"althing image 2\n";
@@ -67,7 +68,9 @@ impl Facts {
 }
 
 /// A compiled component or module.
-pub(crate) trait Compiled: Sized {
+pub(crate) trait Compiled: Clone {
+    fn new(engine: &wasmtime::Engine, bytes: &[u8]) -> wasmtime::Result<Self>;
+
     fn serialize(&self) -> wasmtime::Result<Vec<u8>>;
 
     /// # Safety
@@ -79,6 +82,10 @@ pub(crate) trait Compiled: Sized {
 macro_rules! compiled {
     ($type:ty) => {
         impl Compiled for $type {
+            fn new(engine: &wasmtime::Engine, bytes: &[u8]) -> wasmtime::Result<Self> {
+                Self::new(engine, bytes)
+            }
+
             fn serialize(&self) -> wasmtime::Result<Vec<u8>> {
                 self.serialize()
             }
@@ -107,6 +114,10 @@ impl Cache {
         Ok(Self { dir: dir.to_owned(), compatibility: *hasher.0.finalize().as_bytes() })
     }
 
+    pub(crate) fn dir(&self) -> &Path {
+        &self.dir
+    }
+
     fn name(&self, of: &[u8]) -> blake3::Hash {
         blake3::Hasher::new().update(of).update(&self.compatibility).finalize()
     }
@@ -125,7 +136,7 @@ impl Cache {
         let path = self.path(&name, "image");
         let file = File::open(&path).ok()?;
         let found = match checked(&name, &file) {
-            Ok(Some(facts)) => deserialize(engine, &file).map(|compiled| (compiled, facts)),
+            Ok(Some(facts)) => map(engine, &file).ok().map(|compiled| (compiled, facts)),
             Ok(None) | Err(_) => None,
         };
         if found.is_none() {
@@ -137,14 +148,25 @@ impl Cache {
         found
     }
 
-    /// Keeps `compiled`. A failure costs the next start a compilation, and is only logged.
-    pub(crate) fn put(&self, hash: &Hash, compiled: &impl Compiled, facts: Facts) {
+    /// Keeps `compiled`, whose image may be in a `draft` already. A failure costs the next start a compilation, and is
+    /// only logged.
+    pub(crate) fn put(
+        &self,
+        hash: &Hash,
+        compiled: &impl Compiled,
+        draft: Option<NamedTempFile>,
+        facts: Facts,
+    ) {
         let name = self.name(&hash.0);
         let path = self.path(&name, "image");
-        let stored = compiled.serialize().map_err(io::Error::other).and_then(|image| {
-            let parts = image.chunks(PART_BYTES).map(blake3::hash);
-            let seal = seal(&name, facts, parts);
-            self.write(&path, &[&image, &facts.encode(), seal.as_bytes(), MAGIC])
+        let write = || {
+            let mut draft = self.draft()?;
+            draft.write_all(&compiled.serialize().map_err(io::Error::other)?).map(|()| draft)
+        };
+        let stored = draft.map_or_else(write, Ok).and_then(|draft| {
+            let image = draft.as_file();
+            let seal = seal(&name, facts, parts(image, image.metadata()?.len())?);
+            self.finish(draft, &path, &[&facts.encode(), seal.as_bytes(), MAGIC])
         });
         if let Err(error) = stored {
             tracing::warn!(path = %path.display(), %hash, %error, "compiled image was not kept");
@@ -175,19 +197,23 @@ impl Cache {
         let name = self.name(functions::MAGIC);
         let path = self.path(&name, "functions");
         let seal = checksum(&name, records);
-        if let Err(error) = self.write(&path, &[records, seal.as_bytes(), functions::MAGIC]) {
+        let parts = [records, seal.as_bytes(), functions::MAGIC];
+        if let Err(error) = self.draft().and_then(|draft| self.finish(draft, &path, &parts)) {
             tracing::warn!(path = %path.display(), %error, "compiled functions were not kept");
         }
     }
 
-    /// Replaces `path` atomically. No fsync is needed, because a torn file fails its checksum. Existing files are never
-    /// modified, so a mapped file does not change.
-    fn write(&self, path: &Path, parts: &[&[u8]]) -> io::Result<()> {
-        let mut file = tempfile::Builder::new().prefix(".new-").tempfile_in(&self.dir)?;
+    /// An empty file, which vanishes unless it is finished.
+    pub(crate) fn draft(&self) -> io::Result<NamedTempFile> {
+        tempfile::Builder::new().prefix(".new-").tempfile_in(&self.dir)
+    }
+
+    /// Appends `parts`, and replaces `path` atomically. No fsync is needed, because a torn file fails its checksum.
+    fn finish(&self, mut draft: NamedTempFile, path: &Path, parts: &[&[u8]]) -> io::Result<()> {
         for part in parts {
-            file.write_all(part)?;
+            draft.write_all(part)?;
         }
-        file.persist(path)?;
+        draft.persist(path)?;
         self.shrink(CACHE_BYTES_MAX)
     }
 
@@ -292,19 +318,19 @@ fn parts(file: &File, bytes: u64) -> io::Result<Vec<blake3::Hash>> {
     Ok(hashes?.concat())
 }
 
+/// Maps the image in `file`, which `checked` has verified or a child of this process has just written.
 #[allow(unsafe_code)]
-fn deserialize<T: Compiled>(engine: &wasmtime::Engine, file: &File) -> Option<T> {
+pub(crate) fn map<T: Compiled>(engine: &wasmtime::Engine, file: &File) -> io::Result<T> {
     use std::os::fd::AsRawFd;
     const OPEN_FILES: &str = if cfg!(target_os = "linux") { "/proc/self/fd" } else { "/dev/fd" };
     // Opens the checked file by its descriptor, because its path may name another file by now.
     let path = format!("{OPEN_FILES}/{}", file.as_raw_fd());
-    // SAFETY: the engine runs the bytes, so they must come from `serialize` and must not change while mapped. Only
-    // `Cache::write` creates files here, and `private_dir` lets only the node's user write to the directory. `checked`
-    // verified this same open file, which rules out disk damage and torn writes. Files are replaced or removed but
-    // never modified, so a mapping does not change. An attacker who can write as this user can already replace the
-    // node's binary, which is mapped in the same way. The engine checks version and configuration, and ignores the
-    // trailer after the image.
-    unsafe { T::open(engine, Path::new(&path)) }.ok()
+    // SAFETY: the engine runs the bytes, so they must come from the compiler and must not change while mapped. Only
+    // `Cache::draft` creates files here, and `private_dir` lets only the node's user write to the directory. The
+    // checksum rules out disk damage and torn writes. A file only gets its trailer, and is then replaced or removed, so
+    // a mapping does not change. An attacker who can write as this user can already replace the node's binary, which is
+    // mapped in the same way. The engine checks version and configuration, and ignores the trailer after the image.
+    unsafe { T::open(engine, Path::new(&path)) }.map_err(io::Error::other)
 }
 
 /// Creates `dir` with access for its owner only.

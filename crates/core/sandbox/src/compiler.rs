@@ -1,28 +1,32 @@
-//! Compiles guests that are not replicated.
+//! Compiles guests, and keeps their images in the cache.
 //!
-//! Configuration and format of the cache are those of replicated guests. The engine is separate, because such a guest
-//! is long-lived and must not take a slot from the apply thread. Its component is neither inspected nor metered,
-//! because no other node has to come to the same outcome.
+//! Guests that are not replicated have a compiler of their own, because such a guest is long-lived and must not take
+//! a slot from the apply thread. Its component is neither inspected nor metered, because no other node has to come to
+//! the same outcome.
 
 use crate::{
     EngineOptions, Halt, LoadError, Reservation,
-    cache::{Cache, Compiled, Facts},
-    engine::reserve,
-    functions::{Functions, Progress},
+    cache::{self, Cache, Compiled, Facts},
+    child,
+    config::{self, Layout},
+    fault,
+    functions::{Functions, Progress, Size},
 };
 use althing_protocol::{Error, Hash};
 use std::{path::Path, sync::Arc};
 use wasmtime::{Module, component::Component};
 
-/// Compiles components of guests that are not replicated, or takes them from its cache.
+/// Compiles guests, or takes them from its cache.
 pub struct Compiler {
     engine: wasmtime::Engine,
+    pub(crate) layout: Layout,
+    child_flags: Vec<&'static str>,
     functions: Arc<Functions>,
-    cache: Cache,
+    cache: Option<Cache>,
 }
 
 impl Compiler {
-    /// A compiler that keeps its files in `cache_dir`, which nothing else uses.
+    /// A compiler for guests that are not replicated. It keeps its files in `cache_dir`, which nothing else uses.
     pub fn new(cache_dir: &Path) -> Result<Self, Halt> {
         Self::reserving(Reservation::Small, cache_dir)
     }
@@ -35,13 +39,28 @@ impl Compiler {
     }
 
     fn reserving(reservation: Reservation, cache_dir: &Path) -> Result<Self, Halt> {
+        let cache_dir = Some(cache_dir.to_owned());
         // Memory is allocated on demand, because the number of guests is unknown.
-        let options = EngineOptions { pooling: false, reservation, ..EngineOptions::default() };
-        let functions = Arc::default();
-        let (engine, _) = reserve(&options, &functions)
-            .map_err(|error| Halt::new(format!("engine of local guests: {error:#}")))?;
-        let cache = Cache::open(cache_dir, &engine)?;
-        Ok(Self { engine, functions, cache })
+        Self::with(&EngineOptions { pooling: false, reservation, cache_dir, ..Default::default() })
+    }
+
+    /// A compiler whose engine has the first layout that this system has the address space for.
+    pub(crate) fn with(options: &EngineOptions) -> Result<Self, Halt> {
+        let (functions, mut failed) = (Arc::default(), String::new());
+        for layout in config::layouts(options) {
+            let config = config::config(options, layout, &functions);
+            match config.and_then(|config| wasmtime::Engine::new(&config)) {
+                Ok(engine) => {
+                    let dir = options.cache_dir.as_ref();
+                    let cache = dir.map(|dir| Cache::open(dir, &engine)).transpose()?;
+                    let child_flags = child::flags(options, layout);
+                    return Ok(Self { engine, layout, child_flags, functions, cache });
+                }
+                Err(error) => failed = format!("{error:#}"),
+            }
+            tracing::info!(?layout, error = failed, "no such memory for guests");
+        }
+        Err(Halt::new(format!("engine: {failed}")))
     }
 
     /// The engine that runs the compiled code.
@@ -53,8 +72,8 @@ impl Compiler {
     ///
     /// # Errors
     /// `invalid` when the engine refuses the component.
-    pub fn load(&self, bytes: &[u8], progress: &Arc<Progress>) -> Result<Component, LoadError> {
-        self.compiled(bytes, progress, Component::new)
+    pub fn load(&self, bytes: &[u8]) -> Result<Component, LoadError> {
+        self.local(bytes)
     }
 
     /// As [`load`](Self::load), for a core module.
@@ -62,26 +81,53 @@ impl Compiler {
     /// # Errors
     /// `invalid` when the engine refuses the module.
     pub fn load_module(&self, bytes: &[u8]) -> Result<Module, LoadError> {
-        self.compiled(bytes, &Arc::default(), Module::new)
+        self.local(bytes)
     }
 
-    fn compiled<'a, T: Compiled>(
-        &self,
-        bytes: &'a [u8],
-        progress: &Arc<Progress>,
-        compile: impl Fn(&wasmtime::Engine, &'a [u8]) -> wasmtime::Result<T>,
-    ) -> Result<T, LoadError> {
+    fn local<T: Compiled>(&self, bytes: &[u8]) -> Result<T, LoadError> {
         let hash = Hash::of(bytes);
-        if let Some((compiled, _)) = self.cache.get(&self.engine, &hash) {
+        if let Some((compiled, _)) = self.cached(&hash) {
             return Ok(compiled);
         }
-        let compile = || compile(&self.engine, bytes);
-        let compiled = self
-            .functions
-            .during(bytes, Some(&self.cache), progress, compile)
-            .map_err(|error| Error::invalid(format!("does not compile: {error:#}")))?;
         let facts = Facts { component_bytes: bytes.len() as u64, memory_bytes_min: 0 };
-        self.cache.put(&hash, &compiled, facts);
-        Ok(compiled)
+        self.compile(&hash, bytes, facts, &Arc::default(), |compiled: &T| Ok(compiled.clone()))
+            .map_err(|error| match fault::is_node(&error) {
+                true => LoadError::Halt(Halt::new(format!("{error:#}"))),
+                false => Error::invalid(format!("does not compile: {error:#}")).into(),
+            })?
+    }
+
+    pub(crate) fn cached<T: Compiled>(&self, hash: &Hash) -> Option<(T, Facts)> {
+        self.cache.as_ref()?.get(&self.engine, hash)
+    }
+
+    /// Compiles `bytes`. If `accept` takes the image, the cache keeps it under `hash`.
+    pub(crate) fn compile<T: Compiled, U>(
+        &self,
+        hash: &Hash,
+        bytes: &[u8],
+        facts: Facts,
+        progress: &Arc<Progress>,
+        accept: impl FnOnce(&T) -> Result<U, LoadError>,
+    ) -> wasmtime::Result<Result<U, LoadError>> {
+        let cache = self.cache.as_ref();
+        let by_child = cache.filter(|_| Size::of(bytes).is_large()).and_then(|cache| {
+            let draft = cache.draft().ok()?;
+            let flags = &self.child_flags;
+            let ended = child::compile(cache.dir(), flags, bytes, draft.as_file(), progress)?;
+            Some(ended.map(|()| draft))
+        });
+        let draft = by_child.transpose()?;
+        let compiled = match &draft {
+            Some(draft) => cache::map(&self.engine, draft.as_file())?,
+            None => {
+                self.functions.during(bytes, cache, progress, || T::new(&self.engine, bytes))?
+            }
+        };
+        let accepted = accept(&compiled);
+        if let (Some(cache), Ok(_)) = (cache, &accepted) {
+            cache.put(hash, &compiled, draft, facts);
+        }
+        Ok(accepted)
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::{Backend, EngineOptions, Reservation, fuel, functions::Functions, limits};
 use althing_protocol::limits::GUEST_MEMORY_BYTES_MAX;
-use std::sync::Arc;
+use std::{iter, sync::Arc};
 use wasmparser::WasmFeatures as F;
 use wasmtime::{
     Config, Enabled, Inlining, InstanceAllocationStrategy, OptLevel, PoolingAllocationConfig,
@@ -14,8 +14,8 @@ use wasmtime::{
 const PORTABLE_TARGET: &str = "pulley64";
 /// More than any component within the limits needs.
 const INSTANCE_BYTES_MAX: usize = 64 << 20;
-/// Slots of a pool that has little address space: 4 GiB in all.
-const SMALL_SLOTS_MAX: u32 = 16;
+/// With fewer slots than these, a pool leaves too few to queries.
+const SMALL_SLOTS_MIN: u32 = 16;
 
 /// Core instances of a call: the engine adds one before each of the guest's at most, to pass values
 /// between nested components, and one in the end; the meter adds one to each component.
@@ -143,16 +143,17 @@ pub(crate) struct Layout {
 
 /// The layouts to try, best first.
 pub(crate) fn layouts(options: &EngineOptions) -> Vec<Layout> {
-    let full = Layout { slots: Some(options.instances_max.max(1)), full: true };
-    let few = options.instances_max.clamp(1, SMALL_SLOTS_MAX);
-    let small = Layout { slots: Some(few), full: false };
+    let most = options.instances_max.max(1);
+    let full = Layout { slots: Some(most), full: true };
+    let half = |slots: &u32| (*slots > SMALL_SLOTS_MIN).then(|| (slots / 2).max(SMALL_SLOTS_MIN));
+    let small = iter::successors(Some(most), half).map(|n| Layout { slots: Some(n), full: false });
     let on_demand = Layout { slots: None, full: false };
     match (options.pooling, options.reservation, options.backend) {
         (true, Reservation::Full, _) => vec![full],
-        (true, Reservation::Small, _) => vec![small],
+        (true, Reservation::Small, _) => small.collect(),
         // The interpreter checks every access, whatever is reserved.
-        (true, Reservation::Auto, Backend::Portable) => vec![small, on_demand],
-        (true, Reservation::Auto, Backend::Native) => vec![full, small, on_demand],
+        (true, Reservation::Auto, Backend::Portable) => small.chain([on_demand]).collect(),
+        (true, Reservation::Auto, _) => iter::once(full).chain(small).chain([on_demand]).collect(),
         (false, Reservation::Full, _) => vec![Layout { slots: None, ..full }],
         (false, _, _) => vec![on_demand],
     }

@@ -1,12 +1,12 @@
 //! Compiling and linking components.
 
 use crate::{
-    Allocation, Backend, EngineOptions, Halt,
-    cache::{Cache, Facts},
-    config::{self, Layout},
+    Allocation, Backend, Compiler, EngineOptions, Halt,
+    cache::Facts,
+    config::Layout,
     deadline::Queries,
     fault, fuel,
-    functions::{Functions, Progress},
+    functions::Progress,
     image::{Exports, Image, Linked},
     imports, inspect, meter,
     state::State,
@@ -29,13 +29,10 @@ pub enum LoadError {
 
 /// Compiles components under the one configuration of replicated guests.
 pub struct Engine {
-    engine: wasmtime::Engine,
+    compiler: Compiler,
     backend: Backend,
-    layout: Layout,
     queries: Arc<Queries>,
     linker: Linker<State>,
-    functions: Arc<Functions>,
-    cache: Option<Cache>,
 }
 
 impl Engine {
@@ -44,18 +41,12 @@ impl Engine {
     /// # Errors
     /// When the host lacks the address space, or the cache directory cannot be used.
     pub fn new(options: &EngineOptions) -> Result<Self, Halt> {
-        let halt = |error: wasmtime::Error| Halt::new(format!("engine: {error:#}"));
-        let functions = Arc::default();
-        let (engine, layout) = reserve(options, &functions).map_err(halt)?;
-        let mut linker = Linker::new(&engine);
-        imports::define(&mut linker).map_err(halt)?;
-        let cache = match &options.cache_dir {
-            Some(dir) => Some(Cache::open(dir, &engine)?),
-            None => None,
-        };
-        let instances = layout.slots.unwrap_or(options.instances_max);
-        let queries = Arc::new(Queries::new(engine.clone(), instances));
-        Ok(Self { engine, backend: options.backend, layout, queries, linker, functions, cache })
+        let compiler = Compiler::with(options)?;
+        let mut linker = Linker::new(compiler.wasmtime());
+        imports::define(&mut linker).map_err(|error| Halt::new(format!("engine: {error:#}")))?;
+        let instances = compiler.layout.slots.unwrap_or(options.instances_max);
+        let queries = Arc::new(Queries::new(compiler.wasmtime().clone(), instances));
+        Ok(Self { compiler, backend: options.backend, queries, linker })
     }
 
     /// The backend that runs guest code.
@@ -65,7 +56,7 @@ impl Engine {
 
     /// How the engine allocates guest memory.
     pub fn allocation(&self) -> Allocation {
-        match self.layout {
+        match self.compiler.layout {
             Layout { slots: None, .. } => Allocation::OnDemand,
             Layout { full: true, .. } => Allocation::Full,
             Layout { full: false, .. } => Allocation::Small,
@@ -80,7 +71,7 @@ impl Engine {
 
     /// The underlying wasmtime engine, for benchmarks that compare a bare call with a call through the sandbox.
     pub fn wasmtime(&self) -> &wasmtime::Engine {
-        &self.engine
+        self.compiler.wasmtime()
     }
 
     /// Makes an image of the component `bytes`, whose hash is `hash`: from the cache, else by
@@ -94,7 +85,7 @@ impl Engine {
 
     /// The image with the hash `hash`, when it was compiled before: a matter of milliseconds.
     pub fn cached(&self, hash: &Hash) -> Option<Image> {
-        let (component, facts) = self.cache.as_ref()?.get(&self.engine, hash)?;
+        let (component, facts) = self.compiler.cached(hash)?;
         self.image(hash, &component, facts).ok()
     }
 
@@ -116,24 +107,21 @@ impl Engine {
         }
         let inspection = inspect(bytes)?;
         let metered = meter::meter(bytes)?;
-        let compile = || Component::new(&self.engine, &metered);
-        let compiled = self.functions.during(&metered, self.cache.as_ref(), progress, compile);
-        let component = compiled.map_err(|error| {
-            if fault::is_node(&error) {
-                return LoadError::Halt(Halt::new(format!("compiling image {hash}: {error:#}")));
-            }
-            Error::invalid(format!("image {hash}: does not compile: {error:#}")).into()
-        })?;
         let facts = Facts {
             component_bytes: bytes.len() as u64,
             memory_bytes_min: inspection.memory_bytes_min,
         };
-        let image = self.image(hash, &component, facts)?;
-        image.linked().try_start()?;
-        if let Some(cache) = &self.cache {
-            cache.put(hash, &component, facts);
-        }
-        Ok(image)
+        let start = |component: &Component| {
+            let image = self.image(hash, component, facts)?;
+            image.linked().try_start()?;
+            Ok(image)
+        };
+        self.compiler.compile(hash, &metered, facts, progress, start).map_err(|error| {
+            if fault::is_node(&error) {
+                return LoadError::Halt(Halt::new(format!("compiling image {hash}: {error:#}")));
+            }
+            Error::invalid(format!("image {hash}: does not compile: {error:#}")).into()
+        })?
     }
 
     fn image(&self, hash: &Hash, component: &Component, facts: Facts) -> Result<Image, LoadError> {
@@ -156,29 +144,11 @@ impl Engine {
     /// Links `component`. WASI is defined separately for each image, from the image's imports.
     fn link(&self, component: &Component) -> wasmtime::Result<InstancePre<State>> {
         let ty = component.component_type();
-        if !ty.imports(&self.engine).any(|(name, _)| wasi::offers(name)) {
+        if !ty.imports(self.wasmtime()).any(|(name, _)| wasi::offers(name)) {
             return self.linker.instantiate_pre(component);
         }
         let mut linker = self.linker.clone();
         wasi::define(&mut linker, component)?;
         linker.instantiate_pre(component)
     }
-}
-
-/// An engine in the first layout that this system has the address space for.
-pub(crate) fn reserve(
-    options: &EngineOptions,
-    functions: &Arc<Functions>,
-) -> wasmtime::Result<(wasmtime::Engine, Layout)> {
-    let mut failed = None;
-    for layout in config::layouts(options) {
-        match wasmtime::Engine::new(&config::config(options, layout, functions)?) {
-            Ok(engine) => return Ok((engine, layout)),
-            Err(error) => {
-                tracing::info!(?layout, error = format!("{error:#}"), "no such memory for guests");
-                failed = Some(error);
-            }
-        }
-    }
-    Err(failed.unwrap_or_else(|| wasmtime::Error::msg("no way of allocating is left")))
 }

@@ -25,9 +25,11 @@ use wasmtime::CacheStore;
 pub(crate) const MAGIC: &[u8; 16] = b"althing funcs 1\n";
 const KEY_BYTES: usize = 32;
 /// Compiled functions on disk, in bytes: enough for two large runtimes, such as Python's.
-const KEPT_BYTES_MAX: usize = 96 << 20;
+pub(crate) const KEPT_BYTES_MAX: usize = 96 << 20;
 /// An image with fewer functions compiles in about the time that reading the file takes.
 const KEPT_FUNCTIONS_MIN: u32 = 1_000;
+/// Less code than this compiles in a few MiB of memory.
+const LARGE_CODE_BYTES_MIN: u64 = 512 << 10;
 
 /// The progress of an image's compilation.
 #[derive(Debug, Default)]
@@ -42,6 +44,14 @@ impl Progress {
         let total = self.total.load(Ordering::Relaxed);
         // The compiler adds trampolines between guest and host, so `done` can exceed `total`.
         (self.done.load(Ordering::Relaxed).min(total), total)
+    }
+
+    pub(crate) fn begin(&self, total: u32) {
+        self.total.store(total, Ordering::Relaxed);
+    }
+
+    pub(crate) fn reach(&self, done: u32) {
+        self.done.store(done, Ordering::Relaxed);
     }
 }
 
@@ -77,10 +87,10 @@ impl Functions {
         compile: impl FnOnce() -> T,
     ) -> T {
         let _one = self.one.lock().unwrap_or_else(PoisonError::into_inner);
-        let total = count(component);
+        let total = Size::of(component).functions;
         let cache = cache.filter(|_| total >= KEPT_FUNCTIONS_MIN);
         let known = cache.and_then(Cache::functions).map(|records| parse(&records));
-        progress.total.store(total, Ordering::Relaxed);
+        progress.begin(total);
         let (progress, known) = (Arc::clone(progress), known.unwrap_or_default());
         *self.run() = Run { progress, is_kept: cache.is_some(), known };
         let compiled = compile();
@@ -146,14 +156,28 @@ fn parse(mut records: &[u8]) -> HashMap<[u8; KEY_BYTES], Code> {
     known
 }
 
-/// Functions with a body in all modules of `component`.
-fn count(component: &[u8]) -> u32 {
-    let sections = Parser::new(0).parse_all(component);
-    let counts = sections.map_while(Result::ok).map(|payload| match payload {
-        Payload::CodeSectionStart { count, .. } => count,
-        _ => 0,
-    });
-    counts.fold(0, u32::saturating_add)
+/// The code in all modules of a guest.
+#[derive(Default)]
+pub(crate) struct Size {
+    pub(crate) functions: u32,
+    pub(crate) code_bytes: u64,
+}
+
+impl Size {
+    pub(crate) fn of(guest: &[u8]) -> Self {
+        let mut all = Self::default();
+        for payload in Parser::new(0).parse_all(guest).map_while(Result::ok) {
+            if let Payload::CodeSectionEntry(body) = payload {
+                all.functions = all.functions.saturating_add(1);
+                all.code_bytes += body.range().len() as u64;
+            }
+        }
+        all
+    }
+
+    pub(crate) fn is_large(&self) -> bool {
+        self.functions >= KEPT_FUNCTIONS_MIN || self.code_bytes >= LARGE_CODE_BYTES_MIN
+    }
 }
 
 #[cfg(test)]

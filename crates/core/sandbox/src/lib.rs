@@ -21,6 +21,7 @@ mod bounds;
 mod cache;
 mod call;
 mod census;
+mod child;
 mod compiler;
 mod config;
 mod deadline;
@@ -44,6 +45,7 @@ mod wasi;
 
 pub use actor::{ActorLimits, Next, Sent, Turn};
 pub use call::{Call, Export, Finished};
+pub use child::Compilation;
 pub use compiler::Compiler;
 pub use deadline::Deadline;
 pub use description::description;

@@ -44,7 +44,7 @@ impl Embeddings {
         let this = Arc::new(Self {
             runner: Arc::clone(runner),
             queue: Queue::new(),
-            cache: Mutex::new(Cache::new(CACHE_BYTES_MAX)),
+            cache: Mutex::new(Cache::new(althing_operations::memory::share(CACHE_BYTES_MAX))),
             keeper: Keeper::new(runner, &EMBEDDINGS),
         });
         runner.capsules.realm().offer_service(RUNNERS.topic, Arc::<Self>::downgrade(&this));

@@ -56,7 +56,7 @@ pub(crate) struct Reader {
 
 impl Reader {
     pub(crate) fn new(runner: &Arc<Runner>) -> Self {
-        let cache = Mutex::new(Cache::new(CACHE_BYTES_MAX));
+        let cache = Mutex::new(Cache::new(althing_operations::memory::share(CACHE_BYTES_MAX)));
         Self { queue: Queue::new(), cache, keeper: Keeper::new(runner, &OCR) }
     }
 

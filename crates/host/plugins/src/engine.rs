@@ -64,7 +64,7 @@ impl Engine {
     /// # Errors
     /// `invalid` when it does not compile.
     pub fn load_component(&self, bytes: &[u8]) -> Result<Component> {
-        self.compiler.load(bytes, &Arc::default()).map_err(refused)
+        self.compiler.load(bytes).map_err(refused)
     }
 
     /// Compiles a module that is in no component, or takes it from the cache.

@@ -99,7 +99,7 @@ impl Recent {
         self.news.extend(news);
         self.next = next;
         self.told.clear();
-        while self.bytes > KEPT_BYTES_MAX
+        while self.bytes > althing_operations::memory::share(KEPT_BYTES_MAX)
             && let Some(oldest) = self.news.pop_front()
         {
             self.bytes -= oldest.weight();

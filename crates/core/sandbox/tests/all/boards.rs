@@ -59,9 +59,10 @@ fn every_way_of_reserving_has_the_same_edges() {
 }
 
 #[test]
-fn few_slots_are_enough_for_apply_and_queries() {
-    let engine = Engine::new(&options(Reservation::Small, true, Backend::Native)).unwrap();
-    assert_eq!(engine.query_instances_max(), 6);
+fn small_slots_are_as_many_as_the_setting_says() {
+    let small = options(Reservation::Small, true, Backend::Native);
+    let engine = Engine::new(&EngineOptions { instances_max: 64, ..small }).unwrap();
+    assert_eq!(engine.query_instances_max(), 54);
 }
 
 /// Runs in a process of its own, with an address space of its own: see below.
@@ -78,12 +79,13 @@ fn with_the_address_space_that_is_left() {
     assert!(full.is_err(), "a reservation that was asked for by name is not replaced");
     let engine = Engine::new(&EngineOptions::default()).unwrap();
     edges(&engine);
-    println!("allocation: {}", engine.allocation());
+    println!("allocation: {} for {}", engine.allocation(), engine.query_instances_max());
 }
 
 #[test]
 fn what_does_not_fit_is_made_smaller() {
-    for (gib, expected) in [(64_u64, "small"), (2, "on-demand")] {
+    for (gib, expected) in [(64_u64, "small for 22"), (14, "small for 6"), (2, "on-demand for 22")]
+    {
         let output = Command::new(env::current_exe().unwrap())
             .args(["--exact", "boards::with_the_address_space_that_is_left", "--nocapture"])
             .args(["--test-threads", "1"])

@@ -85,7 +85,7 @@ impl Prompts {
             outbound: Arc::clone(outbound),
             endpoint,
             queue: Queue::new(),
-            cache: Mutex::new(Cache::new(CACHE_BYTES_MAX)),
+            cache: Mutex::new(Cache::new(althing_operations::memory::share(CACHE_BYTES_MAX))),
             lanes: Default::default(),
         });
         realm.offer_service(PROVIDERS.topic, Arc::<Self>::downgrade(&this));

@@ -1,0 +1,174 @@
+//! Compiles large guests in a child process, one at a time.
+//!
+//! The compiler takes many times a guest's size in memory. The end of the child returns all of it, and if memory runs
+//! out, the kernel kills the child and not the node. The child is the node's own program:
+//!
+//! ```text
+//!   arguments   --compile-guest CACHE_DIR FLAG...
+//!   stdin       the guest
+//!   stdout      the compiled image
+//!   stderr      lines with the number of compiled functions; other lines are the reason of a failure
+//! ```
+
+use crate::{
+    Backend, EngineOptions,
+    cache::Cache,
+    config::{self, Layout},
+    fault,
+    functions::{Functions, KEPT_BYTES_MAX, Progress, Size},
+};
+use std::{
+    env,
+    fs::{self, File},
+    io::{self, BufRead as _, BufReader, Write as _},
+    path::{Path, PathBuf},
+    process::{self, Command, Stdio},
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
+    thread,
+    time::Duration,
+};
+
+const ARGUMENT: &str = "--compile-guest";
+/// The exit code for a guest that does not compile. Any other failure is the node's.
+const REFUSED: i32 = 3;
+const REPORT_EVERY: Duration = Duration::from_millis(100);
+/// The compiler's peak of memory for each byte of code, as measured with the runtime of Python.
+const MEMORY_PER_CODE_BYTE: u64 = 52;
+
+/// Whether this program serves as its own child. A library's user may not, and then compiles in its own process.
+static IS_OFFERED: AtomicBool = AtomicBool::new(false);
+/// All engines of a process take turns, so that their peaks do not add up.
+static TURN: Mutex<()> = Mutex::new(());
+
+/// The flags that give a child the configuration of an engine.
+pub(crate) fn flags(options: &EngineOptions, layout: Layout) -> Vec<&'static str> {
+    let portable = (options.backend == Backend::Portable).then_some("portable");
+    let copied = (!options.copy_on_write).then_some("copied");
+    [portable, copied, layout.full.then_some("full")].into_iter().flatten().collect()
+}
+
+/// Has a child compile `guest` into the file `image`. Gives `None` if there can be no child.
+pub(crate) fn compile(
+    cache_dir: &Path,
+    flags: &[&str],
+    guest: &[u8],
+    image: &File,
+    progress: &Progress,
+) -> Option<wasmtime::Result<()>> {
+    if !IS_OFFERED.load(Ordering::Relaxed) {
+        return None;
+    }
+    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    // This path names the running program, even after an upgrade has replaced its file.
+    let mut command = Command::new("/proc/self/exe");
+    command.arg(ARGUMENT).arg(cache_dir).args(flags).stdout(image.try_clone().ok()?);
+    let mut child = command.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().ok()?;
+    progress.begin(Size::of(guest).functions);
+    // If the child has ended early, its status says why.
+    child.stdin.take()?.write_all(guest).ok();
+    let mut reason = Vec::new();
+    for line in BufReader::new(child.stderr.take()?).lines().map_while(Result::ok) {
+        match line.parse() {
+            Ok(done) => progress.reach(done),
+            Err(_) => reason.push(line),
+        }
+    }
+    let reason = reason.join("\n");
+    Some(match child.wait() {
+        Ok(status) if status.success() => Ok(()),
+        Ok(status) if status.code() == Some(REFUSED) => Err(wasmtime::Error::msg(reason)),
+        Ok(status) if reason.is_empty() => Err(io::Error::other(format!(
+            "the compiler was ended ({status}), most likely for lack of memory; free memory or \
+             add swap, and try again"
+        ))
+        .into()),
+        Ok(_) => Err(io::Error::other(reason).into()),
+        Err(error) => Err(error.into()),
+    })
+}
+
+/// The order that this process got as a child.
+pub struct Compilation {
+    cache_dir: PathBuf,
+    flags: Vec<String>,
+}
+
+impl Compilation {
+    /// The order, if this process is such a child. A program that calls this first in `main` has its large guests
+    /// compiled by children.
+    pub fn of_this_process() -> Option<Self> {
+        IS_OFFERED.store(true, Ordering::Relaxed);
+        let mut arguments = env::args_os().skip(1);
+        arguments.next().filter(|first| first == ARGUMENT)?;
+        let cache_dir = arguments.next()?.into();
+        Some(Self { cache_dir, flags: arguments.flat_map(|it| it.into_string()).collect() })
+    }
+
+    /// Whether the order is for the engine of plugins. An image with the flag `baseline` fits that engine.
+    pub fn is_plain(&self) -> bool {
+        self.flags.is_empty()
+    }
+
+    /// Writes the image of `guest` to stdout, if `free_bytes` of memory suffice. Then ends the process.
+    pub fn run(&self, guest: &[u8], free_bytes: u64) -> ! {
+        // Without this file, the kernel chooses its victim by size alone.
+        fs::write("/proc/self/oom_score_adj", "1000").ok();
+        let Err(error) = self.write_image(guest, free_bytes) else { process::exit(0) };
+        eprintln!("{error:#}");
+        process::exit(if fault::is_node(&error) { 1 } else { REFUSED })
+    }
+
+    fn write_image(&self, guest: &[u8], free_bytes: u64) -> wasmtime::Result<()> {
+        let needed_bytes = Size::of(guest).code_bytes * MEMORY_PER_CODE_BYTE;
+        let Some(spare_bytes) = free_bytes.checked_sub(needed_bytes) else {
+            return Err(io::Error::other(format!(
+                "needs about {} MiB of memory to compile, and {} MiB are free; free memory or add \
+                 swap, or keep programs of this size off this machine",
+                needed_bytes >> 20,
+                free_bytes >> 20
+            ))
+            .into());
+        };
+        let (functions, progress) = (Arc::<Functions>::default(), Arc::<Progress>::default());
+        let engine = self.engine(&functions).map_err(io::Error::other)?;
+        // The compiled functions are in memory twice while they are written.
+        let has_room = spare_bytes > 2 * KEPT_BYTES_MAX as u64;
+        let cache = has_room.then(|| Cache::open(&self.cache_dir, &engine).ok()).flatten();
+        let reported = Arc::clone(&progress);
+        thread::spawn(move || {
+            while writeln!(io::stderr(), "{}", reported.functions().0).is_ok() {
+                thread::sleep(REPORT_EVERY);
+            }
+            // The node is gone.
+            process::exit(1)
+        });
+        let image = functions.during(guest, cache.as_ref(), &progress, || {
+            match wasmparser::Parser::is_component(guest) {
+                true => engine.precompile_component(guest),
+                false => engine.precompile_module(guest),
+            }
+        })?;
+        eprintln!("{}", progress.functions().0);
+        let mut stdout = io::stdout();
+        Ok(stdout.write_all(&image).and_then(|()| stdout.flush())?)
+    }
+
+    fn engine(&self, functions: &Arc<Functions>) -> wasmtime::Result<wasmtime::Engine> {
+        let has = |flag: &str| self.flags.iter().any(|it| it == flag);
+        let options = EngineOptions {
+            backend: if has("portable") { Backend::Portable } else { Backend::Native },
+            copy_on_write: !has("copied"),
+            ..EngineOptions::default()
+        };
+        let layout = Layout { slots: None, full: has("full") };
+        let mut config = config::config(&options, layout, functions)?;
+        if has("baseline") {
+            // With a named target, the compiler uses no extension that only this processor may have.
+            config.target(&format!("{}-unknown-linux-gnu", env::consts::ARCH))?;
+        }
+        wasmtime::Engine::new(&config)
+    }
+}

@@ -1,0 +1,77 @@
+//! The memory that this process may use: that of the machine, or less under the limit of a cgroup.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    sync::LazyLock,
+};
+
+/// A machine with less memory has smaller caches, and gives freed memory back at once.
+const AMPLE_BYTES: u64 = 1 << 30;
+/// Each version of cgroups: its name in `/proc/self/cgroup`, its folder, the file of the limit, and the line of
+/// `memory.stat` that counts the memory which the kernel cannot take back.
+const CGROUPS: [[&str; 4]; 2] = [
+    ["", "sys/fs/cgroup", "memory.max", "anon"],
+    ["memory", "sys/fs/cgroup/memory", "memory.limit_in_bytes", "total_rss"],
+];
+
+static AT_START: LazyLock<Option<Memory>> = LazyLock::new(Memory::now);
+
+/// The memory of this process at one moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Memory {
+    /// The most that it can have.
+    pub limit_bytes: u64,
+    /// How much more it can get now, with the machine's swap.
+    pub free_bytes: u64,
+}
+
+impl Memory {
+    /// `None` if the system does not tell.
+    pub fn now() -> Option<Self> {
+        Self::below(Path::new("/"))
+    }
+
+    fn below(root: &Path) -> Option<Self> {
+        let read = |path: PathBuf| fs::read_to_string(path).unwrap_or_default();
+        let machine = read(root.join("proc/meminfo"));
+        let bytes = |name| Some(number(&machine, name)? << 10);
+        let mut limit_bytes = bytes("MemTotal:")?;
+        let mut free_bytes = bytes("MemAvailable:")?;
+        let groups = read(root.join("proc/self/cgroup"));
+        for [controller, mount, limit, used] in CGROUPS {
+            let own = groups.lines().find_map(|it| it.split_once(&format!(":{controller}:/")));
+            // Each group above this process limits it too.
+            for group in own.iter().flat_map(|(_, own)| Path::new(own).ancestors()) {
+                let dir = root.join(mount).join(group);
+                let Ok(limit) = read(dir.join(limit)).trim().parse::<u64>() else { continue };
+                let used = number(&read(dir.join("memory.stat")), used).unwrap_or(0);
+                limit_bytes = limit_bytes.min(limit);
+                free_bytes = free_bytes.min(limit.saturating_sub(used));
+            }
+        }
+        Some(Self { limit_bytes, free_bytes: free_bytes + bytes("SwapFree:").unwrap_or(0) })
+    }
+}
+
+/// Whether this process has less than 1 GiB.
+pub fn is_scarce() -> bool {
+    AT_START.is_some_and(|memory| memory.limit_bytes < AMPLE_BYTES)
+}
+
+/// The size of a cache that has `bytes` where memory is ample.
+pub fn share(bytes: usize) -> usize {
+    if is_scarce() { bytes / 4 } else { bytes }
+}
+
+/// The number behind the first word `name` of a line.
+fn number(lines: &str, name: &str) -> Option<u64> {
+    let mut lines = lines.lines().map(str::split_whitespace);
+    lines
+        .find_map(|mut words| words.next().filter(|first| *first == name).and(words.next()))?
+        .parse()
+        .ok()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,53 @@
+#![allow(clippy::unwrap_used)]
+
+use super::*;
+
+const MACHINE: (&str, &str) =
+    ("proc/meminfo", "MemTotal: 4096 kB\nMemFree: 1 kB\nMemAvailable: 2048 kB\nSwapFree: 0 kB\n");
+
+/// The limit and the free memory of a system with these files.
+fn memory(files: &[(&str, &str)]) -> Option<(u64, u64)> {
+    let root = tempfile::tempdir().unwrap();
+    for (path, text) in files {
+        let path = root.path().join(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+    Memory::below(root.path()).map(|memory| (memory.limit_bytes, memory.free_bytes))
+}
+
+#[test]
+fn without_a_cgroup_the_machine_and_its_swap_count() {
+    assert_eq!(memory(&[]), None);
+    assert_eq!(memory(&[MACHINE]), Some((4 << 20, 2 << 20)));
+    let swapping = MACHINE.1.replace("SwapFree: 0", "SwapFree: 1024");
+    assert_eq!(memory(&[(MACHINE.0, &swapping)]), Some((4 << 20, 3 << 20)));
+}
+
+#[test]
+fn the_tightest_group_above_the_process_counts_and_its_cached_files_do_not() {
+    let found = memory(&[
+        MACHINE,
+        ("proc/self/cgroup", "0::/system.slice/althing.service/worker\n"),
+        ("sys/fs/cgroup/system.slice/althing.service/worker/memory.max", "max\n"),
+        ("sys/fs/cgroup/system.slice/althing.service/memory.max", "1000\n"),
+        (
+            "sys/fs/cgroup/system.slice/althing.service/memory.stat",
+            "anon_thp 7\nanon 300\nfile 600\n",
+        ),
+        ("sys/fs/cgroup/system.slice/memory.max", "5000\n"),
+    ]);
+    assert_eq!(found, Some((1000, 700)));
+}
+
+#[test]
+fn the_first_version_of_cgroups_counts_too() {
+    let found = memory(&[
+        MACHINE,
+        ("proc/self/cgroup", "5:cpu:/other\n4:memory:/box\n0::/\n"),
+        ("sys/fs/cgroup/memory/box/memory.limit_in_bytes", "1000\n"),
+        ("sys/fs/cgroup/memory/box/memory.stat", "rss 1\ntotal_rss 400\n"),
+        ("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n"),
+    ]);
+    assert_eq!(found, Some((1000, 600)));
+}

@@ -31,10 +31,10 @@ Usage: cargo xtask test-arm [--all]
   --all   also runs the guests that take minutes to compile under the emulator
 
 On a real board: build here with this command, which prints where the binary is. Copy the binary with
-`corpus`, `wit` and `target/guests` of the checkout, and with the lines of this machine:
+`verify/corpus`, `wit` and `target/guests` of the checkout, and with the lines of this machine:
 
   scp target/arm/aarch64-unknown-linux-gnu/arm/althing-corpus target/arm/lines.txt board:
-  tar c corpus wit target/guests/*.wasm | ssh board tar x
+  tar c verify/corpus wit target/guests/*.wasm | ssh board tar x
   ssh board ./althing-corpus run --without counter-python --against lines.txt
 
 The comparison stops at the first difference and names the entry. `althing-corpus run` without
@@ -74,7 +74,7 @@ pub(crate) fn test(args: &[OsString]) -> Result<()> {
     step(&format!("running it {how}"), || run(&mut there))
 }
 
-fn without_slow_guests() -> Vec<&'static str> {
+pub(crate) fn without_slow_guests() -> Vec<&'static str> {
     SLOW_GUESTS.iter().flat_map(|guest| ["--without", guest]).collect()
 }
 
@@ -85,7 +85,8 @@ fn corpus() -> Command {
     command
 }
 
-fn record(lines: &Path, options: &[&str]) -> Result<()> {
+/// Runs the corpus on this machine, and writes its lines.
+pub(crate) fn record(lines: &Path, options: &[&str]) -> Result<()> {
     run(cargo().args(["build", "--locked", "--workspace", "--bin", "althing-corpus"]))?;
     let file = File::create(lines).map_err(|error| format!("{}: {error}", lines.display()))?;
     run(corpus().arg("run").args(options).stdout(file))

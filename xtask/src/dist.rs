@@ -10,14 +10,15 @@ mod trial;
 
 use crate::{
     Result,
-    checkout::{cargo, root, target_dir},
-    command::{output, run, step},
+    checkout::{cargo, debug_althing, root, target_dir},
+    command::{output, run, step, unstarted},
     cross::{AARCH64, Processor, X86_64},
     guests, node,
 };
 use std::{
     ffi::OsString,
-    fs, io,
+    fs::{self, File},
+    io,
     path::{Path, PathBuf},
     process::{Command, Stdio},
 };
@@ -69,12 +70,17 @@ pub(crate) fn build(args: &[OsString]) -> Result<()> {
             };
             strip(processor, &built, &models)
         })?;
+        let image = work.join(format!("python-{name}.image"));
         let make = |linking, binary: &Path| {
             let built = match &source {
                 Source::Profile(profile) => compile(processor, "althing", profile, linking)?,
                 Source::Binary(file) => file.clone(),
             };
-            finish(processor, &tool, &built, binary)?;
+            strip(processor, &built, binary)?;
+            if !image.exists() {
+                compile_interpreter(processor, binary, &image)?;
+            }
+            bundle(&tool, &image, binary)?;
             trial::try_out(processor, binary, &models)
         };
         let (single, packaged) = (out.join(format!("althing-{name}")), work.join("packaged"));
@@ -131,11 +137,10 @@ fn prepare(source: &Source, work: &Path) -> Result<PathBuf> {
     let tool = work.join("althing");
     match source {
         Source::Binary(file) => copy(file, &tool)?,
-        Source::Profile(profile) => {
+        Source::Profile(_) => {
             // Without Node.js the build succeeds too, and the binary lacks the page.
             node::provide()?;
-            let here = if AARCH64.is_here() { AARCH64 } else { X86_64 };
-            copy(&compile(here, "althing", profile, Linking::Dynamic)?, &tool)?;
+            copy(&debug_althing()?, &tool)?;
             guests::build(&tool)?;
         }
     }
@@ -179,12 +184,28 @@ fn strip(processor: Processor, built: &Path, binary: &Path) -> Result<()> {
     run(processor.binutil("strip").arg("-o").arg(binary).arg(built))
 }
 
-/// Makes `binary` of `built`: without symbols, and with the guests.
-fn finish(processor: Processor, tool: &Path, built: &Path, binary: &Path) -> Result<()> {
-    strip(processor, built, binary)?;
+/// Has `binary` compile the interpreter of plugins, for every processor of its kind. A board lacks the memory for that.
+fn compile_interpreter(processor: Processor, binary: &Path, image: &Path) -> Result<()> {
+    let interpreter = root().join("target/plugins/python.wasm");
+    let mut compile = processor.command(binary);
+    compile.arg("--compile-guest").arg(target_dir().join("dist-functions")).arg("baseline");
+    compile.stdin(File::open(&interpreter).map_err(at(&interpreter))?);
+    let ended = compile.stdout(File::create(image).map_err(at(image))?).output();
+    let ended = ended.map_err(|error| unstarted(&compile, &error))?;
+    if ended.status.success() {
+        return Ok(());
+    }
+    // The other lines tell the progress.
+    let said = String::from_utf8_lossy(&ended.stderr);
+    let reason: Vec<_> = said.lines().filter(|line| line.parse::<u32>().is_err()).collect();
+    Err(format!("{}: {}: {}", interpreter.display(), ended.status, reason.join("\n")))
+}
+
+/// Puts the guests and the compiled interpreter into `binary`.
+fn bundle(tool: &Path, image: &Path, binary: &Path) -> Result<()> {
     let mut bundle = Command::new(tool);
-    bundle.args(["packages", "bundle", "--from"]).arg(root().join("target")).arg(binary);
-    run(bundle.stdout(io::stderr()))
+    bundle.args(["packages", "bundle", "--from"]).arg(root().join("target"));
+    run(bundle.arg("--image").arg(image).arg(binary).stdout(io::stderr()))
 }
 
 /// Fills `share` as a system has it below `/usr/share`, and packs it for the users of the single file.

@@ -6,6 +6,7 @@
 
 mod arm;
 mod bench;
+mod board;
 mod browser;
 mod checkout;
 mod command;
@@ -55,6 +56,9 @@ Usage: cargo xtask COMMAND
   test-arm [--all]
                   runs the logs of the corpus for aarch64 under an emulator, and compares each entry
                   with this machine; --all includes the guests that take minutes there
+  test-board [--package FILE] [--patience SECONDS]
+                  as root: boots Debian for arm64 with 512 MB under an emulator, and runs the package
+                  of `dist aarch64` there as a spoke and as a voter; a step may take 900 s by default
   test-assistant  installs Home Assistant, which must find the sensors of a node through mosquitto
   test-upgrade    builds the released version in target/released, and moves realms of that version
                   over to this version while clients write";
@@ -77,6 +81,7 @@ fn run(task: &str, args: Vec<OsString>) -> Result<ExitCode> {
             return test::run(&parts);
         }
         "test-arm" => arm::test(&args)?,
+        "test-board" => board::test(&args)?,
         "test-upgrade" => {
             nothing_more(task, &args)?;
             upgrade::test()?;

@@ -58,6 +58,11 @@ pub(crate) fn lint() -> Result<()> {
     templates::lint(&bin, &cache)
 }
 
+/// The number of shipped plugins. The interpreter's project is none.
+pub(crate) fn shipped() -> Result<usize> {
+    Ok(scripts()?.len() + guests::projects_in("plugins")?.len() - 1)
+}
+
 /// The plugins that are one file each.
 fn scripts() -> Result<Vec<PathBuf>> {
     let dir = root().join("packages/plugins");

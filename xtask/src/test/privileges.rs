@@ -15,7 +15,7 @@ struct Need {
     tests: &'static [&'static str],
 }
 
-const NEEDS: [Need; 4] = [
+const NEEDS: [Need; 5] = [
     Need {
         probe: r#"at=$(mktemp -d); mount -t tmpfs none "$at" && umount "$at"; was=$?; rmdir "$at"; exit $was"#,
         reason: "a small disk needs root",
@@ -41,6 +41,15 @@ const NEEDS: [Need; 4] = [
             "severed::links_that_carry_one_way_only_stop_nobody_else",
             "severed::without_a_majority_nothing_is_decided_until_there_is_one",
             "spokes::two_hosts_need_one_grant",
+        ],
+    },
+    Need {
+        probe: "test -w /sys/fs/cgroup/memory/memory.limit_in_bytes \
+            || { test -w /sys/fs/cgroup && grep -qw memory /sys/fs/cgroup/cgroup.subtree_control; }",
+        reason: "a limit of memory needs root and the cgroups' controller of memory",
+        is_of_machine: true,
+        tests: &[
+            "care::memory::all_plugins_measure_under_a_hard_limit_and_too_large_a_program_is_refused",
         ],
     },
     Need {

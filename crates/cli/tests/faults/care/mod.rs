@@ -4,6 +4,7 @@ mod audit;
 mod backup;
 mod doctor;
 mod keys;
+mod memory;
 mod metrics;
 mod package;
 mod recover;

@@ -116,14 +116,14 @@ async fn the_watchdog_starves_while_the_log_hangs_but_not_while_the_leader_is_mi
     systemd.hears("STOPPING=1");
 }
 
-/// A folder like `target`. Only the counter is whole there, so that a bundle of it is made quickly.
-fn few_built_packages(dir: &Path) {
+/// A folder like `target`. Only the packages `whole` are real there, so that a bundle of it is made quickly.
+pub(super) fn few_built_packages(dir: &Path, whole: &[&str]) {
     let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
     for folder in ["extensions", "guests", "plugins", "tasks", "transforms"] {
         fs::create_dir_all(dir.join(folder)).unwrap();
         for file in fs::read_dir(target.join(folder)).unwrap().map(Result::unwrap) {
             let name = file.file_name().into_string().unwrap();
-            match name.starts_with("counter.") {
+            match whole.iter().any(|whole| name.starts_with(&format!("{whole}."))) {
                 true => symlink(file.path(), dir.join(folder).join(&name)).unwrap(),
                 false => fs::write(dir.join(folder).join(&name), &name).unwrap(),
             }
@@ -136,7 +136,7 @@ async fn an_upgrade_of_a_busy_node_loses_nothing_and_brings_packages_that_need_n
     let mut machine = Machine::new(&[]);
     let [installed, new, built] =
         ["althing", "althing.new", "built"].map(|it| machine.user.path(it));
-    few_built_packages(&built);
+    few_built_packages(&built, &["counter"]);
     symlink(&machine.user.binary, &installed).unwrap();
     // Another process writes the copy. An open file of this process could leak into a child, and keep the copy busy.
     assert!(std::process::Command::new("cp").arg(&installed).arg(&new).status().unwrap().success());

@@ -10,7 +10,7 @@ use crate::{
 };
 use althing_protocol::{Result, entry_seed, limits, v1};
 use althing_state::{Scope, View};
-use std::{fmt, sync::Arc};
+use std::sync::Arc;
 
 /// When a tick has work. The earlier of two values is the lesser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -75,7 +75,6 @@ pub(crate) struct HookMemory {
 }
 
 /// One native program's part of a tick.
-#[derive(Debug)]
 pub struct Tick<'a> {
     /// The state and the moment.
     pub upkeep: Upkeep<'a>,
@@ -195,11 +194,5 @@ impl EntryRun<'_> {
             memory: &mut self.hooks,
             notes: self.notes.as_deref_mut(),
         }
-    }
-}
-
-impl fmt::Debug for Upkeep<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Upkeep in entry {} {{ scope: {:?} }}", self.index, self.scope)
     }
 }

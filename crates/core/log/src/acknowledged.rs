@@ -3,7 +3,7 @@
 use crate::types::{LogId, RaftVote, Types};
 use crate::wire::Sent;
 use openraft::AsyncRuntime;
-use openraft::raft::{StreamAppendError, StreamAppendResult};
+use openraft::raft::{AppendError, AppendResult};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The last entry that a follower has reported as durable. The engine assumes that a follower never loses such entries.
@@ -36,7 +36,7 @@ impl Acknowledged {
         node: u64,
         sent: &Sent,
         known: Option<LogId>,
-        answer: &StreamAppendResult<Types<A, T>>,
+        answer: &AppendResult<Types<A, T>>,
     ) -> Result<(), String> {
         let mut word = self.word();
         if word.vote != Some(sent.vote) {
@@ -44,7 +44,7 @@ impl Acknowledged {
         }
         match (answer, known) {
             (Ok(matched), _) => word.upto = word.upto.max(*matched),
-            (Err(StreamAppendError::Conflict(missing)), Some(known))
+            (Err(AppendError::Conflict { log_id: missing, .. }), Some(known))
                 if missing.index <= known.index =>
             {
                 let why = format!(
@@ -79,7 +79,7 @@ mod tests {
     use crate::types::LeaderId;
     use openraft_rt_tokio::TokioRuntime;
 
-    type Answer = StreamAppendResult<Types<u64, TokioRuntime>>;
+    type Answer = AppendResult<Types<u64, TokioRuntime>>;
 
     fn id(index: u64) -> LogId {
         LogId::new(LeaderId { term: 1, node_id: 1 }, index)
@@ -94,7 +94,7 @@ mod tests {
     fn only_what_was_acknowledged_before_it_was_sent_is_taken_back() {
         let node = Acknowledged::default();
         let hear = |term, known, answer: Answer| node.hear(2, &sent(term), known, &answer);
-        let missing = |index| Err(StreamAppendError::Conflict(id(index)));
+        let missing = |index| Err(AppendError::Conflict { log_id: id(index), hint: None });
         let upto = |term| node.upto(&sent(term).vote).map(|id| id.index);
         // Before the first acknowledgement, a conflict is normal: the leader searches for the last common entry.
         hear(1, None, missing(9)).unwrap();

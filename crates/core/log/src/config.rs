@@ -86,7 +86,7 @@ impl LogConfig {
             // The store also bounds an append in bytes: see `limited_get_log_entries`.
             max_payload_entries: APPEND_ENTRIES_MAX,
             // The pauses between attempts to reach a lost node.
-            backoff: "50ms 100ms 200ms ...1s".into(),
+            backoff: Some("50ms 100ms 200ms ...1s".into()),
             // A removed leader stays long enough to tell the others of its removal.
             removed_leader_step_down: StepDownPolicy::After(self.election_ms),
             snapshot_policy: SnapshotPolicy::Never,

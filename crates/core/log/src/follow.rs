@@ -10,7 +10,7 @@ use crate::types::{LogId, RaftVote, Snapshot, SnapshotMeta};
 use crate::{ENTRY_BYTES_MAX, Log, NODE_MAX};
 use althing_protocol::{Error, Result};
 use openraft::AsyncRuntime;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::AppendEntriesRequest;
 use std::ops::Range;
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
@@ -60,12 +60,10 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             entries,
         };
         let answer = self.engine.append_entries(request).await;
-        match answer.map_err(|fatal| self.fault.error(fatal))? {
-            AppendEntriesResponse::Success => Ok(()),
-            refused => {
-                Err(Error::conflict(format!("entry {next}: the log refuses it: {refused:?}")))
-            }
-        }
+        let answer = answer.map_err(|fatal| self.fault.error(fatal))?;
+        answer.map(drop).map_err(|refused| {
+            Error::conflict(format!("entry {next}: the log refuses it: {refused:?}"))
+        })
     }
 
     /// Replaces the state with a snapshot that is decided elsewhere. The log continues after the snapshot.

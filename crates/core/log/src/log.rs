@@ -103,7 +103,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let deadline = T::Instant::now() + Duration::from_millis(self.config.decide_wait_ms);
         for _ in 0..LEASE_RETRIES {
             let commands: Vec<_> = entries.iter().cloned().map(Command).collect();
-            let written = self.engine.client_write_many(commands).await;
+            let written = self.engine.client_write_many(commands, Default::default()).await;
             let mut written = written.map_err(|fatal| self.fault.error(fatal))?;
             let mut answers = Vec::with_capacity(entries.len());
             // One message is refused as a whole or not at all.

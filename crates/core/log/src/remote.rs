@@ -18,8 +18,8 @@ use openraft::impls::BasicNode;
 use openraft::network::v2::RaftNetworkV2;
 use openraft::network::{RPCOption, RaftNetworkFactory};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{AsyncRuntime, Instant, OptionalSend};
 use std::collections::BTreeMap;
@@ -36,7 +36,7 @@ const ANSWER_WAIT: Duration = Duration::from_secs(3);
 type Config<R, T> = Types<<R as Replica>::Response, T>;
 type Append<R, T> = AppendEntriesRequest<Config<R, T>>;
 type Asked<V, R, T> = Result<V, RPCError<Config<R, T>>>;
-type Appended<R, T> = Asked<StreamAppendResult<Config<R, T>>, R, T>;
+type Appended<R, T> = Asked<AppendResult<Config<R, T>>, R, T>;
 type Appends<R, T> = BoxStream<'static, Append<R, T>>;
 
 /// Makes the remotes of a log.
@@ -175,7 +175,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         &self,
         bytes: Bytes,
         done: &Flying<T>,
-    ) -> Result<StreamAppendResult<Config<R, T>>, String> {
+    ) -> Result<AppendResult<Config<R, T>>, String> {
         let answer = wire::decode_append_answer(bytes, &done.sent);
         let answer = answer.map_err(|error| error.to_string())?;
         self.acknowledged.hear(self.node, &done.sent, done.known, &answer)?;
@@ -243,12 +243,8 @@ impl<R: Replica, X: Transport> Remote<R, X> {
 impl<R: Replica, X: Transport, T: AsyncRuntime> RaftNetworkV2<Config<R, T>> for Remote<R, X> {
     type SnapshotData = SnapshotFile;
 
-    async fn append_entries(
-        &mut self,
-        request: Append<R, T>,
-        _: RPCOption,
-    ) -> Asked<AppendEntriesResponse<Config<R, T>>, R, T> {
-        self.append(request).await.map(Into::into)
+    async fn append_entries(&mut self, request: Append<R, T>, _: RPCOption) -> Appended<R, T> {
+        self.append(request).await
     }
 
     fn stream_append<'s, S>(

@@ -4,14 +4,13 @@ use crate::flight::{Flight, Landing};
 use crate::replica::{Position, Replica};
 use crate::store::Id;
 use crate::types::{RaftVote, Snapshot, SnapshotMeta};
-use crate::wire::{self, Ask, Offer, Sent};
+use crate::wire::{self, Ask, Offer};
 use crate::{Log, SnapshotFile, machine};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
 use openraft::AsyncRuntime;
-use openraft::raft::{AppendEntriesResponse, StreamAppendError, StreamAppendResult};
 use std::sync::atomic::Ordering;
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
@@ -19,7 +18,12 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// authenticated `from`.
     pub async fn handle_call(&self, from: u64, message: Bytes) -> Result<Bytes> {
         Ok(match Ask::<R::Response, T>::decode(from, message)? {
-            Ask::Vote(request) => {
+            Ask::Vote(mut request) => {
+                // A successor stands in the term after its leader's. A late request must not end a newer lease.
+                let leader = self.raft_metrics().vote;
+                let is_successor = |own: &RaftVote| own.leader_id.term == leader.leader_id.term + 1;
+                request.leadership_transfer_from =
+                    request.leadership_transfer_from.filter(is_successor).map(|_| leader);
                 let answer = self.engine.vote(request).await;
                 wire::encode_vote_answer(&answer.map_err(|error| self.fault.error(error))?)
             }
@@ -28,10 +32,9 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
                 wire::encode_vote_answer(&answer.map_err(|error| self.fault.error(error))?)
             }
             Ask::Append(request) => {
-                let sent = Sent::of(&request);
                 let answer = self.engine.append_entries(request).await;
                 let answer = answer.map_err(|error| self.fault.error(error))?;
-                wire::encode_append_answer::<R::Response, T>(&as_of_stream(answer, &sent))
+                wire::encode_append_answer::<R::Response, T>(&answer)
             }
             Ask::Transfer(request) => {
                 // The other voters only learn that the leader's lease is over.
@@ -160,20 +163,5 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             "node {} does not stand for election now; choose another node",
             self.config.node
         )))
-    }
-}
-
-/// Converts the answer to a call into that of a stream. `sent` supplies the log ids that a call's answer lacks.
-fn as_of_stream<C>(answer: AppendEntriesResponse<C>, sent: &Sent) -> StreamAppendResult<C>
-where
-    C: openraft::RaftTypeConfig<LeaderId = crate::types::LeaderId, Vote = crate::types::RaftVote>,
-{
-    match (answer, sent.prev) {
-        (AppendEntriesResponse::Success, _) => Ok(sent.last),
-        (AppendEntriesResponse::PartialSuccess(matched), _) => Ok(matched),
-        (AppendEntriesResponse::HigherVote(vote), _) => Err(StreamAppendError::HigherVote(vote)),
-        (AppendEntriesResponse::Conflict, Some(prev)) => Err(StreamAppendError::Conflict(prev)),
-        // A request without a previous entry cannot conflict.
-        (AppendEntriesResponse::Conflict, None) => Ok(None),
     }
 }

@@ -29,14 +29,13 @@ impl fmt::Debug for Command {
 /// A leader is a term and a node: two nodes may lead in one term, and the greater id wins.
 pub(crate) type LeaderId = leader_id_adv::LeaderId<u64, u64>;
 pub(crate) type LogId = openraft::LogId<LeaderId>;
-pub(crate) type Payload = EntryPayload<Command, u64, BasicNode>;
+pub(crate) type Payload = EntryPayload<Command, Membership>;
 pub(crate) type Entry = openraft::Entry<LeaderId, Payload>;
 pub(crate) type RaftVote = openraft::Vote<LeaderId>;
 pub(crate) type Membership = openraft::Membership<u64, BasicNode>;
-pub(crate) type StoredMembership = openraft::StoredMembership<LeaderId, u64, BasicNode>;
-pub(crate) type SnapshotMeta = openraft::SnapshotMeta<LeaderId, u64, BasicNode>;
-pub(crate) type Snapshot =
-    openraft::storage::Snapshot<LeaderId, u64, BasicNode, crate::SnapshotFile>;
+pub(crate) type StoredMembership = openraft::StoredMembership<LeaderId, Membership>;
+pub(crate) type SnapshotMeta = openraft::SnapshotMeta<LeaderId, Membership>;
+pub(crate) type Snapshot = openraft::storage::Snapshot<LeaderId, Membership, crate::SnapshotFile>;
 
 impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftTypeConfig for Types<A, T> {
     type D = Command;
@@ -47,6 +46,8 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftTypeConfig for Types<A, T> {
     type Term = u64;
     type LeaderId = LeaderId;
     type Vote = RaftVote;
+    type Membership = Membership;
+    type MembershipEdit = openraft::ChangeMembers<u64, BasicNode>;
     type Payload = Payload;
     type Entry = Entry;
     type AsyncRuntime = T;

@@ -14,8 +14,8 @@ use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use openraft::AsyncRuntime;
 use openraft::raft::{
-    AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderRequest,
-    VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderRequest, VoteRequest,
+    VoteResponse,
 };
 use prost::encoding::{DecodeContext, decode_key, skip_field};
 use prost::{DecodeError, Message, Oneof};
@@ -122,12 +122,12 @@ struct TransferMessage {
 
 #[derive(Clone, Copy, PartialEq, Message)]
 struct AppendAnswer {
-    #[prost(oneof = "AppendResult", tags = "1, 2, 3, 4")]
-    result: Option<AppendResult>,
+    #[prost(oneof = "AnswerBody", tags = "1, 2, 3, 4")]
+    result: Option<AnswerBody>,
 }
 
 #[derive(Clone, Copy, PartialEq, Oneof)]
-enum AppendResult {
+enum AnswerBody {
     /// All entries up to this one are durable on the follower.
     #[prost(message, tag = "1")]
     Matched(AtMessage),
@@ -232,13 +232,13 @@ fn check_count(mut bytes: &[u8]) -> Result<()> {
 }
 
 pub(crate) fn encode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
-    result: &StreamAppendResult<Types<A, T>>,
+    result: &AppendResult<Types<A, T>>,
 ) -> Bytes {
     let result = match result {
-        Ok(Some(id)) => AppendResult::Matched(at(id)),
-        Ok(None) => AppendResult::Nothing(()),
-        Err(StreamAppendError::Conflict(id)) => AppendResult::Conflict(at(id)),
-        Err(StreamAppendError::HigherVote(higher)) => AppendResult::HigherVote(vote(higher)),
+        Ok(Some(id)) => AnswerBody::Matched(at(id)),
+        Ok(None) => AnswerBody::Nothing(()),
+        Err(AppendError::Conflict { log_id: id, .. }) => AnswerBody::Conflict(at(id)),
+        Err(AppendError::HigherVote(higher)) => AnswerBody::HigherVote(vote(higher)),
     };
     encode(&AppendAnswer { result: Some(result) })
 }
@@ -248,22 +248,22 @@ pub(crate) fn encode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
 pub(crate) fn decode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     bytes: Bytes,
     sent: &Sent,
-) -> Result<StreamAppendResult<Types<A, T>>> {
+) -> Result<AppendResult<Types<A, T>>> {
     const WHAT: &str = "the answer to an append";
     let answer: AppendAnswer = parse(WHAT, bytes)?;
     let id = |message| parse_at(Some(message));
     match answer.result {
-        Some(AppendResult::Matched(message)) => {
+        Some(AnswerBody::Matched(message)) => {
             let matched = id(message)?;
             (matched == sent.last).then_some(Ok(matched))
         }
-        Some(AppendResult::Nothing(())) => sent.last.is_none().then_some(Ok(None)),
-        Some(AppendResult::Conflict(message)) => id(message)?
+        Some(AnswerBody::Nothing(())) => sent.last.is_none().then_some(Ok(None)),
+        Some(AnswerBody::Conflict(message)) => id(message)?
             .filter(|_| id(message).ok() == Some(sent.prev))
-            .map(|id| Err(StreamAppendError::Conflict(id))),
-        Some(AppendResult::HigherVote(message)) => {
+            .map(|log_id| Err(AppendError::Conflict { log_id, hint: None })),
+        Some(AnswerBody::HigherVote(message)) => {
             let higher = parse_vote(&message)?;
-            (higher > sent.vote).then_some(Err(StreamAppendError::HigherVote(higher)))
+            (higher > sent.vote).then_some(Err(AppendError::HigherVote(higher)))
         }
         None => None,
     }
@@ -410,7 +410,7 @@ fn vote_request<A: Send + Sync + 'static, T: AsyncRuntime>(
     VoteRequestMessage {
         vote: vote(&request.vote),
         last: request.last_log_id.as_ref().map(at),
-        transfer: request.leadership_transfer,
+        transfer: request.leadership_transfer_from.is_some(),
     }
 }
 
@@ -423,7 +423,8 @@ fn parse_vote_request<A: Send + Sync + 'static, T: AsyncRuntime>(
         return Err(malformed("a candidate's message", "the sender is not the candidate"));
     }
     let mut request = VoteRequest::new(vote, parse_at(message.last)?);
-    request.leadership_transfer = message.transfer;
+    // The message does not name the leader that hands over. The voter puts its own leader here.
+    request.leadership_transfer_from = message.transfer.then_some(vote);
     Ok(request)
 }
 

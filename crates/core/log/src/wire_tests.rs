@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 type Request = AppendEntriesRequest<Types<u64, TokioRuntime>>;
 type AnyAsk = Ask<u64, TokioRuntime>;
-type Answer = StreamAppendResult<Types<u64, TokioRuntime>>;
+type Answer = AppendResult<Types<u64, TokioRuntime>>;
 
 const NOBODY: LeaderId = LeaderId { term: 0, node_id: 0 };
 
@@ -111,7 +111,7 @@ proptest! {
     fn votes_survive(leader in leaders(), last in proptest::option::of(ids()), yes: bool) {
         let vote = RaftVote { leader_id: leader, committed: false };
         let mut request = VoteRequest::new(vote, last);
-        request.leadership_transfer = yes;
+        request.leadership_transfer_from = yes.then_some(vote);
         let AnyAsk::Vote(asked) =
             Ask::decode(leader.node_id, AnyAsk::Vote(request.clone()).encode()).unwrap()
         else { panic!("not a vote") };
@@ -147,11 +147,11 @@ fn answers_fit_what_was_sent() {
         (Ok(None), &nothing, true),
         (Ok(None), &sent, false),
         (Ok(Some(id(3, 10))), &sent, false),
-        (Err(StreamAppendError::Conflict(id(2, 4))), &sent, true),
-        (Err(StreamAppendError::Conflict(id(2, 5))), &sent, false),
-        (Err(StreamAppendError::Conflict(id(2, 4))), &nothing, false),
-        (Err(StreamAppendError::HigherVote(vote_request(4))), &sent, true),
-        (Err(StreamAppendError::HigherVote(vote_request(3))), &sent, false),
+        (Err(AppendError::Conflict { log_id: id(2, 4), hint: None }), &sent, true),
+        (Err(AppendError::Conflict { log_id: id(2, 5), hint: None }), &sent, false),
+        (Err(AppendError::Conflict { log_id: id(2, 4), hint: None }), &nothing, false),
+        (Err(AppendError::HigherVote(vote_request(4))), &sent, true),
+        (Err(AppendError::HigherVote(vote_request(3))), &sent, false),
     ];
     for (answer, sent, fits) in cases {
         let read = decode_append_answer::<u64, TokioRuntime>(encode_append_answer(&answer), sent);

@@ -58,7 +58,7 @@ async fn a_raw_module_calls_under_its_grants_and_its_rate() {
     let library = format!(r#"(data (i32.const 256) "{library}")"#);
     let init = [WRITE, [16, 16, 256, 64, 28], [16, 16, 0, 128, 28], WRITE].map(call).concat();
     let wasm_alloc = ALLOC.replace("alloc", "wasm_alloc");
-    for (name, allocator) in [("alloc", ALLOC), ("wasm-alloc", &wasm_alloc), ("none", "")] {
+    for (name, allocator) in [("alloc", ALLOC), ("wasm-alloc", wasm_alloc.as_str()), ("none", "")] {
         let raw = Probe { node: &node, name };
         let image = module(&init, &format!("{library} {allocator}"));
         raw.activate(&image, manifest(json!({"calls_per_minute": 3}))).await;

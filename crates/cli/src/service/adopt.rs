@@ -6,10 +6,8 @@ use super::{
     machine::{self, NAME},
     run, start,
 };
-use crate::{context::Context, exit::Outcome, values::file_error};
+use crate::{prelude::*, values::file_error};
 use althing_client::Endpoint;
-use althing_protocol::{Error, Result};
-use serde_json::json;
 use std::{
     env,
     fs::{self, File, TryLockError},

@@ -4,11 +4,9 @@ use super::{
     machine::{self, NAME},
     run,
 };
-use crate::{commands::page, context::Context, exit::Outcome, output::fields};
+use crate::{commands::page, prelude::*};
 use althing_client::Endpoint;
 use althing_operations::task::spawn_blocking;
-use althing_protocol::{Error, Result};
-use serde_json::json;
 use std::{env, os::unix::process::CommandExt as _, path::Path, process::Command};
 
 /// Whether `althing up` must leave the node of `data` to the user `althing`.

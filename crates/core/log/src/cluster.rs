@@ -306,7 +306,7 @@ fn members(stored: &StoredMembership, is_decided: bool) -> Members {
     let membership = stored.membership();
     Members {
         voters: membership.voter_ids().collect(),
-        learners: membership.learner_ids().collect(),
+        learners: membership.non_write_voter_ids().collect(),
         is_joint: membership.get_joint_config().len() > 1,
         is_decided,
     }

@@ -200,7 +200,7 @@ mod tests {
             size
         });
         let flight = Flight::new(source);
-        let landing = Landing::of(flight.clone());
+        let landing = Landing(flight.clone());
         let taking = tokio::spawn(async move {
             poll_fn(|cx| flight.poll_next(cx, |size| Some((size, size, ())))).await
         });

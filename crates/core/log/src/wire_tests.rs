@@ -140,7 +140,7 @@ proptest! {
 fn answers_fit_what_was_sent() {
     let id = |term, index| LogId::new(LeaderId { term, node_id: 1 }, index);
     let raft_vote = |term| RaftVote { leader_id: LeaderId { term, node_id: 1 }, committed: true };
-    let sent = Sent { vote: vote_request(3), prev: Some(id(2, 4)), last: Some(id(3, 9)) };
+    let sent = Sent { vote: raft_vote(3), prev: Some(id(2, 4)), last: Some(id(3, 9)) };
     let nothing = Sent { prev: None, last: None, ..sent.clone() };
     let cases: [(Answer, &Sent, bool); 9] = [
         (Ok(sent.last), &sent, true),
@@ -150,8 +150,8 @@ fn answers_fit_what_was_sent() {
         (Err(AppendError::Conflict { log_id: id(2, 4), hint: None }), &sent, true),
         (Err(AppendError::Conflict { log_id: id(2, 5), hint: None }), &sent, false),
         (Err(AppendError::Conflict { log_id: id(2, 4), hint: None }), &nothing, false),
-        (Err(AppendError::HigherVote(vote_request(4))), &sent, true),
-        (Err(AppendError::HigherVote(vote_request(3))), &sent, false),
+        (Err(AppendError::HigherVote(raft_vote(4))), &sent, true),
+        (Err(AppendError::HigherVote(raft_vote(3))), &sent, false),
     ];
     for (answer, sent, fits) in cases {
         let read = decode_append_answer::<u64, TokioRuntime>(encode_append_answer(&answer), sent);

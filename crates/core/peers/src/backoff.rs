@@ -20,6 +20,10 @@ impl Backoff {
         self.last = Some((now + wait, error));
     }
 
+    pub(crate) fn reset(&mut self) {
+        *self = Self::default();
+    }
+
     /// The end of the current delay, and the failure that caused it.
     pub(crate) fn until(&self, now: Instant) -> Option<(Instant, &Error)> {
         self.last.as_ref().filter(|(at, _)| *at > now).map(|(at, error)| (*at, error))

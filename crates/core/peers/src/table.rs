@@ -246,7 +246,7 @@ impl Table {
         }
         slot.state = State::Idle;
         if now.duration_since(link.since) >= limits::STABLE_AFTER {
-            slot.backoff = Backoff::default();
+            slot.backoff.reset();
         } else if link.dialled() {
             slot.fail(now, link.broken());
         }

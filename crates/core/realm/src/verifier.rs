@@ -250,7 +250,7 @@ mod tests {
         let entry = v1::Entry { timestamp_us: 1, seed: vec![0; 16], kind: Some(kind) };
         let bytes = Some(entry.encode_to_vec().into());
         let ran = follower.replica.apply(vec![Committed { bytes, ..next(follower) }]).await;
-        match &ran.unwrap()[0].outcomes[0].result {
+        match &ran.unwrap()[0][0].result {
             Some(v1::outcome::Result::Failure(failure)) => failure.message.contains("signature"),
             other => panic!("{other:?}"),
         }

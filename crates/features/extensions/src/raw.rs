@@ -35,7 +35,7 @@ pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
         .func_wrap("spacedrive", "spacedrive_call", call)
         .and_then(|linker| linker.func_wrap("spacedrive", "spacedrive_log", log))
         .and_then(|linker| linker.instantiate_pre(&module))
-        .map_err(|error| Error::invalid(format!("does not fit this host: {error:#}")))?;
+        .map_err(|_| misfit(&module))?;
     let export = |name| module.get_export(name).map(|_| Export::Raw(linked.clone()));
     let has_memory = module.get_export("memory").is_some_and(|it| it.memory().is_some());
     let init = export("plugin_init").filter(|_| has_memory);
@@ -43,6 +43,15 @@ pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     let (cleanup, on_event) = (export("plugin_cleanup"), export("plugin_on_event"));
     let program = engine.load(EMPTY_COMPONENT, &engine.linker())?;
     Ok(Compiled { program, init, cleanup, on_event })
+}
+
+fn misfit(module: &wasmtime::Module) -> Error {
+    let imports = module.imports().take(8).map(|it| format!("`{}::{}`", it.module(), it.name()));
+    Error::invalid(format!(
+        "does not fit this host: it imports {}; a core module may import only spacedrive_call and \
+         spacedrive_log of `spacedrive`, with the types in docs/writing-extensions.md",
+        Vec::from_iter(imports).join(", ")
+    ))
 }
 
 pub(crate) fn init(mut store: Store<'_>, module: &Module, args: (String,)) -> OrTrap<(Answer,)> {

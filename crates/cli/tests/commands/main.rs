@@ -3,8 +3,8 @@
 
 #[path = "../../../core/machine/tests/common/account.rs"]
 mod account;
+mod actor_usage;
 mod actors;
-mod actors_seed;
 mod authors;
 mod cli;
 #[path = "../faults/cluster.rs"]

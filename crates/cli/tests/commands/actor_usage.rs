@@ -1,4 +1,4 @@
-//! What the seed of actors shows as usage, and the errors that it names, as a user meets them.
+//! The uses and errors of an actor's component that a user of Theater expects.
 
 use crate::common::{Running, User};
 use crate::guests::actor::Guest;

@@ -42,6 +42,7 @@ pages! {
     extension_languages: "docs/extension-languages.md",
     extensions: "docs/extensions.md",
     http: "docs/http.md",
+    if_you_come_from: "docs/if-you-come-from.md",
     import: "docs/import.md",
     ingest: "docs/ingest.md",
     install: "docs/install.md",

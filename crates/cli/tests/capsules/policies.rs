@@ -61,6 +61,25 @@ fn a_picture_is_resized_for_the_command_and_for_curl() {
     let url = format!("{}/v1/capsules/photos/a.png", house.url);
     let curl = Command::new("curl").args(["-sf", "--oauth2-bearer", token.trim(), &url]).output();
     assert!(curl.unwrap().stdout == small);
+    check_chain(&house, &tight, &small);
+}
+
+/// A packed picture is unpacked when it is stored. A read resizes it, and then packs it.
+fn check_chain(house: &House, tight: &str, small: &[u8]) {
+    let limits = "    resources:\n      max_memory_pages: 16\n      fuel_limit: 10000000\n";
+    let mut chain = tight.replace(limits, "");
+    for (name, trigger) in [("gzip", "OnRead"), ("gunzip", "OnWrite")] {
+        house.take(&format!("target/transforms/{name}.wasm"), &format!("{name}.wasm"));
+        chain +=
+            &format!("  - {{name: {name}, image: 'file://{name}.wasm', trigger: {trigger}}}\n");
+    }
+    house.user.write("p.yaml", &chain);
+    house.says("policy set /photos/* p.yaml");
+    house.says("transform a.png --image gzip.wasm --out a.gz");
+    house.says("capsule put a.gz /photos/b.png");
+    assert!(house.bytes("capsule get /photos/b.png --raw") == house.read("a.png"));
+    house.says("capsule get /photos/b.png b.gz");
+    assert!(house.bytes("transform b.gz --image gunzip.wasm") == small);
 }
 
 #[test]

@@ -29,6 +29,8 @@ node_id = "pi4-node-1"
 enabled = false  # Spokes don't serve UI
 "#;
 
+const PERMISSION: &str = "[plugins.bme280]\nallow_i2c = [0x75, 0x76, 0x77]\nallow_gpio = []\n";
+
 const SERIES: &str = "pi4-node-1/bme280/temperature";
 
 /// A machine, in a network namespace or on loopback.
@@ -163,6 +165,7 @@ fn two_hosts_need_one_grant() {
     let mut hub = Host::new(Some((&network, 0)), HUB);
     let mut spoke = Host::new(Some((&network, 1)), &SPOKE.replace("192.168.40.9:3000", &hub_at));
     spoke.give_plugin();
+    spoke.user.write("data/config/permission.toml", PERMISSION);
     hub.up("none", &[]);
     spoke.up("simulated", &[]);
     assert!(

@@ -3,7 +3,7 @@
 use super::ai::ModelServer;
 use crate::common::{User, until};
 use serde_json::{Value, json};
-use std::fs;
+use std::{collections::BTreeMap, fs};
 
 const EXTENSION: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/receipts.wasm");
@@ -60,7 +60,8 @@ fn check_samples(user: &User) {
     user.says(&["capsule", "put", &folder, "/"]);
     until_counted(user, 4);
     let truths = fs::read(user.path("receipts/.truth.json")).unwrap();
-    for (name, truth) in serde_json::from_slice::<Value>(&truths).unwrap().as_object().unwrap() {
+    let truths: Value = serde_json::from_slice(&truths).unwrap();
+    for (name, truth) in truths.as_object().unwrap() {
         let receipt = user.json(&["receipts", "show", name]);
         for field in ["merchant", "date", "total", "tax", "currency"] {
             assert_eq!(receipt[field]["value"], truth[field], "{field} of {name}");
@@ -71,10 +72,25 @@ fn check_samples(user: &User) {
             truth["merchant"]
         );
     }
+    let totals = user.json(&["receipts", "totals"]);
+    assert_eq!(
+        sums(totals["sums"].as_array().unwrap()),
+        sums(truths.as_object().unwrap().values())
+    );
     put(user, "/receipts/news.eml", b"Subject: Sale\n\nShoes for 49.99 EUR");
     shown(user, "news.eml", |receipt| receipt["status"] == "letter");
     assert!(!user.says(&["receipts", "list"]).contains("news.eml"));
     assert!(user.says(&["receipts", "list", "--letters"]).contains("news.eml"));
+}
+
+/// The sum of the totals of each currency, in its smallest unit.
+fn sums<'a>(rows: impl IntoIterator<Item = &'a Value>) -> BTreeMap<&'a str, i64> {
+    let mut sums = BTreeMap::new();
+    for row in rows {
+        let total: i64 = row["total"].as_str().unwrap().replace('.', "").parse().unwrap();
+        *sums.entry(row["currency"].as_str().unwrap()).or_default() += total;
+    }
+    sums
 }
 
 /// One mail passes two others on, and lies in three folders.

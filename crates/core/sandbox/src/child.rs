@@ -35,7 +35,8 @@ const ARGUMENT: &str = "--compile-guest";
 /// The exit code for a guest that does not compile. Any other failure is the node's.
 const REFUSED: i32 = 3;
 const REPORT_EVERY: Duration = Duration::from_millis(100);
-/// The compiler's peak of memory for each byte of code, as measured with the runtime of Python.
+/// The compiler's peak of memory is about this, as measured with the runtimes of Python and JavaScript.
+const MEMORY_BYTES_MIN: u64 = 24 << 20;
 const MEMORY_PER_CODE_BYTE: u64 = 52;
 
 /// Whether this program serves as its own child. A library's user may not, and then compiles in its own process.
@@ -122,7 +123,7 @@ impl Compilation {
     }
 
     fn write_image(&self, guest: &[u8], free_bytes: u64) -> wasmtime::Result<()> {
-        let needed_bytes = Size::of(guest).code_bytes * MEMORY_PER_CODE_BYTE;
+        let needed_bytes = MEMORY_BYTES_MIN + Size::of(guest).code_bytes * MEMORY_PER_CODE_BYTE;
         let Some(spare_bytes) = free_bytes.checked_sub(needed_bytes) else {
             return Err(io::Error::other(format!(
                 "needs about {} MiB of memory to compile, and {} MiB are free; free memory or add \

@@ -10,7 +10,12 @@ const SUBDOMAINS: &str = "://*.";
 /// # Errors
 /// `invalid` for any other star.
 pub fn read(typed: &str) -> Result<String> {
-    let folder = if typed == "/*" { "/" } else { typed.strip_suffix("/*").unwrap_or(typed) };
+    let folder = match typed.strip_suffix("/*") {
+        Some("") => "/",
+        // `https://*` names no folder, and the rest of it would cover every host.
+        Some(folder) if !folder.ends_with(":/") => folder,
+        _ => typed,
+    };
     if folder.split(r"\*").any(has_star) {
         return Err(Error::invalid(format!(
             "prefix {typed:?}: a * is a wildcard only in a final /*; name a folder, or write \\* for a star in a name"

@@ -621,7 +621,7 @@ class Actions:
         return self._call("action:http.request.v1", input)
 
     def image_prepare(self, input: types.ActionImagePrepareV1Input) -> types.ActionImagePrepareV1Output:
-        """Compiles an uploaded image on this node, in the background; returns at once. Needs the grant sys/stage."""
+        """Begins to compile an uploaded image on this node and all voters; shows how far each is. Needs the grant sys/stage."""
         return self._call("action:image.prepare.v1", input)
 
     def instruction_submit(self, input: types.ActionInstructionSubmitV1Input) -> types.ActionInstructionSubmitV1Output:

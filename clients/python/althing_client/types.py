@@ -1378,7 +1378,7 @@ class GrantAddInput(TypedDict):
     prefix: NotRequired[str | None]
     """
     Path prefix of whole segments, as text. Without prefix and prefix_base64 the grant holds
-    everywhere.
+    everywhere. A final `/*` means the folder; any other star needs a backslash before it.
     """
     prefix_base64: NotRequired[str | None]
     """Path prefix of whole segments, in base64."""
@@ -1588,6 +1588,8 @@ class ImageStatus(TypedDict):
     """Number of functions that are compiled."""
     functions_total: int
     """Number of functions in the image. 0 until the node begins to compile."""
+    members: NotRequired[list[str]]
+    """From `image.prepare`: each member's progress, until this node, the leader and most voters are ready."""
     reason: NotRequired[str | None]
     """Why the image was refused, or why this node could not compile it."""
     state: ImageState
@@ -6604,7 +6606,12 @@ class PolicySetInput(TypedDict):
     policy: PolicyInput
     """The policy."""
     prefix: str
-    """The policy holds at this path and below it, unless a longer prefix has a policy."""
+    """
+    The policy holds at this path and below it, unless a longer prefix has a policy. A final `/*` means the
+    folder; any other star needs a backslash before it.
+    """
+    samples_max: NotRequired[int | None]
+    """A test reads at most this many capsules. Default and most: 10."""
     sign: NotRequired[bool]
     """Whether the client signs with its own key."""
     uploads: NotRequired[dict[str, str]]
@@ -6715,6 +6722,8 @@ class Trial(TypedDict):
     """The policy that holds at the prefix now."""
     capsules: int
     """The number of capsules for which it would hold."""
+    notes: list[str]
+    """Parts of the policy that have no effect."""
     samples: list[Sample]
     """Reads of the first ten of them."""
 

@@ -262,7 +262,7 @@ export interface Operations {
     input: components["schemas"]["ActionHttpRequestV1Input"];
     output: components["schemas"]["ActionHttpRequestV1Output"];
   };
-  /** Compiles an uploaded image on this node, in the background; returns at once. Needs the grant sys/stage. */
+  /** Begins to compile an uploaded image on this node and all voters; shows how far each is. Needs the grant sys/stage. */
   "action:image.prepare.v1": {
     input: components["schemas"]["ActionImagePrepareV1Input"];
     output: components["schemas"]["ActionImagePrepareV1Output"];
@@ -3366,7 +3366,7 @@ export interface components {
             method: string;
             /**
              * @description Path prefix of whole segments, as text. Without prefix and prefix_base64 the grant holds
-             *     everywhere.
+             *     everywhere. A final `/*` means the folder; any other star needs a backslash before it.
              */
             prefix?: string | null;
             /** @description Path prefix of whole segments, in base64. */
@@ -3621,6 +3621,8 @@ export interface components {
             functions_done: number;
             /** @description Number of functions in the image. 0 until the node begins to compile. */
             functions_total: number;
+            /** @description From `image.prepare`: each member's progress, until this node, the leader and most voters are ready. */
+            members?: string[];
             /** @description Why the image was refused, or why this node could not compile it. */
             reason?: string | null;
             /** @description How far this node is with the image. */
@@ -5532,8 +5534,13 @@ export interface components {
         PolicySetInput: {
             /** @description The policy. */
             policy: components["schemas"]["PolicyInput"];
-            /** @description The policy holds at this path and below it, unless a longer prefix has a policy. */
+            /**
+             * @description The policy holds at this path and below it, unless a longer prefix has a policy. A final `/*` means the
+             *     folder; any other star needs a backslash before it.
+             */
             prefix: string;
+            /** @description A test reads at most this many capsules. Default and most: 10. */
+            samples_max?: number | null;
             /**
              * @description Whether the client signs with its own key.
              * @default false
@@ -7728,6 +7735,11 @@ export interface components {
             before: components["schemas"]["Rule"];
             /** @description The number of capsules for which it would hold. */
             capsules: number;
+            /**
+             * @description Parts of the policy that have no effect.
+             * @default []
+             */
+            notes: string[];
             /** @description Reads of the first ten of them. */
             samples: components["schemas"]["Sample"][];
         };

@@ -26,6 +26,11 @@ pub(super) fn of_prefix(program: &str, methods: &str, prefix: &str) -> Option<St
     })
 }
 
+/// A list takes a star as it is, because a name may have one.
+pub(super) fn of_empty_list(prefix: &str) -> Option<&'static str> {
+    prefix.contains('*').then_some("a * is no wildcard in a list; name the folder without it")
+}
+
 /// The realm takes any name of a role.
 pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
     presets::lacks_grants(remote, role).await.ok()?.then(|| match role {

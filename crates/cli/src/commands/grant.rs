@@ -67,9 +67,13 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     let names = Names::of(context, &remote).await;
     let subject = subject(&names, &args.subject)?;
     let prefix = new_prefix(&remote, args.prefix.as_deref()).await?;
+    let misspelt = doubts::of_methods(&remote, program, method).await;
+    if let Some(doubt) = misspelt.as_ref().filter(|_| args.exclusive) {
+        return Err(Error::invalid(format!("--exclusive: would protect nothing: {doubt}")).into());
+    }
     let doubts = [
         doubts::of_subject(&names, &args.subject),
-        doubts::of_methods(&remote, program, method).await,
+        misspelt,
         doubts::of_prefix(program, method, &prefix),
     ];
     let mut notes = Vec::new();

@@ -315,6 +315,8 @@ async fn list(context: &Context, args: List) -> Outcome {
         pages = pages.limit(args.limit.saturating_sub(items.len() as u64));
     }
     let more = pages.more();
+    let doubt = super::doubts::of_empty_list(&args.prefix).filter(|_| items.is_empty());
+    doubt.inspect(|doubt| context.out.note(doubt));
     let rows = items.iter().map(row).collect::<Result<Vec<_>>>()?;
     context.out.show(&json!({ "items": items, "more": more }), || {
         let mut text = table(&["KEY", "CHANGED", "VALUE"], rows, "no keys");

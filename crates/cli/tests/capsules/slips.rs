@@ -20,6 +20,9 @@ fn a_grant_that_opens_something_else_gets_a_note() {
     assert!(quiet.status.success() && quiet.stderr.is_empty(), "{quiet:?}");
     house.ends("grant phone sys/get --prefix texts", 0, "does not cover /texts");
     house.ends("grant phone sys/put|del", 0, "did you mean sys/delete?");
+    house.ends("grant phone sys/Put --prefix /y --exclusive", 2, "would protect nothing");
+    house.ends("kv list /notes/*", 0, "no wildcard");
+    house.ends("capsule list /notes/*", 0, "no wildcard");
     house.ends("grant phone node/event_publish", 0, "did you mean node/events_publish?");
     house.says("token new phone --out phone.token");
     house.ends("grant key:phone sys/list", 0, "for the token phone, write key:");

@@ -87,12 +87,18 @@ fn call(
     let state = caller.data();
     let own = state.data.extensions.realm().id();
     let memory = instance(state)?.1.data(&caller);
-    let reply = text(memory, "method", method_at, method_bytes).and_then(|method| {
+    let texts = text(memory, "method", method_at, method_bytes).and_then(|method| {
         let library = (library_at != 0).then(|| bytes(memory, "library id", library_at, 16));
         // A library id is the first half of a realm's id. The gate refuses each other realm.
         let is_other = |id: &String| !own.to_string().starts_with(id);
         let realm = library.transpose()?.map(|id| HEXLOWER.encode(id)).filter(is_other);
-        let payload = text(memory, "payload", payload_at, payload_bytes)?;
+        Ok((method, realm, text(memory, "payload", payload_at, payload_bytes)?))
+    });
+    // Such a call never reaches the audit.
+    let texts = texts.inspect_err(|error| {
+        state.lines.add(Level::Warn, &format!("spacedrive_call: {}", error.message))
+    });
+    let reply = texts.and_then(|(method, realm, payload)| {
         state.data.call(method, realm.as_deref(), payload, state.yields())
     });
     give(&mut caller.as_context_mut(), &reply.unwrap_or_else(gate::error_json))

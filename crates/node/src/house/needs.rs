@@ -188,7 +188,9 @@ fn silent(facts: &Facts, silences: &[Silence]) -> Option<Need> {
     let remedy =
         "Look at the sensor. If it is gone for good, delete its readings; their history stays.";
     let need = Need::new(format!("silent-{below}"), title, reason, remedy).since(since_us);
-    Some(need.command(format!("althing kv del --prefix /readings/{below}/")))
+    // The machine's folder may have the readings of sensors that work.
+    let delete = |plugin| format!("althing kv del --prefix /readings/{node}/{plugin}/");
+    Some(need.command(Vec::from_iter(plugins.iter().map(delete)).join("; ")))
 }
 
 /// A plugin that goes on saying that it has no value.

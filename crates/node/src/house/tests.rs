@@ -287,6 +287,8 @@ fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
     let two = vec![quiet("bme680", 3, 2 * MINUTE_US), quiet("dht22", 3, 3 * MINUTE_US)];
     let many = told(|facts| facts.silences = two.clone(), 3);
     assert!(many[2].starts_with("silent-attic: Two sensors at attic are silent. "), "{many:?}");
+    let each = "/readings/attic/bme680/; althing kv del --prefix /readings/attic/dht22/]";
+    assert!(many[2].ends_with(each), "{many:?}");
     for (unheard_us, words) in [(0, "Two sensors at attic"), (MINUTE_US, "The spoke attic is away")]
     {
         let spoke = althing_spokes::SpokeShown {

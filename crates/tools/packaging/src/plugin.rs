@@ -78,7 +78,10 @@ impl Plugin {
             return Some(Self::checked(TRANSFORM, image, names.imports.first().map(refusal)));
         }
         if names.are_of_extension() {
-            let remedy = "call an operation instead";
+            let remedy = match Parser::is_core_wasm(image) {
+                true => "import only spacedrive_call and spacedrive_log of the module `spacedrive`",
+                false => "call an operation instead",
+            };
             return Some(Self::hosted(EXTENSION, image, &names.imports, remedy));
         }
         if names.are_of_task() {
@@ -153,7 +156,10 @@ impl Plugin {
 
     /// Whether a machine offers the interface `name` to plugins.
     pub fn is_offered(name: &str) -> bool {
-        name.starts_with(OURS) || name.starts_with(WASI)
+        let last = name.split('@').next().and_then(|path| path.rsplit('/').next());
+        name.starts_with(OURS)
+            || name.starts_with(WASI)
+            || matches!(last, Some("i2c" | "spi" | "uart"))
     }
 }
 
@@ -237,7 +243,8 @@ mod tests {
     #[test]
     fn a_plugin_is_known_by_what_it_exports() {
         let read = |exports: &[&str]| {
-            let imports = ["althing:driver/i2c@0.1.0", "wasi:clocks/wall-clock@0.2.9"];
+            let imports =
+                ["althing:driver/i2c@0.1.0", "wasi:clocks/wall-clock@0.2.9", "a:b/spi@1.0.0"];
             Plugin::read(&component(&imports, exports)).map(|plugin| (plugin.kind, plugin.refusals))
         };
         let known = |kind: &str| Some((kind.to_owned(), Vec::new()));

@@ -45,6 +45,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     // As with `ls`, the name of a capsule lists this capsule.
     if all.capsules.is_empty() && all.folders.is_empty() && args.after.is_none() {
         all.capsules.extend(select::stat(&remote, &args.folder).await.map(|stat| stat.capsule));
+        let doubt = crate::commands::doubts::of_empty_list(&args.folder);
+        doubt.filter(|_| all.capsules.is_empty()).inspect(|doubt| context.out.note(doubt));
     }
     context.out.show(&all, || {
         let row = |capsule: &Capsule| {

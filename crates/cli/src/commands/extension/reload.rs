@@ -44,6 +44,9 @@ pub(crate) struct Args {
     /// Follow the sources of the project until Ctrl-C
     #[arg(long)]
     watch: bool,
+    /// The manifest of a .wasm file [default: that file with the ending .toml]
+    #[arg(long, value_name = "FILE", conflicts_with = "watch")]
+    manifest: Option<PathBuf>,
     #[command(flatten)]
     choices: Choices,
 }
@@ -54,8 +57,9 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     if args.watch {
         return watch(context, &remote, &project(source)?, choices).await;
     }
-    let Some(name) = source.to_str().filter(|word| ProgramId::new(*word).is_ok()) else {
-        let package = package(context, &remote, source).await?;
+    let is_name = |word: &&str| args.manifest.is_none() && ProgramId::new(*word).is_ok();
+    let Some(name) = source.to_str().filter(is_name) else {
+        let package = package(context, &remote, source, args.manifest.clone()).await?;
         return conclude(context, &bring(context, &remote, &package, choices).await?);
     };
     if choices.answers != Answers::default() {
@@ -85,8 +89,13 @@ fn project(source: &Path) -> Result<Project> {
 }
 
 /// A reload never adds an extension, also not after a typing error in the manifest's name.
-async fn package(context: &Context, remote: &Remote, source: &Path) -> Result<Package> {
-    let package = Files::default().package(context, source).await?;
+async fn package(
+    context: &Context,
+    remote: &Remote,
+    source: &Path,
+    manifest: Option<PathBuf>,
+) -> Result<Package> {
+    let package = Files::with_manifest(manifest).package(context, source).await?;
     check_is_installed(remote, &package.manifest.name).await.map(|()| package)
 }
 
@@ -128,7 +137,7 @@ async fn rebuild(
     let mut watch = Watch::start(dir, Some(build::out(project)))?;
     context.out.say(format!("watching {}; Ctrl-C stops", dir.display()))?;
     loop {
-        let reloaded = match (package(context, remote, dir).await, sent.take()) {
+        let reloaded = match (package(context, remote, dir, None).await, sent.take()) {
             (Ok(new), Some(old)) if new == old => {
                 find(remote, project.name()).await.map(|it| (it, new))
             }

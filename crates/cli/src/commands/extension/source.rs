@@ -22,6 +22,10 @@ pub(super) struct Files {
 }
 
 impl Files {
+    pub(super) fn with_manifest(manifest: Option<PathBuf>) -> Self {
+        Self { manifest, ..Self::default() }
+    }
+
     /// The package that `source` names. Sources are built first.
     pub(super) async fn package(&self, context: &Context, source: &Path) -> Result<Package> {
         let file = component(context, ShippedPackages::EXTENSIONS, source).await?;

@@ -131,6 +131,7 @@ fn each_command_takes_a_raw_module_for_an_extension() {
     house.ends(INSTALL, 2, "without `plugin_init`");
     write(r#"(import "env" "now" (func)) (func (export "plugin_init"))"#);
     house.ends("inspect x.wasm", 1, "module: imports `now of env`");
+    house.ends("inspect x.wasm", 1, "only spacedrive_call and spacedrive_log of");
     house.ends(INSTALL, 2, "module: imports `now of env`");
     write(
         r#"(import "spacedrive" "spacedrive_log" (func (param i32 i32 i32))) (func (export "plugin_init"))"#,
@@ -142,6 +143,8 @@ fn each_command_takes_a_raw_module_for_an_extension() {
     house.says("sign x.wasm --key release");
     assert!(house.json(&format!("{INSTALL} --grant all"))["active"]["publisher"].is_string());
     house.says("extension reload x.wasm");
+    fs::rename(house.user.path("x.toml"), house.user.path("other.toml")).unwrap();
+    house.says("extension reload x.wasm --manifest other.toml");
 }
 
 #[test]

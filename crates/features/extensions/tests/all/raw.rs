@@ -123,6 +123,7 @@ async fn a_bad_call_of_a_raw_module_gets_an_error_as_its_reply() {
         assert!(reply["error"]["message"].to_string().contains(words), "{words}: {reply}");
     }
     assert_eq!(node.keys("/raw").await, 1);
+    assert!(raw.query("logs").await.to_string().contains("spacedrive_call: method: is no UTF-8"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -60,7 +60,9 @@ impl<'a> Host<'a> {
         let config = self.user.path("config.toml");
         let mut up = self.command(&[&["up", "--config", config.to_str().unwrap()], more].concat());
         let said = File::create(self.user.path("said")).unwrap();
-        up.env("ALTHING_BOARD_KIND", board).env("ALTHING_POLLING_INTERVAL_SECONDS", "1");
+        up.env("ALTHING_BOARD_KIND", board);
+        // Without a board, this setting would be a need.
+        up.envs((board != "none").then_some(("ALTHING_POLLING_INTERVAL_SECONDS", "1")));
         self.node = Some(up.stdout(said.try_clone().unwrap()).stderr(said).spawn().unwrap());
         until("the node runs", || self.said().contains("Ctrl-C").then_some(()));
     }

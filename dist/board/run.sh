@@ -10,6 +10,7 @@ export HOME=$PWD/home XDG_CONFIG_HOME=$PWD/home
 
 step() { echo "== $* ($SECONDS s)"; }
 on() { "$ALTHING" --data "home/$1" "${@:2}"; }
+start() { "$ALTHING" --data "home/$1" "${@:2}" >"home/$1.log" 2>&1 & }
 
 # Runs a script on the board, as root.
 board() {
@@ -76,9 +77,9 @@ step "the package installs, and its node starts"
 board 'dpkg -i althing.deb >/dev/null; althing up >/dev/null; althing kv put /first 1; sleep 30; report_memory "a new node"'
 
 step "all shipped plugins measure, and a hub on x86-64 gets the readings"
-on hub up --set cluster.role=hub >home/hub.log 2>&1 &
-board 'sed -i -e "s/^# kind = .*/kind = \"simulated\"/" -e "s/^# role = .*/role = \"spoke\"/" \
-    -e "s|^# hub_url = .*|hub_url = \"http://10.9.0.1:3000/push\"|" /var/lib/althing/config/host.toml
+start hub up --set cluster.role=hub
+board 'cd /var/lib/althing/config; sed -i "s/^# kind = .*/kind = \"simulated\"/" host.toml
+    printf "[cluster]\nrole = \"spoke\"\nhub_url = \"http://10.9.0.1:3000/push\"\n" >>host.toml
     systemctl restart althing'
 eventually has "$PLUGINS" ' running ' board 'althing plugins'
 cat said
@@ -93,10 +94,10 @@ step "the corpus gives the same lines as on x86-64"
 board './althing-corpus run --without counter-python --against lines.txt'
 
 step "the board votes in a realm of x86-64 nodes"
-on one up --listen 127.0.0.1:3010 --peers 10.9.0.1:3011 >home/one.log 2>&1 &
+start one up --listen 127.0.0.1:3010 --peers 10.9.0.1:3011
 eventually on one status
 on one invite >home/token 2>/dev/null
-on two join @home/token --listen 127.0.0.1:3020 --peers 10.9.0.1:3021 >home/two.log 2>&1 &
+start two join @home/token --listen 127.0.0.1:3020 --peers 10.9.0.1:3021
 board "althing join $(on one invite 2>/dev/null | grep -oE '[^ ]{60,}') --peers 10.9.0.2:3001 --exit >/dev/null; althing up >/dev/null"
 eventually has 3 ' (votes|leads) ' on one members
 cat said

@@ -108,7 +108,7 @@ step "it stores and reads a file of 1 GiB"
 board 'althing capsule put large /large'
 test "$(board 'althing capsule get /large | cksum')" = "$sum"
 board 'report_memory "a put and a get of 1 GiB"'
-board 'install -d -o althing /backups; althing key recovery --out /root/words; althing backup /backups/; report_memory "a backup of 1 GiB"'
+board 'install -d -o althing /backups; althing key recovery --out "$(mktemp -d)/words"; althing backup /backups/; report_memory "a backup of 1 GiB"'
 
 step "it is switched off while it writes, and starts again"
 nothing_was_killed

@@ -74,7 +74,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let config = config(context, &data, &args)?;
     let is_simulated = config.settings.board.kind == BoardKind::Simulated;
     let needs_program = config.settings.ai.run_models && config.settings.ai.program.is_empty();
-    plugins::renew_interpreter(&data).await?;
+    // A full disk or a damaged bundle must not keep the node from serving.
+    if let Err(error) = plugins::renew_interpreter(&data).await {
+        context.out.note(&format!("the interpreter for Python stays as it is: {}", error.message));
+    }
     let node = start(context, &mut signals, config).await?;
     let _share = match &args.share {
         Some(dir) => Some(Share::open(&data, dir).await?),

@@ -55,19 +55,25 @@ pub(crate) async fn require(call: &Call, bucket: &str) -> Answer<()> {
     }
 }
 
+/// Writes the mark of a bucket that lacks it.
+pub(crate) async fn mark(call: &Call, bucket: &str) -> Answer<()> {
+    let mark = Place::of_bucket(bucket);
+    let found = except(Kind::Denied, first(call, bucket, None).await)?.flatten();
+    if found.is_none_or(|capsule| capsule.path != mark.path) && !is_mount(call, bucket).await? {
+        let (attributes, empty) = (Attributes::default(), stream::empty().boxed());
+        let (change, _) = put::store(call, &mark, attributes, Payload::default(), empty).await?;
+        call.capsules.commit(&call.context, change).await?;
+    }
+    Ok(())
+}
+
 /// Succeeds for an existing bucket too, as the region us-east-1 does.
 pub(crate) async fn create(
     call: Call,
     request: S3Request<CreateBucketInput>,
 ) -> Answer<CreateBucketOutput> {
     let bucket = request.input.bucket;
-    let mark = Place::of_bucket(&bucket);
-    let found = except(Kind::Denied, first(&call, &bucket, None).await)?.flatten();
-    if found.is_none_or(|capsule| capsule.path != mark.path) && !is_mount(&call, &bucket).await? {
-        let (attributes, empty) = (Attributes::default(), stream::empty().boxed());
-        let (change, _) = put::store(&call, &mark, attributes, Payload::default(), empty).await?;
-        call.capsules.commit(&call.context, change).await?;
-    }
+    mark(&call, &bucket).await?;
     Ok(CreateBucketOutput { location: Some(format!("/{bucket}")) })
 }
 

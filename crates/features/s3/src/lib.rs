@@ -30,6 +30,8 @@ mod put;
 mod refusal;
 mod screen;
 mod service;
+mod settings;
+mod versions;
 
 pub use credentials::operations;
 pub use service::{Gate, Service, Work, refuse};

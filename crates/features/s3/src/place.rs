@@ -16,6 +16,11 @@ impl Place {
         Self { path: format!("/{}/{key}", raw.unwrap_or(bucket)), is_raw: raw.is_some() }
     }
 
+    /// The name of a bucket's folder.
+    pub(crate) fn name_of(bucket: &str) -> &str {
+        bucket.strip_suffix(RAW_SUFFIX).unwrap_or(bucket)
+    }
+
     /// The folder of a bucket. An empty capsule at this path keeps an empty bucket in being.
     pub(crate) fn of_bucket(bucket: &str) -> Self {
         Self::new(bucket, "")

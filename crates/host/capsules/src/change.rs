@@ -1,7 +1,7 @@
 //! The second step of a write: a transaction that a node has prepared, and that the caller's key signs.
 
 use crate::{
-    Capsules, attached,
+    Capsules, VersionId, attached,
     limits::{IDLE_MAX, UNSIGNED_MAX},
     mount,
     store::Hold,
@@ -32,6 +32,8 @@ pub struct Change {
     /// None deletes the key.
     writes: BTreeMap<String, Option<Vec<u8>>>,
     holds: Vec<Arc<Hold>>,
+    /// If the change began as the put or copy of one capsule, the version that it writes.
+    pub version_id: VersionId,
 }
 
 impl Change {

@@ -79,6 +79,7 @@ pub use put::{Attributes, Received};
 pub use record::claimed_size;
 pub use rule::Rule;
 pub use store::{BucketOptions, Content, KEEPS, LABEL, PASSES, accept_disk, is_other_disk};
+pub use trash::{PathVersion, VersionId, VersionListing, Versioning};
 pub use uploads::UploadId;
 
 /// The error for holds and mounts that this node's state cannot give.

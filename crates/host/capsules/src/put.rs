@@ -1,7 +1,7 @@
 //! The first step of a write: a node takes the bytes and seals a record.
 
 use crate::{
-    Announced, Body, Capsules, Change, Content, Rule, WHOLE,
+    Announced, Body, Capsules, Change, Content, Rule, VersionId, Versioning, WHOLE,
     access::{self, PUT_RAW, need},
     chunk::Packing,
     decide::Plan,
@@ -71,6 +71,7 @@ pub(crate) struct Target {
     /// Whether the bytes have passed the `on-write` transforms already.
     pub(crate) is_raw: bool,
     pub(crate) announced: Announced,
+    pub(crate) versioning: Option<Versioning>,
 }
 
 impl Target {
@@ -82,6 +83,7 @@ impl Target {
         !self.is_raw && self.rule.has(Trigger::OnWrite)
     }
 
+    /// The change that makes `record` a new version of the path.
     pub(crate) fn write(&self, record: &Record) -> Result<Change> {
         let path = &self.path;
         path::check_is_for_capsules(path)?;
@@ -90,7 +92,12 @@ impl Target {
                 "path {path}: ends with a slash, like a folder; add the name of the file"
             )));
         }
-        Ok(Change::default().put(path, record.seal(&self.keys, path)?))
+        let version_id = self.versioning.map(Versioning::new_id).unwrap_or_default();
+        let details = Details { version_id, origin: None, ..record.details.clone() };
+        let record = Record { links: record.links.clone(), details };
+        let mut change = Change::default().put(path, record.seal(&self.keys, path)?);
+        change.version_id = version_id;
+        Ok(change)
     }
 }
 
@@ -134,6 +141,7 @@ impl Received {
             written_by: self.target.rule.writer(),
             sent,
             placed: plan.map(|plan| plan.placed.clone()),
+            version_id: VersionId::default(),
             origin: None,
         };
         Record { links: self.content.links.clone(), details }
@@ -215,7 +223,8 @@ impl Capsules {
         let find = move || {
             mount::check_is_writable(&view, &path)?;
             let (rule, announced) = (Rule::of(&view, &path)?, Announced::default());
-            let target = Target { path, keys, rule, is_raw, announced };
+            let versioning = Versioning::of(&view, &path)?;
+            let target = Target { path, keys, rule, is_raw, announced, versioning };
             if target.transforms() {
                 target.rule.check_trust(&view)?;
             }

@@ -7,7 +7,7 @@ use crate::{
     decide::Placed,
     json,
     keys::Keys,
-    trash::{self, Origin},
+    trash::{self, Origin, VersionId},
 };
 use althing_protocol::{
     Result,
@@ -43,6 +43,8 @@ pub(crate) struct Details {
     /// The decision of a placement program at the put. None stands for the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) placed: Option<Placed>,
+    #[serde(default, skip_serializing_if = "VersionId::is_null")]
+    pub(crate) version_id: VersionId,
     /// Present while the capsule lies in the trash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) origin: Option<Origin>,

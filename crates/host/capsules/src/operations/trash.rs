@@ -246,7 +246,7 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
             // Lists hide a version that is back at its path, and no file is lost with it.
             let present = this.find(view, &version.path).ok().flatten();
             let is_back = present.is_some_and(|found| found.record.details.id == version.id);
-            let count = u64::from(!version.is_sidecar() && !is_back);
+            let count = u64::from(version.is_file() && !is_back);
             if !input.snapshots && snapshots.have(&version) {
                 step.skipped += count;
                 continue;

@@ -86,13 +86,15 @@ impl Index {
             path: Arc::clone(&version.path),
             place: Place::Trash(position),
         };
-        if let Some(old) = self.trash.remove(position) {
+        if let Some(old) = self.trash.remove(position).filter(|old| !old.is_marker) {
             self.census.remove(old.id, name(&old));
         }
         if let Some(record) = record
             && let Some(version) = Version::of(position, &record)
         {
-            self.census.add(name(&version), &record);
+            if !version.is_marker {
+                self.census.add(name(&version), &record);
+            }
             self.trash.insert(version);
         }
     }

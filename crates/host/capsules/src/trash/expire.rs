@@ -23,7 +23,7 @@ impl Trash {
         self.catch_up(Freshness::Linearizable).await?;
         let due = self.records.look(Freshness::Local, |this, view| {
             let (snapshots, index) = (Snapshots::of(view)?, this.index());
-            let free = index.trash.oldest_first().filter(|version| !snapshots.have(version));
+            let free = index.trash.oldest_first().filter(|it| !it.is_kept() && !snapshots.have(it));
             Ok(due(free, now_us()))
         });
         let (ended, surplus) = due.await?;

@@ -3,7 +3,10 @@
 //! All nodes see the same records. A cursor moves in the same transaction, so each record comes in once, and a node
 //! that lags brings back nothing that was destroyed.
 
-use super::{Origin, Position, Snapshots, Trash, VERSIONS, Version, file_of};
+use super::{
+    KEPT_US, Origin, Position, Snapshots, Trash, VERSIONS, Version, VersionId, Versioning, file_of,
+    release::marker,
+};
 use crate::{Change, Rule, attached, chunk::Link, json, keys::Keys, mount, record::Record};
 use althing_machine::capsules::{AtPath, Dropped};
 use althing_operations::text::encode_base64;
@@ -76,11 +79,16 @@ impl Trash {
             && let Some((index, dropped)) = waiting(next.index)?
         {
             next = next.max(Position { index, number: 0 });
-            let entry = Entry::new(view, &keys, &dropped);
+            let entry = Entry::new(view, &keys, index, &dropped);
             while !change.is_full()
                 && let Some(old) = dropped.old.get(next.number as usize)
             {
-                if let Some(record) = entry.for_trash(old)?
+                let successor = entry.successor(old)?;
+                if let Some(id) = successor.filter(|_| !entry.new.contains_key(old.path.as_str())) {
+                    let (position, marker) = marker(next, &old.path, id, dropped.time_us);
+                    change = change.put(&position.key(), marker.seal(&keys, &position.seal())?);
+                }
+                if let Some(record) = entry.for_trash(old, successor)?
                     && let Some(version) = Version::of(next, &record)
                     && (version.until_us > version.dropped_us || snapshots.have(&version))
                 {
@@ -119,6 +127,7 @@ impl Trash {
 struct Entry<'a> {
     view: &'a View,
     keys: &'a Keys,
+    index: u64,
     time_us: u64,
     /// The dropped values by the path of their file.
     old: HashMap<&'a str, Vec<&'a AtPath>>,
@@ -127,17 +136,26 @@ struct Entry<'a> {
 }
 
 impl<'a> Entry<'a> {
-    fn new(view: &'a View, keys: &'a Keys, dropped: &'a Dropped) -> Self {
+    fn new(view: &'a View, keys: &'a Keys, index: u64, dropped: &'a Dropped) -> Self {
         let mut old = HashMap::<_, Vec<_>>::new();
         dropped.old.iter().for_each(|it| old.entry(file_of(&it.path)).or_default().push(it));
         let new: HashMap<_, _> =
             dropped.new.iter().filter_map(|it| Some((it.path.as_str(), open(keys, it)?))).collect();
         let new_ids = new.values().map(|record| record.details.id).collect();
-        Self { view, keys, time_us: dropped.time_us, old, new, new_ids }
+        Self { view, keys, index, time_us: dropped.time_us, old, new, new_ids }
+    }
+
+    /// If `old` was a file under versioning, the id of the capsule or delete marker that follows it. Blocks.
+    fn successor(&self, old: &AtPath) -> Result<Option<VersionId>> {
+        let path = old.path.as_str();
+        let is_file = || old.modify > 0 && file_of(path) == path && open(self.keys, old).is_some();
+        let new = self.new.get(path).map(|new| new.details.version_id);
+        let versioning = Versioning::of(self.view, path)?.filter(|_| is_file());
+        Ok(versioning.map(|versioning| new.unwrap_or(versioning.marker_id(self.index))))
     }
 
     /// The record of `old` with its origin. None if `old` was neither a file nor the sidecar of a lost one. Blocks.
-    fn for_trash(&self, old: &AtPath) -> Result<Option<Record>> {
+    fn for_trash(&self, old: &AtPath, successor: Option<VersionId>) -> Result<Option<Record>> {
         let path = file_of(&old.path);
         let (is_sidecar, of_path) = (old.path != path, &self.old[path]);
         let file = of_path.iter().find(|it| is_sidecar && it.path == path).unwrap_or(&old);
@@ -156,13 +174,17 @@ impl<'a> Entry<'a> {
         if is_sidecar && (is_moved || old.modify < file.create) {
             return Ok(None);
         }
-        let kept_us = if is_moved || is_repeated { 0 } else { self.trash_time_us(path) };
+        let kept_us = if is_moved || is_repeated { 0 } else { trash_time_us(self.view, path) };
+        // A copy onto its own path is no move.
+        let is_kept = successor.is_some_and(|id| id != record.details.version_id)
+            && (!is_moved || self.new.contains_key(path));
         record.details.origin = Some(Origin {
             path: old.path.clone(),
             create: file.create,
             revision: file.modify,
             dropped_us: self.time_us,
-            until_us: self.time_us.saturating_add(kept_us),
+            until_us: if is_kept { KEPT_US } else { self.time_us.saturating_add(kept_us) },
+            is_marker: false,
             attached: if is_sidecar || is_moved { BTreeMap::new() } else { self.attached(file) },
         });
         Ok(Some(record))
@@ -177,12 +199,12 @@ impl<'a> Entry<'a> {
         };
         self.old[file.path.as_str()].iter().filter_map(sealed).take(attached::KEYS_MAX).collect()
     }
+}
 
-    /// A policy that cannot be read must neither stop the trash nor switch it off. Blocks.
-    fn trash_time_us(&self, path: &str) -> u64 {
-        let time = Rule::nearest(self.view, path).and_then(|rule| rule.policy.trash_time());
-        time.unwrap_or(TRASH_TIME_DEFAULT).as_micros().try_into().unwrap_or(u64::MAX)
-    }
+/// A policy that cannot be read must neither stop the trash nor switch it off. Blocks.
+pub(super) fn trash_time_us(view: &View, path: &str) -> u64 {
+    let time = Rule::nearest(view, path).and_then(|rule| rule.policy.trash_time());
+    time.unwrap_or(TRASH_TIME_DEFAULT).as_micros().try_into().unwrap_or(u64::MAX)
 }
 
 fn open(keys: &Keys, at: &AtPath) -> Option<Record> {

@@ -4,23 +4,29 @@
 //!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select ─> undelete
 //!                                                  ├─> expire     when their time ends
 //!                                                  ├─> a cut      earlier, when a disk is short: care/collect/room
-//!                                                  └─> snapshots  keep the versions of one moment
+//!                                                  ├─> snapshots  keep the versions of one moment
+//!                                                  └─> versioning keeps the history of a path, until a release
 //! ```
 //!
 //! `docs/internals/capsules.md` has the reasons.
 
 mod expire;
 mod fill;
+mod history;
+mod release;
 mod select;
 mod snapshots;
 mod undelete;
+mod versioning;
 mod versions;
 
 pub(crate) use expire::recent_cut_us;
+pub use history::{PathVersion, VersionListing};
 pub(crate) use select::Filter;
 pub(crate) use snapshots::Snapshots;
 pub use snapshots::{FolderSnapshot, SnapshotSchedule};
 pub(crate) use undelete::Choice;
+pub use versioning::{VersionId, Versioning};
 pub(crate) use versions::{Version, Versions};
 
 use crate::{attached, keys::Keys, record::Record, records::Records, store::Ledger};
@@ -32,17 +38,22 @@ use std::{collections::BTreeMap, fmt, sync::Arc};
 /// Each version lies at this path and its position. The key does not tell the old path, which may be private.
 const VERSIONS: &str = "/.althing/nodes/trash/";
 
+/// The `until_us` of a version that versioning keeps.
+const KEPT_US: u64 = u64::MAX;
+
 /// Fills, searches and empties the trash.
 pub(crate) struct Trash {
     records: Arc<Records>,
     ledger: Ledger,
     /// One task of a node fills the trash at a time.
     filling: tokio::sync::Mutex<()>,
+    /// One task of a node removes a version of a path at a time. The hash of the path chooses the lock.
+    removing: [tokio::sync::Mutex<()>; 32],
 }
 
 impl Trash {
     pub(crate) fn new(records: Arc<Records>, ledger: Ledger) -> Self {
-        Self { records, ledger, filling: tokio::sync::Mutex::default() }
+        Self { records, ledger, filling: Default::default(), removing: Default::default() }
     }
 }
 
@@ -88,7 +99,7 @@ impl fmt::Display for Position {
 }
 
 /// The life of a record before the trash.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Origin {
     pub(crate) path: String,
     /// The entries that made the key and that wrote the record. A sidecar has those of its file.
@@ -97,6 +108,9 @@ pub(crate) struct Origin {
     dropped_us: u64,
     /// From this time on, only a snapshot keeps the version.
     until_us: u64,
+    /// Whether the record stands for a deletion under versioning, and has no bytes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_marker: bool,
     /// The attached values that went with the record, by name, in base64. Sidecars are versions of their own.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     attached: BTreeMap<String, String>,

@@ -75,7 +75,7 @@ impl Trash {
     ) -> Result<impl Iterator<Item = (Clearance, Version)>> {
         let find = |name| Snapshots::of(view)?.find(&filter.path, name).map(|it| it.index);
         let (index, now_us) = (snapshot.map(find).transpose()?, now_us());
-        let files = self.versions(filter)?.filter(|version| !version.is_sidecar());
+        let files = self.versions(filter)?.filter(Version::is_file);
         let kept =
             files.filter(move |it| index.map_or(it.until_us > now_us, |index| it.lived_at(index)));
         Ok(kept.filter_map(|it| Some((check.past(&*it.path, it.position.index)?, it))))

@@ -66,12 +66,16 @@ impl Trash {
             this.plan_undeletion(view, &context, &check, &filter, &choice)
         });
         let plan = plan.await?;
-        // The change holds the chunks now. If the sources are still there, no collection came before the holds.
+        self.check_are_there(plan.sources.clone()).await.map(|()| plan)
+    }
+
+    /// If the sources are still there after a change has begun to hold their chunks, no collection came before.
+    pub(super) async fn check_are_there(&self, sources: Vec<Version>) -> Result<()> {
         let checked = self.records.look(Freshness::Linearizable, move |_, view| {
-            for version in &plan.sources {
+            for version in &sources {
                 kv::get(view, &version.position.key())?.ok_or_else(|| gone(version))?;
             }
-            Ok(plan)
+            Ok(())
         });
         checked.await
     }
@@ -124,7 +128,7 @@ impl Trash {
     }
 
     /// The change that writes `file` and its attached keys. Blocks.
-    fn restore(
+    pub(super) fn restore(
         &self,
         view: &View,
         keys: &Keys,
@@ -169,7 +173,7 @@ impl Trash {
     }
 }
 
-fn gone(version: &Version) -> Error {
+pub(super) fn gone(version: &Version) -> Error {
     Error::conflict(format!(
         "capsule {}: has just left the trash; run the command again",
         version.path

@@ -1,7 +1,7 @@
 //! The versions in the trash, by path and by age. The catalog keeps them current.
 
-use super::{Position, file_of};
-use crate::{record::Record, records::Path};
+use super::{KEPT_US, Position, VersionId, file_of};
+use crate::{Found, record::Record, records::Path};
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
@@ -22,6 +22,8 @@ pub(crate) struct Version {
     pub(crate) modified_us: u64,
     pub(crate) dropped_us: u64,
     pub(crate) until_us: u64,
+    pub(super) version_id: VersionId,
+    pub(crate) is_marker: bool,
 }
 
 impl Version {
@@ -36,10 +38,27 @@ impl Version {
             modified_us: record.details.modified_us,
             dropped_us: origin.dropped_us,
             until_us: origin.until_us,
+            version_id: record.details.version_id,
+            is_marker: origin.is_marker,
         })
     }
 
-    pub(crate) fn is_sidecar(&self) -> bool {
+    /// Stands for the capsule that has its path.
+    pub(super) fn present(found: &Found) -> Self {
+        let (version_id, modified_us) = (found.version_id(), found.record.details.modified_us);
+        Self { position: Position::LAST, version_id, modified_us, ..Self::default() }
+    }
+
+    /// Whether versioning keeps the version. Then neither time nor a lack of room takes it.
+    pub(crate) fn is_kept(&self) -> bool {
+        self.is_marker || self.until_us == KEPT_US
+    }
+
+    pub(crate) fn is_file(&self) -> bool {
+        !self.is_marker && !self.is_sidecar()
+    }
+
+    fn is_sidecar(&self) -> bool {
         file_of(&self.path) != &*self.path
     }
 
@@ -64,24 +83,30 @@ impl Version {
 pub(crate) struct Versions {
     by_age: BTreeMap<Position, Version>,
     by_path: BTreeSet<(Path, Reverse<Position>)>,
-    /// Sidecars do not count here.
+    /// The part of `by_path` that versioning keeps.
+    kept: BTreeSet<(Path, Reverse<Position>)>,
+    /// Only files count here.
     pub(crate) count: u64,
     pub(crate) bytes: u64,
 }
 
 impl Versions {
     pub(crate) fn insert(&mut self, version: Version) {
-        self.count += u64::from(!version.is_sidecar());
+        self.count += u64::from(version.is_file());
         self.bytes += version.size;
         self.by_path.insert((Arc::clone(&version.path), Reverse(version.position)));
+        if version.is_kept() {
+            self.kept.insert((Arc::clone(&version.path), Reverse(version.position)));
+        }
         self.by_age.insert(version.position, version);
     }
 
     pub(crate) fn remove(&mut self, position: Position) -> Option<Version> {
         let version = self.by_age.remove(&position)?;
-        self.count -= u64::from(!version.is_sidecar());
+        self.count -= u64::from(version.is_file());
         self.bytes -= version.size;
         self.by_path.remove(&(Arc::clone(&version.path), Reverse(position)));
+        self.kept.remove(&(Arc::clone(&version.path), Reverse(position)));
         Some(version)
     }
 
@@ -93,6 +118,13 @@ impl Versions {
     pub(super) fn after(&self, path: Path, position: Position) -> Option<&Version> {
         let start = Bound::Excluded((path, Reverse(position)));
         let (_, Reverse(position)) = self.by_path.range((start, Bound::Unbounded)).next()?;
+        self.by_age.get(position)
+    }
+
+    /// The same among the versions that versioning keeps.
+    pub(super) fn kept_after(&self, path: Path, position: Position) -> Option<&Version> {
+        let start = Bound::Excluded((path, Reverse(position)));
+        let (_, Reverse(position)) = self.kept.range((start, Bound::Unbounded)).next()?;
         self.by_age.get(position)
     }
 }

@@ -81,7 +81,7 @@ impl Collector {
         let snapshots = Snapshots::of(view)?;
         let candidates: Vec<_> = {
             let index = self.records.index();
-            let free = index.trash.oldest_first().filter(|it| !snapshots.have(it));
+            let free = index.trash.oldest_first().filter(|it| !it.is_kept() && !snapshots.have(it));
             free.filter(|it| index.census.only_in_trash(it.id).is_some())
                 .map(|it| it.position)
                 .collect()

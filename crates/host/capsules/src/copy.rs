@@ -19,10 +19,21 @@ impl Capsules {
         to: &str,
         attributes: Option<Attributes>,
     ) -> Result<Change> {
-        attributes.iter().try_for_each(Attributes::check)?;
         // An old state could have a laxer policy for the source.
         let fresh = Context { read: Freshness::Linearizable, ..context.clone() };
-        let source = self.open(&fresh, from, true).await?;
+        self.copy_of(context, self.open(&fresh, from, true).await?, to, attributes).await
+    }
+
+    /// The same for a `source` that was just opened. It may be an old version.
+    pub async fn copy_of(
+        self: &Arc<Self>,
+        context: &Context,
+        source: Found,
+        to: &str,
+        attributes: Option<Attributes>,
+    ) -> Result<Change> {
+        attributes.iter().try_for_each(Attributes::check)?;
+        let source = source.raw(context).await?;
         let mut target = self.target(context, to, false).await?;
         let mut record = source.record.clone();
         if let Some(attributes) = attributes {
@@ -44,7 +55,13 @@ impl Capsules {
             target.write(&record)?.holding(self.store.ledger.hold(&record.links))
         };
         // The source proves that the chunks are still there.
-        Ok(change.expect(&source.path, Some(source.revision)))
+        if !source.is_old() {
+            return Ok(change.expect(&source.path, Some(source.revision)));
+        }
+        let (path, id) = (&source.path, source.version_id());
+        self.open_version(context, path, Some(id), false).await?.map(|_| change).ok_or_else(|| {
+            Error::conflict(format!("capsule {path}: has just lost its version {id}; copy another"))
+        })
     }
 
     /// Whether `path` has the same transforms as `found`, so that a copy there reads the same.

@@ -71,6 +71,13 @@ struct Files {
     /// Deploy it as this program, whatever name the manifest gives
     #[arg(long = "as", value_name = "PROGRAM")]
     program: Option<String>,
+    #[command(flatten)]
+    how: How,
+}
+
+/// How far a deployment goes.
+#[derive(Clone, Copy, Debug, Default, clap::Args)]
+struct How {
     /// Only check the package, and say what would happen
     #[arg(long)]
     dry_run: bool,
@@ -84,17 +91,6 @@ impl Files {
         let (manifest, signature) = (self.manifest.as_deref(), self.signature.as_deref());
         Package::read(&self.file, manifest, self.program.as_deref(), signature)
     }
-
-    fn how(&self) -> How {
-        How { dry_run: self.dry_run, wait: !self.no_wait }
-    }
-}
-
-/// How far a deployment goes.
-#[derive(Clone, Copy)]
-struct How {
-    dry_run: bool,
-    wait: bool,
 }
 
 /// The result of a deployment.
@@ -132,8 +128,8 @@ impl Deployed {
 pub(crate) async fn deploy(context: &Context, args: Deploy) -> Outcome {
     let package = args.files.package()?;
     let remote = context.remote().await?;
-    let own = find(context, &remote, &package, args.files.dry_run).await?;
-    let mut deployed = bring(context, &remote, &package, own.as_ref(), args.files.how()).await?;
+    let own = find(context, &remote, &package, args.files.how.dry_run).await?;
+    let mut deployed = bring(context, &remote, &package, own.as_ref(), args.files.how).await?;
     if own.is_some_and(|own| own.disabled.is_some()) {
         let program = &package.program;
         deployed.note = Some(format!("it is disabled; run: althing enable {program}"));
@@ -159,7 +155,7 @@ pub(crate) async fn deploy(context: &Context, args: Deploy) -> Outcome {
 pub(crate) async fn upgrade(context: &Context, args: Upgrade) -> Outcome {
     let package = args.files.package()?;
     let remote = context.remote().await?;
-    let Some(own) = find(context, &remote, &package, args.files.dry_run).await? else {
+    let Some(own) = find(context, &remote, &package, args.files.how.dry_run).await? else {
         return Err(Error::not_found(format!(
             "program {}: not in this realm, so there is nothing to upgrade; `althing deploy` adds \
              it",
@@ -167,7 +163,7 @@ pub(crate) async fn upgrade(context: &Context, args: Upgrade) -> Outcome {
         ))
         .into());
     };
-    let upgraded = bring(context, &remote, &package, Some(&own), args.files.how()).await?;
+    let upgraded = bring(context, &remote, &package, Some(&own), args.files.how).await?;
     let mut document = json!(upgraded);
     document["from"] = own.active.as_ref().map(version_json).into();
     context.out.show(&document, || {
@@ -215,10 +211,9 @@ pub(crate) async fn deploy_package(
     context: &Context,
     remote: &Remote,
     package: &Package,
-    dry_run: bool,
 ) -> Result<Deployed> {
-    let own = find(context, remote, package, dry_run).await?;
-    bring(context, remote, package, own.as_ref(), How { dry_run, wait: true }).await
+    let own = find(context, remote, package, false).await?;
+    bring(context, remote, package, own.as_ref(), How::default()).await
 }
 
 /// Sends the component, and then looks up the program as the realm has it. A node that lost the component
@@ -281,7 +276,7 @@ async fn bring(
         )
     });
     let activation = match althing_sandbox::report(&package.image).kind {
-        Some(Kind::Actor) => follow(context, remote, (program, &hash, index), how.wait).await?,
+        Some(Kind::Actor) => follow(context, remote, (program, &hash, index), !how.no_wait).await?,
         _ => Activation::Contract { index },
     };
     let state = if activation.goes_on() { State::Upgrading } else { State::Activated };

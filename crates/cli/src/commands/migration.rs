@@ -10,19 +10,8 @@ use std::time::Duration;
 /// How often the node is asked.
 const POLL: Duration = Duration::from_millis(100);
 
-/// How an upgrade of actors is.
-#[derive(Debug, PartialEq)]
-enum MigrationState {
-    /// So many of so many are migrated.
-    Goes { migrated: u64, actors: u64 },
-    /// The version runs since this entry, if it was not at once; so many actors were migrated.
-    Runs { since: Option<u64>, migrated: u64 },
-    /// The version before goes on.
-    Discarded(Error),
-}
-
 /// How far the activation of a version has come.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
 pub(super) enum Activation {
     /// The contract runs from entry `index`.
@@ -73,36 +62,34 @@ pub(super) async fn follow(
     let bar = bar.with_message(format!("upgrading the actors of {program}"));
     loop {
         let told = upgrades(remote, program).await?;
-        match standing(&told.upgrade, program, image, begun) {
-            MigrationState::Goes { migrated, actors } if wait => {
+        match standing(&told.upgrade, program, image, begun)? {
+            Activation::Migrating { migrated, actors, .. } if wait => {
                 bar.set_length(actors);
                 bar.set_position(migrated);
                 tokio::time::sleep(POLL).await;
             }
-            MigrationState::Goes { migrated, actors } => {
-                return Ok(Activation::Migrating { index: begun, migrated, actors });
-            }
-            MigrationState::Runs { since, migrated } => {
-                return Ok(Activation::Migrated { begun, index: since.unwrap_or(begun), migrated });
-            }
-            MigrationState::Discarded(error) => return Err(error),
+            activation => return Ok(activation),
         }
     }
 }
 
-fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> MigrationState {
+/// An error if the version was discarded.
+fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Result<Activation> {
     if let Some(upgrade) = told.upgrade.as_ref().filter(|upgrade| upgrade.image == image) {
-        return MigrationState::Goes { migrated: upgrade.migrated, actors: told.actors };
+        let (migrated, actors) = (upgrade.migrated, told.actors);
+        return Ok(Activation::Migrating { index: begun, migrated, actors });
     }
     // The last one may be an earlier one: without actors a version switches at once.
     let last = told.last.as_ref().filter(|last| last.image == image && last.index >= begun);
-    let Some(last) = last else { return MigrationState::Runs { since: None, migrated: 0 } };
+    let Some(last) = last else {
+        return Ok(Activation::Migrated { begun, index: begun, migrated: 0 });
+    };
     let Some(failure) = &last.failure else {
-        return MigrationState::Runs { since: Some(last.index), migrated: last.migrated };
+        return Ok(Activation::Migrated { begun, index: last.index, migrated: last.migrated });
     };
     let whose = or_blank(last.actor.as_ref().map(|actor| format!(" because of actor {actor}")));
     let kind = Kind::ALL.into_iter().find(|kind| kind.name() == failure.kind);
-    MigrationState::Discarded(Error::new(
+    Err(Error::new(
         kind.unwrap_or(Kind::Internal),
         format!(
             "upgrade of {program}: discarded in entry {}{whose}, so the previous version keeps running: {}",
@@ -124,16 +111,16 @@ mod tests {
                 ("ledger".into(), 5.into(), 1.into());
             standing(&serde_json::from_value(told).unwrap(), "ledger", "ab", 10)
         };
-        let at_once = MigrationState::Runs { since: None, migrated: 0 };
+        let at_once = Ok(Activation::Migrated { begun: 10, index: 10, migrated: 0 });
         let goes = json!({"upgrade": {"version": "2", "image": "ab", "index": 10, "migrated": 3}});
-        assert_eq!(of(goes), MigrationState::Goes { migrated: 3, actors: 5 });
+        assert_eq!(of(goes), Ok(Activation::Migrating { index: 10, migrated: 3, actors: 5 }));
         let others =
             json!({"upgrade": {"version": "2", "image": "cd", "index": 12, "migrated": 3}});
         assert_eq!(of(others), at_once);
         assert_eq!(of(json!({})), at_once);
         assert_eq!(
             of(json!({"last": {"image": "ab", "index": 12, "migrated": 5}})),
-            MigrationState::Runs { since: Some(12), migrated: 5 }
+            Ok(Activation::Migrated { begun: 10, index: 12, migrated: 5 })
         );
         let failure = json!({"kind": "contract-violation", "message": "negative balance"});
         let last = |index: u64| {
@@ -141,7 +128,7 @@ mod tests {
                 "image": "ab", "index": index, "migrated": 2, "failure": failure, "actor": "bank/bob",
             }})
         };
-        let MigrationState::Discarded(error) = of(last(12)) else { panic!() };
+        let error = of(last(12)).unwrap_err();
         assert_eq!(error.kind, Kind::ContractViolation);
         for words in [
             "ledger",

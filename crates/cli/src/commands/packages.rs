@@ -270,7 +270,7 @@ async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<
         }
     };
     let package = Package::unsigned(&component, None, None)?;
-    deploy_package(context, remote, &package, false).await
+    deploy_package(context, remote, &package).await
 }
 
 /// The programs of the realm that run something, with the versions that they run.

@@ -103,12 +103,12 @@ async fn deploy(
     let remote = Remote::connect(node, None, Freshness::default(), ANSWER_WAIT).await?;
     if let Deployment::Earlier(file) = wanted {
         let earlier = Package::read(file, None, Some(built.program.as_str()), None)?;
-        return deploy_package(context, &remote, &earlier, false).await.map(drop);
+        return deploy_package(context, &remote, &earlier).await.map(drop);
     }
-    let done = deploy_package(context, &remote, built, false).await?;
+    let done = deploy_package(context, &remote, built).await?;
     // An upgrade needs other bytes than those that run.
     if matches!(wanted, Deployment::Upgrade) && done.state == State::Unchanged {
-        deploy_package(context, &remote, &built.remarked(), false).await?;
+        deploy_package(context, &remote, &built.remarked()).await?;
     }
     Ok(())
 }

@@ -225,7 +225,7 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
         let remote = Remote::connect(&endpoint, None, Freshness::default(), ANSWER_WAIT).await?;
         for package in Package::read_all(dir)? {
             let name = package.program.to_string();
-            let done = deploy::deploy_package(context, &remote, &package, false).await;
+            let done = deploy::deploy_package(context, &remote, &package).await;
             deployed.extend(unless_too_new(&name, done)?.map(|_| name));
         }
     }

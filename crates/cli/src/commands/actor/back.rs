@@ -68,7 +68,7 @@ async fn computed(
     from: Option<u64>,
 ) -> Result<Value> {
     let replayed = run(context, remote, &args.actor, (from, Some(args.to)), None).await?;
-    if let Some(difference) = &replayed.difference {
+    if let Some(difference) = &replayed.first_difference {
         return Err(Error::new(Kind::Conflict, differs(&args.actor, difference)));
     }
     Ok(replayed.state)

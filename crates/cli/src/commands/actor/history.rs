@@ -9,7 +9,7 @@ use super::{
 use crate::prelude::*;
 use althing_node::{
     api::realm::{ACTOR_HISTORY, ACTOR_REPLAY, HistoryInput, ReplayInput},
-    outputs::actors::{self, Difference},
+    outputs::actors::{Difference, Replayed},
 };
 use althing_operations::actor::{ShownStep, ShownStepKind};
 
@@ -101,20 +101,6 @@ fn row(step: &ShownStep) -> Vec<String> {
     ]
 }
 
-/// What a replay came to.
-pub(super) struct Replayed {
-    /// Steps that ran, and agreed.
-    pub(super) steps: u64,
-    /// The first step that did not.
-    pub(super) difference: Option<Difference>,
-    /// The state after the last step.
-    pub(super) state: Value,
-    /// The last step.
-    pub(super) last: u64,
-    /// The chain behind it, when it ends the history.
-    pub(super) chain: Option<String>,
-}
-
 /// Replays the steps from one to another, page by page: each page begins with the state that the one
 /// before ended with. `state` is the one before the first step, where the realm does not keep it.
 pub(super) async fn run(
@@ -133,12 +119,11 @@ pub(super) async fn run(
         steps += page.steps;
         bar.set_length(page.to.saturating_sub(from.unwrap_or(1)) + 1);
         bar.set_position(steps);
-        let actors::Replayed { first_difference: difference, next, state, last, chain, .. } = page;
-        match next {
-            Some(next) if difference.is_none() => {
-                (input.from, input.state) = (Some(next), Some(state));
+        match page.next {
+            Some(next) if page.first_difference.is_none() => {
+                (input.from, input.state) = (Some(next), Some(page.state));
             }
-            _ => return Ok(Replayed { steps, difference, state, last, chain }),
+            _ => return Ok(Replayed { steps, ..page }),
         }
     }
 }
@@ -151,22 +136,22 @@ pub(super) async fn replay(context: &Context, args: Replay) -> Outcome {
             let Some(from) = computed_from(&remote, &args).await else { return Err(error.into()) };
             let before = (Some(from), args.from.map(|from| from - 1));
             let first = run(context, &remote, &args.actor, before, None).await?;
-            match first.difference {
+            match first.first_difference {
                 None => run(context, &remote, &args.actor, steps, Some(first.state)).await?,
                 Some(_) => first,
             }
         }
         done => done?,
     };
-    let agrees = replayed.difference.is_none();
+    let agrees = replayed.first_difference.is_none();
     let mut document = json!({
         "actor": args.actor, "agrees": agrees, "steps": replayed.steps, "last": replayed.last,
-        "first_difference": replayed.difference, "state": replayed.state,
+        "first_difference": replayed.first_difference, "state": replayed.state,
     });
     if let Some(chain) = &replayed.chain {
         document["chain"] = chain.as_str().into();
     }
-    context.out.show(&document, || match &replayed.difference {
+    context.out.show(&document, || match &replayed.first_difference {
         Some(difference) => differs(&args.actor, difference),
         None => {
             let steps = output::counted(replayed.steps, "step");

@@ -24,19 +24,10 @@ pub(crate) const ENDINGS: [&str; 2] = ["py", "wasm"];
 
 /// A shipped plugin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Shipped {
-    /// A program in Python. It needs no build.
-    Script { name: &'static str, source: &'static [u8] },
-    /// A project that becomes a component.
-    Project { name: &'static str },
-}
-
-impl Shipped {
-    pub(crate) fn name(&self) -> &'static str {
-        match self {
-            Self::Script { name, .. } | Self::Project { name } => name,
-        }
-    }
+pub(crate) struct Shipped {
+    pub name: &'static str,
+    /// A program in Python, which needs no build. None for a project that becomes a component.
+    pub script: Option<&'static [u8]>,
 }
 
 /// All shipped plugins: scripts first, since the first of them are ready within a moment.
@@ -45,22 +36,22 @@ pub(crate) fn all() -> Vec<Shipped> {
         let path = file.path();
         let name = path.file_stem()?.to_str()?;
         let is_script = path.extension().is_some_and(|ending| ending == "py");
-        is_script.then_some(Shipped::Script { name, source: file.contents() })
+        is_script.then_some(Shipped { name, script: Some(file.contents()) })
     });
     let projects = SOURCES.dirs().filter_map(|dir| {
         let name = dir.path().to_str()?;
         let is_plugin = name != INTERPRETER && dir.contains(dir.path().join("althing.toml"));
-        is_plugin.then_some(Shipped::Project { name })
+        is_plugin.then_some(Shipped { name, script: None })
     });
     let mut all: Vec<_> = scripts.chain(projects).collect();
-    all.sort_by_key(|plugin| (matches!(plugin, Shipped::Project { .. }), plugin.name()));
+    all.sort_by_key(|plugin| (plugin.script.is_none(), plugin.name));
     all
 }
 
 /// The names of the shipped projects, with the interpreter.
 pub(crate) fn projects() -> Vec<&'static str> {
-    let projects = all().into_iter().filter(|plugin| matches!(plugin, Shipped::Project { .. }));
-    projects.map(|plugin| plugin.name()).chain([INTERPRETER]).collect()
+    let projects = all().into_iter().filter(|plugin| plugin.script.is_none());
+    projects.map(|plugin| plugin.name).chain([INTERPRETER]).collect()
 }
 
 /// Lays the sources of the project `name` out below `dir`, as in the checkout that this binary was built
@@ -169,7 +160,7 @@ mod tests {
     fn shipped_plugins_open_away_from_the_checkout() {
         let dir = tempfile::tempdir().unwrap();
         let all = all();
-        let names: Vec<_> = all.iter().map(Shipped::name).collect();
+        let names: Vec<_> = all.iter().map(|it| it.name).collect();
         for name in
             ["aht20", "apa102", "bme680", "bmp280", "dashboard", "dht22", "oled", "pi-monitor"]
         {

@@ -92,7 +92,7 @@ async fn list(context: &Context) -> Outcome {
     let devices = context.remote().await?.send(DEVICE_LIST, &Nothing {}).await?;
     let is_here = |name: &str| devices.plugins.iter().any(|plugin| plugin.name == name);
     let others: Vec<_> =
-        plugins::all().iter().map(Shipped::name).filter(|name| !is_here(name)).collect();
+        plugins::all().iter().map(|it| it.name).filter(|name| !is_here(name)).collect();
     let document = json!({
         "board": devices.board, "plugins": devices.plugins, "available": others,
         "permission_file": devices.permission_file, "permission_error": devices.permission_error,
@@ -148,7 +148,7 @@ async fn install(context: &Context, args: Install) -> Outcome {
     let mut interpreter = Interpreter::default();
     let mut installed = Vec::new();
     let names = if args.all {
-        shipped.iter().map(|plugin| plugin.name().to_owned()).collect()
+        shipped.iter().map(|plugin| plugin.name.to_owned()).collect()
     } else {
         args.plugins
     };
@@ -162,7 +162,7 @@ async fn install(context: &Context, args: Install) -> Outcome {
             installed.push(name);
             continue;
         }
-        let plugin = shipped.iter().find(|plugin| plugin.name() == name);
+        let plugin = shipped.iter().find(|plugin| plugin.name == name);
         let name = match plugin {
             Some(plugin) => bring(&folder, *plugin, &mut interpreter).await.map(|()| name)?,
             None => take(&folder, Path::new(&name), &mut interpreter).await?,
@@ -262,7 +262,7 @@ pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
     let folder = Folder::of(data)?;
     let known = folder.noted()?;
     let is_missing = |plugin: &Shipped| {
-        !folder.has(plugin.name()) && !known.iter().any(|name| name == plugin.name())
+        !folder.has(plugin.name) && !known.iter().any(|name| name == plugin.name)
     };
     let missing: Vec<_> = plugins::all().into_iter().filter(is_missing).collect();
     if missing.is_empty() {
@@ -273,7 +273,7 @@ pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
         .say("\nInstalling the plugins of the simulated board; the node serves meanwhile.")?;
     let mut interpreter = Interpreter::default();
     for plugin in missing {
-        let name = plugin.name();
+        let name = plugin.name;
         match bring(&folder, plugin, &mut interpreter).await {
             Ok(()) => context.out.say(format!("  {name} is installed"))?,
             Err(error) => {
@@ -286,17 +286,14 @@ pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
 }
 
 async fn bring(folder: &Folder, plugin: Shipped, python: &mut Interpreter) -> Result<()> {
-    match plugin {
-        Shipped::Script { name, source } => {
+    match plugin.script {
+        Some(source) => {
             python.provide(folder).await?;
-            folder.put(name, "py", source)?;
+            folder.put(plugin.name, "py", source)?;
         }
-        Shipped::Project { name } => {
-            let component = build(name).await?;
-            folder.put(name, "wasm", &component)?;
-        }
+        None => folder.put(plugin.name, "wasm", &build(plugin.name).await?)?,
     }
-    folder.note(plugin.name())
+    folder.note(plugin.name)
 }
 
 /// Takes a file of the user's own. Its name becomes that of the plugin.
@@ -304,7 +301,7 @@ async fn take(folder: &Folder, file: &Path, python: &mut Interpreter) -> Result<
     let name = file.file_stem().and_then(|name| name.to_str()).unwrap_or_default();
     let ending = file.extension().and_then(|ending| ending.to_str()).unwrap_or_default();
     if !ENDINGS.contains(&ending) || Plugin::default().check(name).is_err() {
-        let names: Vec<_> = plugins::all().iter().map(Shipped::name).collect();
+        let names: Vec<_> = plugins::all().iter().map(|it| it.name).collect();
         return Err(Error::invalid(format!(
             "{}: is no plugin that althing brings along ({}), and no file NAME.py or NAME.wasm, where \
              NAME has 1 to 64 of the characters a-z, 0-9, - and _",

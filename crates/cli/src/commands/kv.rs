@@ -239,8 +239,8 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
         true => text::decode_base64("the start of the keys", &args.key)?,
         false => args.key.clone().into_bytes(),
     };
-    let mut pages = Pages::new(&remote, &start).keys_only();
-    while let Some(page) = pages.next().await? {
+    let mut pages = Pages::of_keys(&remote, &start);
+    while let Some(page) = pages.next(u64::MAX).await? {
         let page = deletable(&page, &start)?;
         keys += page.len() as u64;
         if args.dry_run {
@@ -255,8 +255,8 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
         confirm(args.yes, &format!("Delete {} under {:?}?", counted(keys, "key"), args.key))?;
     }
     let mut deleted = 0u64;
-    let mut pages = Pages::new(&remote, &start).keys_only();
-    while let Some(page) = pages.next().await? {
+    let mut pages = Pages::of_keys(&remote, &start);
+    while let Some(page) = pages.next(u64::MAX).await? {
         let page = deletable(&page, &start)?;
         for some in page.chunks(limits::TXN_OPS_MAX) {
             let success = some.iter().map(|key| deletion(key)).collect();
@@ -300,11 +300,12 @@ fn row(item: &Item) -> Result<Vec<String>> {
 
 async fn list(context: &Context, args: List) -> Outcome {
     let remote = context.remote().await?;
-    let mut pages = Pages::new(&remote, args.prefix.as_bytes()).after(args.after).limit(args.limit);
+    let mut pages = Pages::new(&remote, args.prefix.as_bytes());
+    pages.input.after = args.after;
     let is_attached = |key: &[u8]| attached::split(&String::from_utf8_lossy(key)).is_some();
     let shows_all = args.all || is_attached(args.prefix.as_bytes());
     let (mut items, mut hidden) = (Vec::new(), 0);
-    while let Some(page) = pages.next().await? {
+    while let Some(page) = pages.next(args.limit.saturating_sub(items.len() as u64)).await? {
         for pair in page {
             if !shows_all && is_attached(&pair.key_bytes()?) {
                 hidden += 1;
@@ -312,9 +313,8 @@ async fn list(context: &Context, args: List) -> Outcome {
                 items.push(pair);
             }
         }
-        pages = pages.limit(args.limit.saturating_sub(items.len() as u64));
     }
-    let more = pages.more();
+    let more = pages.more;
     let doubt = super::doubts::of_empty_list(&args.prefix).filter(|_| items.is_empty());
     doubt.inspect(|doubt| context.out.note(doubt));
     let rows = items.iter().map(row).collect::<Result<Vec<_>>>()?;

@@ -96,7 +96,7 @@ async fn check_semantics(remote: &Remote) -> Result<()> {
 }
 
 async fn check_root_is_free(remote: &Remote) -> Result<()> {
-    let page = Pages::new(remote, ROOT.as_bytes()).keys_only().limit(1).next().await?;
+    let page = Pages::of_keys(remote, ROOT.as_bytes()).next(1).await?;
     let Some(item) = page.into_iter().flatten().next() else { return Ok(()) };
     Err(Error::conflict(format!(
         "folder {ROOT}: has ordinary keys, like {}, and the datasets need this place; move the keys \

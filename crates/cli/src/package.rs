@@ -2,15 +2,14 @@
 
 pub(crate) mod extension;
 
-use crate::{signature::Signature, values::file_error};
+use crate::{
+    signature::Signature,
+    values::{file_error, file_head},
+};
 use althing_client::shell_word;
 use althing_packaging::{ManifestFile, is_extension, is_task};
 use althing_protocol::{Error, Hash, ImageClaim, ProgramId, Result, limits, v1::Manifest};
-use std::{
-    fs::{self, File},
-    io::Read as _,
-    path::Path,
-};
+use std::{fs, path::Path};
 
 /// A component, and what it is to become.
 #[derive(Clone, Debug)]
@@ -103,10 +102,7 @@ impl Package {
 }
 
 fn image(file: &Path) -> Result<Vec<u8>> {
-    let mut image = Vec::new();
-    let open = File::open(file).map_err(|e| file_error(file, &e))?;
-    let head = open.take(limits::IMAGE_BYTES_MAX as u64 + 1).read_to_end(&mut image);
-    head.map_err(|e| file_error(file, &e))?;
+    let image = file_head(file, limits::IMAGE_BYTES_MAX)?;
     if image.len() > limits::IMAGE_BYTES_MAX {
         return Err(Error::invalid(format!(
             "{}: larger than the limit of {} bytes",

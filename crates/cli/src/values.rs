@@ -8,6 +8,7 @@ use std::{
     convert::Infallible,
     fs::File,
     io::{Read, stdin},
+    path::Path,
     str::FromStr,
     time::{SystemTime, UNIX_EPOCH},
 };
@@ -50,10 +51,7 @@ impl Source {
     pub(crate) fn read(&self, bytes_max: usize) -> Result<Vec<u8>> {
         let bytes = match self {
             Self::Text(text) => text.clone().into_bytes(),
-            Self::File(path) => {
-                let file = File::open(path).map_err(|e| file_error(path, &e))?;
-                head(file, bytes_max).map_err(|e| file_error(path, &e))?
-            }
+            Self::File(path) => file_head(path.as_ref(), bytes_max)?,
             Self::Stdin => head(stdin().lock(), bytes_max).map_err(|e| file_error("stdin", &e))?,
         };
         if bytes.len() > bytes_max {
@@ -81,13 +79,19 @@ impl Source {
         })
     }
 
-    fn name(&self) -> String {
+    /// For messages.
+    pub(crate) fn name(&self) -> String {
         match self {
             Self::Text(text) => crate::output::preview(text.as_bytes(), 40),
             Self::File(path) => path.clone(),
             Self::Stdin => "stdin".to_owned(),
         }
     }
+}
+
+/// The [`head`] of the file at `path`.
+pub(crate) fn file_head(path: &Path, bytes_max: usize) -> Result<Vec<u8>> {
+    File::open(path).and_then(|file| head(file, bytes_max)).map_err(|e| file_error(path, &e))
 }
 
 /// One byte more than allowed is enough to see that it is too much.

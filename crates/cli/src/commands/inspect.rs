@@ -4,18 +4,14 @@ use crate::{
     context::Context,
     exit::{Outcome, Stop},
     output::{self, fields},
-    values::file_error,
+    values::file_head,
 };
 use althing_client::shell_word;
 use althing_packaging::Plugin;
 use althing_protocol::{Hash, Result, limits};
 use althing_sandbox::{Import, Report};
 use serde_json::{Value, json};
-use std::{
-    fs::File,
-    io::Read as _,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 /// Show what a component contains, and why it would be refused
 #[derive(Debug, clap::Args)]
@@ -63,11 +59,7 @@ pub(super) fn read(file: &Path) -> Result<Inspected> {
 
 /// The file, whatever is in it. Of one that is too large, enough to see that.
 pub(super) fn image(file: &Path) -> Result<Vec<u8>> {
-    let mut image = Vec::new();
-    let head = File::open(file)
-        .and_then(|open| open.take(limits::IMAGE_BYTES_MAX as u64 + 1).read_to_end(&mut image));
-    head.map_err(|e| file_error(file, &e))?;
-    Ok(image)
+    file_head(file, limits::IMAGE_BYTES_MAX)
 }
 
 /// A component, and who would run it.

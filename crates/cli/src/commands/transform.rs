@@ -142,10 +142,5 @@ fn read_image(dir: &Path, image: &str) -> Result<Vec<u8>> {
             "image {image:?}: wants a file of this machine, like file://resize.wasm"
         ))
     })?;
-    let path = dir.join(path);
-    let failed = |error: io::Error| values::file_error(&path, &error);
-    let mut bytes = Vec::new();
-    let file = File::open(&path).map_err(failed)?;
-    file.take(limits::IMAGE_BYTES_MAX + 1).read_to_end(&mut bytes).map_err(failed)?;
-    Ok(bytes)
+    values::file_head(&dir.join(path), limits::IMAGE_BYTES_MAX as usize)
 }

@@ -15,11 +15,8 @@ const POLICY_BYTES_MAX: usize = 4 << 20;
 
 impl Proposal {
     pub(super) fn read(&self) -> Result<Policy> {
-        let (source, name) = match self.file.as_str() {
-            "-" => (Source::Stdin, "stdin"),
-            file => (Source::File(file.to_owned()), file),
-        };
-        Policy::parse(&source.read_text(POLICY_BYTES_MAX)?).map_err(|error| error.at(name))
+        let source = Source::file_or_stdin(&self.file);
+        Policy::parse(&source.read_text(POLICY_BYTES_MAX)?).map_err(|error| error.at(source.name()))
     }
 
     /// Sends the images of `policy`, and gives the input for setting or testing it.

@@ -10,8 +10,10 @@
 //! STREAM is one frame of zstd, so files that share a runtime store the runtime once. Inside the frame, each file is
 //! a line `NAME SIZE HASH` and then the file's bytes.
 
-use crate::{plugins, shipped, values::file_error};
-use althing_packaging::write_if_changed;
+use crate::{
+    plugins, shipped,
+    values::{file_error, write_with_folders},
+};
 use althing_protocol::{Error, Hash, Result};
 use std::{
     fs::{self, File},
@@ -122,8 +124,7 @@ pub(crate) fn unpack(folder: &str, name: &str, dir: &Path) -> Result<Option<Path
         let file = format!("{name}.{ending}");
         let bytes = read(Path::new(OWN_BINARY), &format!("{folder}/{file}"))?;
         let Some(bytes) = bytes else { return Ok(None) };
-        fs::create_dir_all(&dir).map_err(|error| file_error(&dir, &error))?;
-        write_if_changed(&dir.join(file), &bytes)?;
+        write_with_folders(&dir.join(file), &bytes)?;
     }
     Ok(Some(dir.join(format!("{name}.wasm"))))
 }

@@ -1,7 +1,10 @@
 //! The plugins that we ship, as sources in this binary, and the folder of a machine's plugins.
 
-use crate::{shipped, template::SKIPPED, values::file_error};
-use althing_packaging::{Project, write_if_changed};
+use crate::{
+    shipped,
+    values::{file_error, write_with_folders},
+};
+use althing_packaging::Project;
 use althing_protocol::{Error, Hash, Result};
 use include_dir::{Dir, include_dir};
 use std::{
@@ -57,8 +60,7 @@ pub(crate) fn projects() -> Vec<&'static str> {
 /// Lays the sources of the project `name` out below `dir`, as in the checkout that this binary was built
 /// from, and opens it.
 pub(crate) fn open(name: &str, dir: &Path) -> Result<Project> {
-    shipped::lay_out(&SOURCES, "plugins", &SKIPPED, dir)?;
-    Project::open(&dir.join(shipped::PACKAGES).join("plugins").join(name))
+    Project::open(&shipped::lay_out(&SOURCES, "plugins", dir)?.join(name))
 }
 
 /// The folder of the plugins of one machine, `DATA/plugins`.
@@ -103,7 +105,7 @@ impl Folder {
             return Ok(());
         }
         names.push(name.to_owned());
-        write(&self.0.join(INSTALLED), (names.join("\n") + "\n").as_bytes())
+        write_with_folders(&self.0.join(INSTALLED), (names.join("\n") + "\n").as_bytes())
     }
 
     /// Puts the plugin `name` in, as a file with this `ending`. The node reloads the plugin, even if the
@@ -114,7 +116,7 @@ impl Folder {
             let touched = fs::File::open(&path).and_then(|it| it.set_modified(SystemTime::now()));
             touched.map_err(|error| file_error(&path, &error))?;
         }
-        write(&path, bytes)?;
+        write_with_folders(&path, bytes)?;
         // Of two files with one name, only one can run.
         let mut others = ENDINGS.iter().filter(|other| **other != ending);
         others.try_for_each(|other| remove(&path.with_extension(other)))
@@ -134,7 +136,7 @@ impl Folder {
 
     /// Puts the interpreter for Python in.
     pub(crate) fn put_interpreter(&self, bytes: &[u8]) -> Result<()> {
-        write(&self.0.join(INTERPRETER_FILE), bytes)
+        write_with_folders(&self.0.join(INTERPRETER_FILE), bytes)
     }
 }
 
@@ -143,12 +145,6 @@ fn remove(path: &Path) -> Result<()> {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(file_error(path, &error)),
         _ => Ok(()),
     }
-}
-
-fn write(path: &Path, bytes: &[u8]) -> Result<()> {
-    let parent = path.parent().unwrap_or(path);
-    fs::create_dir_all(parent).map_err(|e| file_error(parent, &e))?;
-    write_if_changed(path, bytes)
 }
 
 #[cfg(test)]

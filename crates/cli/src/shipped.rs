@@ -3,14 +3,15 @@
 use crate::{
     bundle,
     template::{self, File, SKIPPED, gather},
-    values::file_error,
+    values::{file_error, write_with_folders},
 };
-use althing_packaging::{
-    Language, ManifestFile, Project, Tools, compile_single_file, write_if_changed,
-};
+use althing_packaging::{Language, ManifestFile, Project, Tools, compile_single_file};
 use althing_protocol::{Error, Result, v1};
 use include_dir::{Dir, include_dir};
-use std::{fs, path::Path};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
 static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/guests");
 static TRANSFORMS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/transforms");
@@ -18,7 +19,7 @@ static EXTENSION_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../pack
 static TASK_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/tasks");
 
 /// The sources name the SDKs by relative paths, so they lie as deep as in a checkout.
-pub(crate) const PACKAGES: &str = "packages";
+const PACKAGES: &str = "packages";
 
 /// The extensions for users. The other folders among their sources serve tests.
 pub(crate) const EXTENSIONS: [&str; 3] = ["photos", "receipts", "vault"];
@@ -80,27 +81,19 @@ fn packages_in(sources: &'static Dir<'static>) -> Result<Vec<Shipped>> {
 }
 
 /// Lays the sources out below `dir`, as in the checkout that this binary was built from, and opens the
-/// package.
-pub(crate) fn open(package: &Shipped, dir: &Path) -> Result<Project> {
-    open_program(package.name, dir)
+/// package `name`.
+pub(crate) fn open_program(name: &str, dir: &Path) -> Result<Project> {
+    Project::open(&lay_out(&SOURCES, "guests", dir)?.join(name))
 }
 
-fn open_program(name: &str, dir: &Path) -> Result<Project> {
-    lay_out(&SOURCES, "guests", &SKIPPED, dir)?;
-    Project::open(&dir.join(PACKAGES).join("guests").join(name))
+fn open_extension(name: &str, dir: &Path) -> Result<Project> {
+    Project::open(&lay_out(&EXTENSION_SOURCES, "extensions", dir)?.join(name))
 }
 
-/// As [`open`], for the shipped extension `name`.
-pub(crate) fn open_extension(name: &str, dir: &Path) -> Result<Project> {
-    lay_out(&EXTENSION_SOURCES, "extensions", &SKIPPED, dir)?;
-    Project::open(&dir.join(PACKAGES).join("extensions").join(name))
-}
-
-/// As [`open`], for the shipped task `name`. Tasks use a library that lies among the transforms.
+/// Tasks use a library that lies among the transforms.
 fn open_task(name: &str, dir: &Path) -> Result<Project> {
-    lay_out(&TRANSFORMS, "transforms", &SKIPPED, dir)?;
-    lay_out(&TASK_SOURCES, "tasks", &SKIPPED, dir)?;
-    Project::open(&dir.join(PACKAGES).join("tasks").join(name))
+    lay_out(&TRANSFORMS, "transforms", dir)?;
+    Project::open(&lay_out(&TASK_SOURCES, "tasks", dir)?.join(name))
 }
 
 /// The image of the shipped transform `name`. Without a bundle, builds the image below `dir`. Blocks.
@@ -108,8 +101,7 @@ pub(crate) fn build_transform(name: &str, tools: &Tools, dir: &Path) -> Result<V
     if let Some(image) = bundle::component("transforms", name)? {
         return Ok(image);
     }
-    lay_out(&TRANSFORMS, "transforms", &SKIPPED, dir)?;
-    let sources = dir.join(PACKAGES).join("transforms").join(name);
+    let sources = lay_out(&TRANSFORMS, "transforms", dir)?.join(name);
     if let Some(image) = compile_single_file(tools, &sources)? {
         return Ok(image);
     }
@@ -118,20 +110,17 @@ pub(crate) fn build_transform(name: &str, tools: &Tools, dir: &Path) -> Result<V
 }
 
 /// Writes `sources` into `dir/packages/NAME`, and the SDKs and the worlds into `dir`. A file that
-/// is there already keeps its time, so that nothing is built twice.
-pub(crate) fn lay_out(sources: &Dir<'_>, name: &str, skipped: &[&str], dir: &Path) -> Result<()> {
-    let mut files = Vec::new();
-    gather(sources, &Path::new(PACKAGES).join(name), skipped, &mut files);
+/// is there already keeps its time, so that nothing is built twice. Gives the folder of the sources.
+pub(crate) fn lay_out(sources: &Dir<'_>, name: &str, dir: &Path) -> Result<PathBuf> {
+    let (folder, mut files) = (Path::new(PACKAGES).join(name), Vec::new());
+    gather(sources, &folder, &SKIPPED, &mut files);
     for language in Language::ALL {
         files.extend(template::support(Path::new(""), language)?);
     }
     for File { path, bytes } in files {
-        let path = dir.join(path);
-        let parent = path.parent().unwrap_or(dir);
-        fs::create_dir_all(parent).map_err(|e| file_error(parent, &e))?;
-        write_if_changed(&path, &bytes)?;
+        write_with_folders(&dir.join(path), &bytes)?;
     }
-    Ok(())
+    Ok(dir.join(folder))
 }
 
 #[cfg(test)]
@@ -145,7 +134,7 @@ mod tests {
         let packages = all().unwrap();
         assert!(packages.len() >= 9, "{packages:?}");
         for package in packages {
-            let project = open(&package, dir.path()).unwrap();
+            let project = open_program(package.name, dir.path()).unwrap();
             assert_eq!(project.name(), package.name);
             assert_eq!(project.manifest().package, package.manifest);
         }

@@ -1,12 +1,13 @@
 //! Values and args: from the command line, a file, or stdin.
 
 use althing_node::api::realm::{Nothing, REALM_STATUS};
+use althing_packaging::write_if_changed;
 use althing_protocol::{Error, Result, text_of};
 pub(crate) use althing_protocol::{file_error, read_text};
 use serde_json::Value;
 use std::{
     convert::Infallible,
-    fs::File,
+    fs::{self, File},
     io::{Read, stdin},
     path::Path,
     str::FromStr,
@@ -87,6 +88,13 @@ impl Source {
             Self::Stdin => "stdin".to_owned(),
         }
     }
+}
+
+/// As [`write_if_changed`], and makes the folders above `path`.
+pub(crate) fn write_with_folders(path: &Path, bytes: &[u8]) -> Result<()> {
+    let parent = path.parent().unwrap_or(path);
+    fs::create_dir_all(parent).map_err(|e| file_error(parent, &e))?;
+    write_if_changed(path, bytes)
 }
 
 /// The [`head`] of the file at `path`.

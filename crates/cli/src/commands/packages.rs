@@ -264,7 +264,7 @@ async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<
     let component = match bundle::unpack("guests", package.name, &dir)? {
         Some(component) => component,
         None => {
-            let project = shipped::open(package, &dir)?;
+            let project = shipped::open_program(package.name, &dir)?;
             eprintln!("{}: building, in {}", package.name, project.language().title());
             build_into(&project, tools, dir.join("built")).await?.component
         }

@@ -109,6 +109,16 @@ fn head(reader: impl Read, bytes_max: usize) -> std::io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
+/// The parser of a name, `=` and a value. `form` shows such a pair in the refusal.
+pub(crate) fn pair(
+    form: &'static str,
+) -> impl Fn(&str) -> Result<(String, String), String> + Clone {
+    move |text| {
+        let (name, value) = text.split_once('=').ok_or_else(|| format!("wants {form}"))?;
+        Ok((name.to_owned(), value.to_owned()))
+    }
+}
+
 /// A time on the command line: seconds, minutes, hours or days from now.
 pub(crate) fn duration(text: &str) -> Result<std::time::Duration, String> {
     humantime::parse_duration(text)

@@ -1,5 +1,6 @@
 //! Flags that stand for keys of a node's configuration.
 
+use crate::values;
 use std::net::SocketAddr;
 
 /// What can be said of a node on the command line.
@@ -19,13 +20,9 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "KIND")]
     board: Option<String>,
     /// Set a key of the configuration, like log.flush_wait_us=100; may be repeated
-    #[arg(long = "set", value_name = "SECTION.KEY=VALUE", value_parser = setting)]
+    #[arg(long = "set", value_name = "SECTION.KEY=VALUE")]
+    #[arg(value_parser = values::pair("SECTION.KEY=VALUE"))]
     set: Vec<(String, String)>,
-}
-
-fn setting(text: &str) -> Result<(String, String), String> {
-    let (key, value) = text.split_once('=').ok_or("wants SECTION.KEY=VALUE")?;
-    Ok((key.to_owned(), value.to_owned()))
 }
 
 impl Settings {

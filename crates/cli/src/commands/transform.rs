@@ -43,7 +43,8 @@ pub(crate) struct Args {
     #[arg(long, value_name = "WASM", required_unless_present = "policy")]
     image: Option<PathBuf>,
     /// An argument for the program; may be repeated
-    #[arg(long, value_name = "NAME=VALUE", requires = "image", value_parser = argument)]
+    #[arg(long, value_name = "NAME=VALUE", requires = "image")]
+    #[arg(value_parser = values::pair("NAME=VALUE, like width=1920"))]
     arg: Vec<(String, String)>,
     /// The programs of this policy, those for writing before those for reading
     #[arg(long, value_name = "FILE", conflicts_with = "image")]
@@ -51,11 +52,6 @@ pub(crate) struct Args {
     /// Write the result to this file, whole or not at all [default: stdout]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-}
-
-fn argument(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("wants NAME=VALUE, like width=1920")?;
-    Ok((name.to_owned(), value.to_owned()))
 }
 
 pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {

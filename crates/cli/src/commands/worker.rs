@@ -31,7 +31,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "N")]
     slots: Option<u32>,
     /// A label that jobs can require; may be repeated
-    #[arg(long, value_name = "NAME=VALUE", value_parser = label)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = values::pair("NAME=VALUE, like gpu=yes"))]
     label: Vec<(String, String)>,
     /// If the worker is silent for this long, its jobs go back to the queue [default: 30s]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
@@ -114,11 +114,6 @@ fn usual_dir(key: &PublicKey, name: &str) -> Result<PathBuf> {
     })?;
     let id = Hash::of(format!("{key}{name}").as_bytes()).to_string();
     Ok(base.cache_dir().join("althing/workers").join(short(&id)))
-}
-
-fn label(text: &str) -> Result<(String, String), &'static str> {
-    let (name, value) = text.split_once('=').ok_or("wants NAME=VALUE, like gpu=yes")?;
-    Ok((name.to_owned(), value.to_owned()))
 }
 
 fn seconds(text: &str) -> Result<u64, String> {

@@ -7,6 +7,7 @@ use crate::{
     exit::{Outcome, Stop},
     output::{printable, size, table},
     package::extension::Package,
+    values,
 };
 use althing_extensions::{
     Extension, FOLDER, Manifest, Request,
@@ -55,16 +56,12 @@ pub(super) struct Choices {
     #[command(flatten)]
     pub answers: Answers,
     /// Change a setting of the extension; may be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = setting)]
+    #[arg(long, value_name = "KEY=VALUE")]
+    #[arg(value_parser = values::pair("KEY=VALUE, like currency=EUR"))]
     set: Vec<(String, String)>,
     /// Bring back the default of a setting; may be repeated
     #[arg(long, value_name = "KEY")]
     unset: Vec<String>,
-}
-
-fn setting(text: &str) -> Result<(String, String), &'static str> {
-    let (key, value) = text.split_once('=').ok_or("wants KEY=VALUE, like currency=EUR")?;
-    Ok((key.to_owned(), value.to_owned()))
 }
 
 impl Choices {

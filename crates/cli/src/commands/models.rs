@@ -1,7 +1,8 @@
 //! `althing models`: the models that the realm keeps for its nodes.
 
+use super::capsule::upload;
 use crate::{models_program, prelude::*};
-use althing_client::{Bytes, Endpoint, Upload};
+use althing_client::Endpoint;
 use althing_ocr::{
     Models, Origin,
     api::{
@@ -10,9 +11,6 @@ use althing_ocr::{
     },
     model::{self, ALL, LICENCE, LICENCE_URL, Model},
 };
-use futures::stream;
-
-const PIECE_BYTES: usize = 1 << 20;
 
 /// Install, list and remove the models that read pictures (OCR) and texts (embeddings)
 #[derive(Debug, clap::Subcommand)]
@@ -119,23 +117,8 @@ async fn install(
     // An upload would expire during a slow download. So all downloads come first.
     let mut uploads = Vec::new();
     for (path, bytes) in fetched {
-        uploads.push(upload(remote, &path, &bytes).await?);
+        uploads.push(upload(&remote.client, &path, bytes).await?);
     }
     let input = InstallModelInput { name: model.name.into(), uploads, sign: false };
     remote.transact(MODELS_INSTALL, &input).await
-}
-
-/// Sends `bytes` for `path`. Gives the upload as operations take it.
-pub(super) async fn upload(
-    remote: &Remote,
-    path: &str,
-    bytes: &[u8],
-) -> Result<althing_capsules::Upload> {
-    let upload = Upload::new(path, false);
-    let rest = |offset: u64| {
-        let pieces = bytes.get(offset as usize..).unwrap_or_default().chunks(PIECE_BYTES);
-        stream::iter(pieces.map(|piece| Ok(Bytes::copy_from_slice(piece))))
-    };
-    let size = remote.client.append(&upload, 0, rest).await?;
-    Ok(althing_capsules::Upload { name: upload.name, size })
 }

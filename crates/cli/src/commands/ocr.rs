@@ -1,6 +1,6 @@
 //! `althing ocr`: the text of a picture or PDF.
 
-use super::models::upload;
+use super::capsule::upload;
 use crate::{prelude::*, values::Source};
 use althing_capsules::path::SCRATCH;
 use althing_ocr::{
@@ -41,7 +41,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             )),
             _ => error,
         })?;
-        input.upload = Some(upload(&remote, SCRATCH, &bytes).await?);
+        input.upload = Some(upload(&remote.client, SCRATCH, bytes).await?);
     }
     // The node has no name for an upload.
     let named = |error: Error| match error.message.strip_prefix("file") {

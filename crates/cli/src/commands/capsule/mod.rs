@@ -21,7 +21,7 @@ pub(super) mod users;
 
 pub(super) use departure::hand_over;
 pub(super) use put::pair;
-pub(crate) use source::{send_file, send_part};
+pub(crate) use source::{send_file, send_part, upload};
 
 /// Keep files of any size in the realm: encrypted, and copied to other machines
 #[derive(Debug, clap::Subcommand)]

@@ -71,6 +71,17 @@ pub(crate) async fn send_file(client: &Client, upload: &mut Upload, path: &Path)
     send(client, upload, path, &Progress::hidden()).await
 }
 
+/// Sends `bytes` for `path`. Gives the upload as operations take it.
+pub(crate) async fn upload(
+    client: &Client,
+    path: &str,
+    bytes: Vec<u8>,
+) -> Result<althing_capsules::Upload> {
+    let upload = Upload::new(path, false);
+    let size = send_part(client, &upload, 0, bytes.into()).await?;
+    Ok(althing_capsules::Upload { name: upload.name, size })
+}
+
 /// A file that must stay as it was when it was opened.
 struct Unchanged {
     file: File,

@@ -2,7 +2,7 @@
 
 use super::{connect, consent::Answers, source::Files, status};
 use crate::{
-    commands::{deploy::named, models::upload},
+    commands::{capsule::upload, deploy::named},
     context::{Context, Remote},
     exit::{Outcome, Stop},
     output::{printable, size, table},
@@ -124,7 +124,7 @@ pub(super) async fn bring(
 ) -> Result<Extension> {
     let Package { manifest, image, signature, .. } = package;
     choices.check(manifest)?;
-    let upload = upload(remote, FOLDER, image).await?;
+    let upload = upload(&remote.client, FOLDER, image.clone()).await?;
     context.out.note(&format!("{}: the node compiles {}", manifest.name, size(image.len() as u64)));
     let signature =
         signature.clone().map(|it| Signature { publisher: it.publisher, signature: it.signature });

@@ -3,8 +3,8 @@
 use crate::{
     commands::{
         build::{blocking, component, tools},
+        capsule::upload,
         inspect,
-        models::upload,
     },
     prelude::*,
     shipped::ShippedPackages,
@@ -60,7 +60,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let Package { name, bytes, metadata } =
         blocking(move || Package::read(&file, args.name)).await?;
     let path = package_path(name.as_str());
-    let sent = upload(&remote, &path, &bytes).await?;
+    let hash = Hash::of(&bytes).to_string();
+    let sent = upload(&remote.client, &path, bytes).await?;
     let input = PutInput {
         path: path.clone(),
         upload: sent.name,
@@ -70,7 +71,6 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         ..Default::default()
     };
     let index = remote.transact(CAPSULE_PUT, &input).await?;
-    let hash = Hash::of(&bytes).to_string();
     let document = json!({ "task": name.as_str(), "path": path, "hash": hash, "index": index });
     context.out.show(&document, || {
         format!("{name}: installed; `althing job types {name}` shows its arguments")

@@ -1,12 +1,11 @@
 //! Reads a policy file, and sends its `file://` images. A node never reads a file that a policy names.
 
 use super::{Proposal, rule};
-use crate::{commands::capsule::send_part, context::Remote, values::Source};
+use crate::{commands::capsule::upload, context::Remote, values::Source};
 use althing_capsules::{
     api::PolicySetInput,
     path::{IMAGES, rooted},
 };
-use althing_client::Upload;
 use althing_protocol::{Error, Kind, Result, prefix::escape};
 use althing_transforms::{Policy, Transform, limits::IMAGE_BYTES_MAX};
 use std::{collections::BTreeMap, path::Path};
@@ -29,9 +28,7 @@ impl Proposal {
         }
         let mut uploads = BTreeMap::new();
         for (image, module) in modules {
-            let upload = Upload::new(IMAGES, false);
-            send_part(&remote.client, &upload, 0, module.into()).await?;
-            uploads.insert(image.clone(), upload.name);
+            uploads.insert(image.clone(), upload(&remote.client, IMAGES, module).await?.name);
         }
         let (prefix, policy) = (escape(&self.prefix), policy.clone());
         Ok(PolicySetInput { prefix, policy, uploads, sign: remote.signs(), samples_max: None })

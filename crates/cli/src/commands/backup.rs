@@ -1,5 +1,6 @@
 //! `althing backup`: takes a backup, lists the backups of a place, or reads them back.
 
+use super::build::blocking;
 use crate::{prelude::*, values};
 use althing_backup::{
     api::{BACKUP_STATUS, BACKUP_TAKE, TakeInput},
@@ -7,7 +8,7 @@ use althing_backup::{
     schedule::{FLAW, Flaw},
 };
 use althing_node::{Config, Settings};
-use althing_operations::{api::KV_PUT, sys::PutInput, task::spawn_blocking};
+use althing_operations::{api::KV_PUT, sys::PutInput};
 use std::path::Path;
 
 /// Back up the realm while the node runs
@@ -99,7 +100,7 @@ async fn take(context: &Context, args: Args) -> Outcome {
 }
 
 async fn list(context: &Context, place: Place) -> Outcome {
-    let (backups, damaged) = off_the_reactor(move || all_in(&place)).await?;
+    let (backups, damaged) = blocking(move || all_in(&place)).await?;
     damaged.iter().for_each(|damage| context.out.note(damage));
     context.out.show(&json!({ "backups": backups, "damaged": damaged }), || {
         let yes = |holds: bool| if holds { "yes" } else { "no" }.to_owned();
@@ -138,7 +139,7 @@ fn all_in(place: &Place) -> Result<(Vec<Backup>, Vec<String>)> {
 
 async fn check(context: &Context, place: Place, id: Option<String>) -> Outcome {
     let (name, at) = (place.to_string(), place.clone());
-    let checked = off_the_reactor(move || {
+    let checked = blocking(move || {
         let archive = Archive::open(&at)?;
         let backup = archive.find(id.as_deref())?;
         archive.check(&backup).map(|bytes| (backup, bytes))
@@ -167,7 +168,7 @@ pub(super) async fn report_damage(context: &Context, place: &Place) {
         let (archive, id) = (Archive::open(place)?, last.id.clone());
         // A file keeps no marks, and has only one backup.
         let is_file = matches!(place, Place::File(_)) && last.to == place.to_string();
-        let is_hit = off_the_reactor(move || archive.is_damaged(&id)).await;
+        let is_hit = blocking(move || archive.is_damaged(&id)).await;
         if is_file || is_hit.unwrap_or_else(|error| error.kind == Kind::Invalid) {
             let reason = "a check has found damage in it; look after its disk".into();
             let flaw = Flaw { id: last.id, to: last.to, capsules: last.capsules, reason };
@@ -221,11 +222,4 @@ fn is_bucket(place: &str) -> bool {
 /// On a new machine, the environment alone gives the settings.
 fn settings(context: &Context) -> Result<Settings> {
     Ok(Config::load(context.data()?, &super::up::overrides(context))?.settings)
-}
-
-/// An archive blocks.
-pub(super) async fn off_the_reactor<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T> + Send + 'static,
-) -> Result<T> {
-    spawn_blocking(work).await.map_err(|error| Error::internal(error.to_string()))?
 }

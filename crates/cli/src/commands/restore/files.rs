@@ -2,7 +2,7 @@
 
 use crate::{
     commands::{
-        backup::off_the_reactor,
+        build::blocking,
         capsule::{batch::naming, select::name, sink::inside},
     },
     prelude::*,
@@ -42,7 +42,7 @@ struct Summary {
 
 pub(super) async fn run(context: &Context, job: Job) -> Outcome {
     let to = job.to.display().to_string();
-    let summary = off_the_reactor(move || job.restore()).await?;
+    let summary = blocking(move || job.restore()).await?;
     summary.failures.iter().for_each(|failure| context.out.note(failure));
     context.out.show(&summary, || {
         let (files, bytes) = (counted(summary.files, "file"), size(summary.bytes));

@@ -3,7 +3,8 @@
 mod files;
 
 use super::{
-    backup::{describe, off_the_reactor, place, report_damage},
+    backup::{describe, place, report_damage},
+    build::blocking,
     confirm,
     key::words,
 };
@@ -82,7 +83,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         let backup = archive.find(id.as_deref())?;
         if takes_gaps { Ok(backup) } else { refuse_gaps(&archive, backup) }
     };
-    let backup = off_the_reactor(find).await?;
+    let backup = blocking(find).await?;
     let needs_words = backup.recipient.is_some();
     let key = || needs_words.then(|| words::read(args.words.as_deref())).transpose();
     if let Some((top, to)) = args.path.as_deref().map(rooted).zip(args.to) {
@@ -100,7 +101,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         let restored = source.and_then(|source| restore_backup(&dir, source, is_dry_run));
         restored.map_err(|error| with_way_out(error, &at, &opened, key.as_ref()))
     };
-    let restored = off_the_reactor(restore).await;
+    let restored = blocking(restore).await;
     if restored.as_ref().is_err_and(|error| error.kind == Kind::Invalid) {
         report_damage(context, &place).await;
     }

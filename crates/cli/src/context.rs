@@ -313,14 +313,11 @@ pub(crate) struct Remote {
 }
 
 impl Remote {
-    pub(crate) async fn connect(
-        endpoint: &Endpoint,
-        signer: Option<SecretKey>,
-        read: Freshness,
-        answer_timeout: Duration,
-    ) -> Result<Self> {
-        let options = Options { answer_timeout, ..Options::default() };
-        Ok(Self { client: Client::connect_with(endpoint, signer, options).await?, read })
+    /// Connects to the node at `endpoint`, whatever the global flags say.
+    pub(crate) async fn connect(endpoint: &Endpoint) -> Result<Self> {
+        let options = Options { answer_timeout: ANSWER_WAIT, ..Options::default() };
+        let client = Client::connect_with(endpoint, None, options).await?;
+        Ok(Self { client, read: Freshness::default() })
     }
 
     /// Runs an operation whose name is known only at run time.

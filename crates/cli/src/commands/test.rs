@@ -4,9 +4,8 @@ use super::{
     build::{blocking, build, driver::script, here, out, tools},
     deploy::{State, deploy_package},
 };
-use crate::{context::ANSWER_WAIT, package::Package, prelude::*};
+use crate::{package::Package, prelude::*};
 use althing_client::Endpoint;
-use althing_operations::Freshness;
 use althing_packaging::{Built, Patience, Project};
 use althing_scenario::{Deployment, Report, Scenario, actors};
 use std::path::{Path, PathBuf};
@@ -100,7 +99,7 @@ async fn deploy(
     built: &Package,
     wanted: Deployment<'_>,
 ) -> Result<()> {
-    let remote = Remote::connect(node, None, Freshness::default(), ANSWER_WAIT).await?;
+    let remote = Remote::connect(node).await?;
     if let Deployment::Earlier(file) = wanted {
         let earlier = Package::read(file, None, Some(built.program.as_str()), None)?;
         return deploy_package(context, &remote, &earlier).await.map(drop);

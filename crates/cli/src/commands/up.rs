@@ -5,7 +5,7 @@ use super::{
 };
 use crate::{
     allocator,
-    context::{ANSWER_WAIT, Context, Remote},
+    context::{Context, Remote},
     exit::{Outcome, Stop},
     models_program,
     output::fields,
@@ -14,7 +14,6 @@ use crate::{
 };
 use althing_client::{Endpoint, shell_word};
 use althing_node::{BoardKind, Config, Elsewhere, Node, Overrides};
-use althing_operations::Freshness;
 use althing_protocol::{Error, Result};
 use serde_json::json;
 use std::{
@@ -222,7 +221,7 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
     let url = endpoint.url.clone();
     let mut deployed = Vec::new();
     if let Some(dir) = packages {
-        let remote = Remote::connect(&endpoint, None, Freshness::default(), ANSWER_WAIT).await?;
+        let remote = Remote::connect(&endpoint).await?;
         for package in Package::read_all(dir)? {
             let name = package.program.to_string();
             let done = deploy::deploy_package(context, &remote, &package).await;
@@ -305,7 +304,7 @@ fn tell_grants(context: &Context, node: &Node) -> Outcome {
 
 async fn samples(context: &Context, data: &Path) -> Outcome {
     let endpoint = Endpoint::discover(data)?;
-    let remote = Remote::connect(&endpoint, None, Freshness::default(), ANSWER_WAIT).await?;
+    let remote = Remote::connect(&endpoint).await?;
     packages::install_missing(context, &remote).await
 }
 

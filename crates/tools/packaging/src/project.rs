@@ -8,12 +8,11 @@ use crate::{
     plugin::is_driver,
     python, rust, script,
 };
-use althing_protocol::{Error, Hash, Result, file_error};
+use althing_protocol::{Error, Result, file_error};
 use std::{
     fmt, fs,
     os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
-    process::Command,
     str::FromStr,
 };
 
@@ -94,10 +93,6 @@ pub struct Built {
     pub component: PathBuf,
     /// The manifest beside the component, `NAME.toml`.
     pub manifest: PathBuf,
-    /// The hash of the component, which identifies it in a realm.
-    pub hash: Hash,
-    /// The size of the component.
-    pub bytes: u64,
     /// Whether the component is an extension.
     pub is_extension: bool,
     /// Whether the component is a task.
@@ -212,8 +207,7 @@ impl Project {
         } else if !is_extension {
             self.manifest.check_is_for_program()?;
         }
-        let (hash, bytes, is_driver) = (Hash::of(&image), image.len() as u64, is_driver(&image));
-        Ok(Built { component, manifest, hash, bytes, is_extension, is_task, is_driver })
+        Ok(Built { component, manifest, is_extension, is_task, is_driver: is_driver(&image) })
     }
 
     /// Builds a plugin in Python into the directory `out`, and gives its file `NAME.py`.
@@ -231,19 +225,12 @@ impl Project {
     /// # Errors
     /// `invalid` when one fails, `unavailable` when a tool is missing.
     pub fn test_unit(&self, tools: &Tools, out: &Path) -> Result<()> {
-        run(&mut self.unit_tests(tools, out)?, "mend what the tests show above")
-    }
-
-    /// The command that runs the unit tests, for callers that capture its output.
-    ///
-    /// # Errors
-    /// `unavailable` when a tool is missing.
-    pub fn unit_tests(&self, tools: &Tools, out: &Path) -> Result<Command> {
-        match self.language {
-            Language::Rust => rust::tests(self, tools, out),
-            Language::Python => python::tests(self, tools),
-            Language::Js => js::tests(self, tools),
-        }
+        let mut tests = match self.language {
+            Language::Rust => rust::tests(self, tools, out)?,
+            Language::Python => python::tests(self, tools)?,
+            Language::Js => js::tests(self, tools)?,
+        };
+        run(&mut tests, "mend what the tests show above")
     }
 }
 

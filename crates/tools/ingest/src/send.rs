@@ -157,8 +157,7 @@ impl Sender {
         let mut before = u64::MAX;
         loop {
             let step = v1::Instruction::new(TAGGER, "retag", b"{}".to_vec());
-            let outputs = self.shared.submit(vec![step]).await?;
-            let remaining = outputs.first().map_or(0, |output| remaining(output));
+            let Reply { remaining, .. } = self.shared.ask_tagger(step).await?;
             // A tagger that gets nowhere is not asked for ever.
             if remaining == 0 || remaining >= before {
                 return Ok(());
@@ -172,13 +171,18 @@ impl Shared {
     async fn send(&self, batch: Batch) -> Result<Untagged> {
         let mut untagged = Vec::new();
         if self.tags {
-            let outputs = self.submit(vec![batch.tagging()?]).await?;
-            untagged = outputs.first().map_or_else(Vec::new, |output| skipped(output));
+            untagged = self.ask_tagger(batch.tagging()?).await?.skipped;
         }
         if !batch.instructions.is_empty() {
             self.submit(batch.instructions).await?;
         }
         Ok(untagged)
+    }
+
+    async fn ask_tagger(&self, call: v1::Instruction) -> Result<Reply> {
+        let output = self.submit(vec![call]).await?.concat();
+        // Another tagger than ours may reply as it likes.
+        Ok(serde_json::from_slice(&output).unwrap_or_default())
     }
 
     /// Submits instructions of which each must succeed, and gives their outputs.
@@ -197,24 +201,14 @@ impl Shared {
     }
 }
 
-/// The paths that tagger says it did not take.
-fn skipped(output: &[u8]) -> Vec<String> {
-    #[derive(Deserialize)]
-    struct Reply {
-        #[serde(default)]
-        skipped: Vec<String>,
-    }
-    // Another tagger than ours may reply as it likes.
-    serde_json::from_slice(output).map(|reply: Reply| reply.skipped).unwrap_or_default()
-}
-
-/// The files that tagger says it has to look at again.
-fn remaining(output: &[u8]) -> u64 {
-    #[derive(Deserialize)]
-    struct Reply {
-        remaining: u64,
-    }
-    serde_json::from_slice(output).map_or(0, |reply: Reply| reply.remaining)
+/// The parts of tagger's replies that an ingest reads.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Reply {
+    /// The paths that `files` did not take.
+    skipped: Untagged,
+    /// The files that `retag` has to look at again.
+    remaining: u64,
 }
 
 fn instruction(v1::Instruction { program_id, method, args, .. }: &v1::Instruction) -> Instruction {

@@ -6,11 +6,12 @@ use notify::{
     Config, Event, EventKind, RecommendedWatcher, RecursiveMode, Watcher as _,
     event::{AccessKind, AccessMode, ModifyKind},
 };
+use parking_lot::Mutex;
 use std::{
     collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 use tokio::{
@@ -147,13 +148,6 @@ struct Shared {
     news: Notify,
 }
 
-impl Shared {
-    /// A panic while it was held left whole paths behind, so it is taken as it is.
-    fn touched(&self) -> MutexGuard<'_, Touched> {
-        self.touched.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 impl Watch {
     /// Begins to follow `root`, except for what lies in `without`.
     ///
@@ -164,10 +158,10 @@ impl Watch {
         let (noted, ignored, watched) = (Arc::clone(&shared), without.clone(), Place::of(root));
         let note = move |event: notify::Result<Event>| {
             match event {
-                Ok(event) => noted.touched().note(&event, ignored.as_deref()),
+                Ok(event) => noted.touched.lock().note(&event, ignored.as_deref()),
                 Err(e) => {
                     tracing::warn!("watching the directory: {e}; reading all of it again");
-                    *noted.touched() = Touched::Everything;
+                    *noted.touched.lock() = Touched::Everything;
                 }
             }
             noted.news.notify_one();
@@ -205,7 +199,7 @@ impl Watch {
     /// Waits for something to be touched, and then for quiet.
     async fn touched(&self) -> Touched {
         loop {
-            while self.shared.touched().is_empty() {
+            while self.shared.touched.lock().is_empty() {
                 self.shared.news.notified().await;
             }
             let end = Instant::now() + WAIT_MAX;
@@ -213,7 +207,7 @@ impl Watch {
                 async { while timeout(QUIET, self.shared.news.notified()).await.is_ok() {} };
             // Whether it got quiet or the time is up: now is the time.
             let _ = timeout_at(end, quiet).await;
-            let touched = std::mem::take(&mut *self.shared.touched()).within(&self.root);
+            let touched = std::mem::take(&mut *self.shared.touched.lock()).within(&self.root);
             if !touched.is_empty() {
                 return touched;
             }

@@ -95,6 +95,11 @@ pub(crate) fn inline(value: &Value) -> String {
     }
 }
 
+/// A choice as JSON and policy files spell it.
+fn word(choice: impl serde::Serialize) -> String {
+    shown(&json!(choice))
+}
+
 /// JSON for people: a text as it is, anything else as JSON.
 fn shown(value: &Value) -> String {
     match value {

@@ -1,7 +1,7 @@
 //! `althing capsule explain`.
 
 use super::store::Machines;
-use crate::{commands::policy::word, output::labels, prelude::*};
+use crate::{commands::word, output::labels, prelude::*};
 use althing_capsules::{
     Decision, Facts, Layout, NodeFacts,
     api::{Again, CAPSULE_EXPLAIN, ExplainInput, Explanation, Keeper, Run},

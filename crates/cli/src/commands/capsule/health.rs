@@ -1,8 +1,8 @@
 //! `althing capsule health`: one state for all capsules, and the progress of repairs.
 
 use super::store::Machines;
-use crate::{prelude::*, values};
-use althing_capsules::{Affected, Health, Presence, State, api::CAPSULE_HEALTH};
+use crate::{commands::word, prelude::*, values};
+use althing_capsules::{Affected, Health, State, api::CAPSULE_HEALTH};
 use indicatif::ProgressBar;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -125,14 +125,8 @@ fn text(health: &Health, machines: &Machines) -> String {
     ];
     let facts: Vec<_> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     let rows = health.members.iter().map(|member| {
-        let state = match member.state {
-            Presence::Answers => "answers",
-            Presence::Silent => "silent",
-            Presence::Gone => "gone",
-            Presence::Leaving => "leaving",
-        };
         let obstacle = member.obstacle.clone().unwrap_or_default();
-        vec![machines.name(member.member), state.to_owned(), size(member.left_bytes), obstacle]
+        vec![machines.name(member.member), word(member.state), size(member.left_bytes), obstacle]
     });
     let mut blocks =
         vec![fields(&facts), table(&["MACHINE", "STATE", "TO DO", "OBSTACLE"], rows, "")];

@@ -1,7 +1,8 @@
 //! `althing extension list`.
 
-use super::{find, named, needs, state};
+use super::{find, named, needs};
 use crate::{
+    commands::word,
     context::Context,
     exit::Outcome,
     output::{counted, fields, number, preview, printable, size, table, time},
@@ -23,7 +24,7 @@ pub(super) async fn all(context: &Context) -> Outcome {
         Some(vec![
             extension.name.clone(),
             named(version),
-            state(extension).to_owned(),
+            word(extension.state),
             Vec::from_iter(extension.instances.iter().map(|it| it.member.to_string())).join(" "),
             worst_lag(extension).map(lag).unwrap_or_default(),
             format!("{granted} of {}", version.requests.len()),
@@ -65,7 +66,7 @@ fn paragraphs(texts: impl IntoIterator<Item = String>) -> String {
 fn facts(extension: &Extension) -> String {
     let mut pairs = vec![
         ("extension", extension.name.clone()),
-        ("state", state(extension).to_owned()),
+        ("state", word(extension.state)),
         ("key", extension.key.clone()),
     ];
     if let Some(version) = extension.active.as_ref().or(extension.staged.as_ref()) {

@@ -9,14 +9,14 @@ mod list;
 mod reload;
 mod source;
 
-use super::{deploy, new};
+use super::{deploy, new, word};
 use crate::{
     context::{Context, Remote},
     exit::{Outcome, Stop},
     output::{printable, printable_lines},
 };
 use althing_extensions::{
-    Extension, State, VersionShown,
+    Extension, VersionShown,
     api::{EXTENSION_DISABLE, EXTENSION_ENABLE, EXTENSION_LIST, ListInput},
 };
 use althing_protocol::{Error, Result};
@@ -107,20 +107,10 @@ fn named(version: &VersionShown) -> String {
     deploy::named(&printable(&version.version), &version.id)
 }
 
-fn state(extension: &Extension) -> &'static str {
-    match extension.state {
-        State::Waiting => "waiting",
-        State::Starting => "starting",
-        State::Running => "running",
-        State::Failing => "failing",
-        State::Disabled => "disabled",
-    }
-}
-
 /// The extension after a change.
 fn status(extension: &Extension) -> String {
     let Extension { name, active, .. } = extension;
-    let line = |active| format!("{name}: {} is {}", named(active), state(extension));
+    let line = |active| format!("{name}: {} is {}", named(active), word(extension.state));
     Vec::from_iter(active.iter().map(line).chain(needs(extension))).join("\n")
 }
 

@@ -5,7 +5,7 @@ use super::{
     work::{Files, Work},
     zone::Zone,
 };
-use crate::{commands::inline, prelude::*};
+use crate::{commands::word, prelude::*};
 use althing_node::api::realm::{JOBS_SCHEDULES, Nothing};
 use althing_operations::{
     api::{JOBS_SCHEDULE, JOBS_UNSCHEDULE},
@@ -141,8 +141,8 @@ fn described(schedule: &ShownSchedule) -> String {
         ("cron", schedule.cron.clone()),
         ("zone", or_blank(schedule.zone_name.as_ref())),
         ("zone rule", schedule.zone.clone()),
-        ("missed", inline(&json!(schedule.missed))),
-        ("overlap", inline(&json!(schedule.overlap))),
+        ("missed", word(schedule.missed)),
+        ("overlap", word(schedule.overlap)),
     ];
     pairs.extend(show::work(&schedule.work));
     pairs.extend([

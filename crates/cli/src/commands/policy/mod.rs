@@ -3,9 +3,7 @@
 mod file;
 mod yaml;
 
-pub(super) use yaml::word;
-
-use super::capsule::select;
+use super::{capsule::select, word};
 use crate::{
     context::{Context, Remote},
     exit::{Outcome, Stop},
@@ -165,8 +163,8 @@ async fn list(context: &Context) -> Outcome {
                 prefix.clone(),
                 chain(policy, Trigger::OnWrite),
                 chain(policy, Trigger::OnRead),
-                yaml::word(policy.compression),
-                yaml::word(policy.encryption),
+                word(policy.compression),
+                word(policy.encryption),
                 placer(policy).unwrap_or_default().to_owned(),
             ]
         };

@@ -1,11 +1,9 @@
 //! A policy as YAML. The patterns name every field, so that the compiler notices a new one.
 
-use crate::{commands::shown, output::printable};
+use crate::{commands::word, output::printable};
 use althing_capsules::Rule;
 use althing_operations::text::steers;
 use althing_transforms::{Placement, Policy, Resources, Transform, Verification};
-use serde::Serialize;
-use serde_json::json;
 
 /// The policy of `rule`, under a comment with its prefix.
 pub(super) fn document(rule: &Rule) -> String {
@@ -78,11 +76,6 @@ fn block(transform: &Transform) -> String {
     lines.extend(sha256.iter().map(|hash| format!("  sha256: {}", quoted(hash))));
     lines.extend(signature.iter().map(|signature| format!("  signature: {}", quoted(signature))));
     lines.join("\n    ")
-}
-
-/// A choice as a policy file spells it.
-pub(crate) fn word(choice: impl Serialize) -> String {
-    shown(&json!(choice))
 }
 
 /// `text` as a scalar that neither YAML nor a terminal takes for anything else.

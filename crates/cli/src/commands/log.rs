@@ -20,49 +20,43 @@ Examples:
   althing log show 42
   althing log verify")]
 pub(crate) enum Command {
-    Tail(Tail),
-    Show(Show),
+    /// Show the last entries
+    Tail {
+        /// How many entries
+        #[arg(short = 'n', long, default_value_t = 10, value_name = "ENTRIES")]
+        lines: u64,
+        /// Start with the entry of this index instead
+        #[arg(long, value_name = "INDEX")]
+        from: Option<u64>,
+        /// Wait for more
+        #[arg(short, long)]
+        follow: bool,
+    },
+    /// Show one entry and what it did
+    Show {
+        /// Index of the entry
+        index: u64,
+    },
     /// Recompute chains and signatures, from genesis or from the oldest checkpoint that is kept
     Verify,
 }
 
-/// Show the last entries
-#[derive(Debug, clap::Args)]
-pub(crate) struct Tail {
-    /// How many entries
-    #[arg(short = 'n', long, default_value_t = 10, value_name = "ENTRIES")]
-    lines: u64,
-    /// Start with the entry of this index instead
-    #[arg(long, value_name = "INDEX")]
-    from: Option<u64>,
-    /// Wait for more
-    #[arg(short, long)]
-    follow: bool,
-}
-
-/// Show one entry and what it did
-#[derive(Debug, clap::Args)]
-pub(crate) struct Show {
-    /// Index of the entry
-    index: u64,
-}
-
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
-        Command::Tail(args) => tail(context, args).await,
-        Command::Show(args) => show(context, args).await,
+        Command::Tail { lines, from, follow } => tail(context, lines, from, follow).await,
+        Command::Show { index } => show(context, index).await,
         Command::Verify => verify(context).await,
     }
 }
 
-async fn tail(context: &Context, args: Tail) -> Outcome {
+async fn tail(context: &Context, lines: u64, from: Option<u64>, follow: bool) -> Outcome {
     let remote = context.remote().await?;
     let status = remote.send(REALM_STATUS, &Nothing {}).await?;
     let (last, first) = (status.index, status.first_kept);
-    let from = args.from.unwrap_or_else(|| (last + 1).saturating_sub(args.lines)).max(first);
+    let from = from.unwrap_or_else(|| (last + 1).saturating_sub(lines)).max(first);
     let names = Names::of(context, &remote).await;
     let next = print(context, &remote, &names, from, last).await?;
-    if !args.follow {
+    if !follow {
         return Ok(());
     }
     // The stream says that there is something; what it is, the operation shows.
@@ -105,13 +99,12 @@ async fn entries(remote: &Remote, from: u64, limit: u64) -> Result<Vec<Answer<Sh
     Ok(remote.send(op, &input).await?.entries)
 }
 
-async fn show(context: &Context, args: Show) -> Outcome {
+async fn show(context: &Context, index: u64) -> Outcome {
     let remote = context.remote().await?;
-    let found = entries(&remote, args.index, 1).await?.into_iter().next();
+    let found = entries(&remote, index, 1).await?.into_iter().next();
     let entry = found.ok_or_else(|| {
         Error::not_found(format!(
-            "entry {}: not in the log yet; `althing status` names the last",
-            args.index
+            "entry {index}: not in the log yet; `althing status` names the last"
         ))
     })?;
     let names = Names::of(context, &remote).await;

@@ -12,27 +12,72 @@ use std::path::{Path, PathBuf};
 /// Make a project
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    Contract(Contract),
-    Actor(Actor),
-    Transform(Transform),
-    Extension(Extension),
-    Task(Task),
-    Driver(Driver),
-    Placement(Placement),
-}
-
-/// Make a contract that builds at once, with tests and a README
-#[derive(Debug, clap::Args)]
-#[command(after_help = "\
+    /// Make a contract that builds at once, with tests and a README
+    #[command(after_help = "\
 To build the project, you need `althing` and a toolchain for the language. `althing build` says what
 is missing, and installs what it can.
 
 Examples:
   althing new contract guestbook --lang python
   althing new contract shop --lang rust --dir contracts/shop")]
-pub(crate) struct Contract {
-    #[command(flatten)]
-    project: Project,
+    Contract(Project),
+    Actor(Actor),
+    /// Make a transform, which changes files, that builds at once, with tests and a README
+    #[command(after_help = "\
+Transforms are written in Rust; other languages have no SDK for them yet. To build the project, you
+need `althing` and a toolchain for Rust. `althing build` says what is missing, and installs what it
+can.
+
+Examples:
+  althing new transform shrink --lang rust
+  althing new transform shrink --lang rust --dir transforms/shrink")]
+    Transform(Project),
+    Extension(Extension),
+    /// Make a task, which does the work of jobs, that builds at once, with tests and a README
+    #[command(after_help = "\
+The new task keeps the lines of its inputs that contain a text. To build the project, you need
+`althing` and a toolchain for Rust.
+
+Examples:
+  althing new task sieve
+  althing new task sieve --dir tasks/sieve")]
+    Task {
+        /// Name of the task: a-z 0-9 - _, a letter first
+        name: String,
+        /// Language of the project; only Rust has an SDK for tasks
+        #[arg(long = "lang", value_name = "LANGUAGE", default_value = "rust")]
+        language: Language,
+        /// Directory of the project; must be new or empty [default: NAME]
+        #[arg(long, value_name = "DIR")]
+        dir: Option<PathBuf>,
+    },
+    /// Make a driver, which reads a sensor, with types, tests and a README
+    #[command(after_help = "\
+The new driver reads an AHT20 thermometer, which the simulated board has. Its tests need no node and
+no hardware. To build the project, you need `althing` and a toolchain for the language.
+
+Examples:
+  althing new driver cellar --lang python
+  althing new driver cellar --lang rust --dir drivers/cellar")]
+    Driver(Project),
+    /// Make a placement program, which says where capsules lie, with tests and a README
+    #[command(after_help = "\
+The new program gives small capsules 3 copies, and large ones 2+1 shards. To build the project, you
+need `althing` and a toolchain for Rust.
+
+Examples:
+  althing new placement stowage
+  althing new placement stowage --dir programs/stowage")]
+    Placement {
+        /// Name of the project and id of the program: a-z 0-9 - _, a letter first
+        name: String,
+        /// Language of the project; only Rust has an SDK for placement programs
+        #[arg(long = "lang", value_name = "LANGUAGE", default_value = "rust")]
+        language: Language,
+        /// Directory of the project; must be new or empty [default: NAME]
+        #[arg(long, value_name = "DIR")]
+        dir: Option<PathBuf>,
+    },
 }
 
 /// Make an actor that builds at once, with tests and a README
@@ -45,21 +90,6 @@ Examples:
   althing actor new tally --lang rust
   althing new actor tally --lang python --dir actors/tally")]
 pub(crate) struct Actor {
-    #[command(flatten)]
-    project: Project,
-}
-
-/// Make a transform, which changes files, that builds at once, with tests and a README
-#[derive(Debug, clap::Args)]
-#[command(after_help = "\
-Transforms are written in Rust; other languages have no SDK for them yet. To build the project, you
-need `althing` and a toolchain for Rust. `althing build` says what is missing, and installs what it
-can.
-
-Examples:
-  althing new transform shrink --lang rust
-  althing new transform shrink --lang rust --dir transforms/shrink")]
-pub(crate) struct Transform {
     #[command(flatten)]
     project: Project,
 }
@@ -86,62 +116,8 @@ pub(crate) struct Extension {
     dir: Option<PathBuf>,
 }
 
-/// Make a task, which does the work of jobs, that builds at once, with tests and a README
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
-The new task keeps the lines of its inputs that contain a text. To build the project, you need
-`althing` and a toolchain for Rust.
-
-Examples:
-  althing new task sieve
-  althing new task sieve --dir tasks/sieve")]
-pub(crate) struct Task {
-    /// Name of the task: a-z 0-9 - _, a letter first
-    name: String,
-    /// Language of the project; only Rust has an SDK for tasks
-    #[arg(long = "lang", value_name = "LANGUAGE", default_value = "rust")]
-    language: Language,
-    /// Directory of the project; must be new or empty [default: NAME]
-    #[arg(long, value_name = "DIR")]
-    dir: Option<PathBuf>,
-}
-
-/// Make a driver, which reads a sensor, with types, tests and a README
-#[derive(Debug, clap::Args)]
-#[command(after_help = "\
-The new driver reads an AHT20 thermometer, which the simulated board has. Its tests need no node and
-no hardware. To build the project, you need `althing` and a toolchain for the language.
-
-Examples:
-  althing new driver cellar --lang python
-  althing new driver cellar --lang rust --dir drivers/cellar")]
-pub(crate) struct Driver {
-    #[command(flatten)]
-    project: Project,
-}
-
-/// Make a placement program, which says where capsules lie, with tests and a README
-#[derive(Debug, clap::Args)]
-#[command(after_help = "\
-The new program gives small capsules 3 copies, and large ones 2+1 shards. To build the project, you
-need `althing` and a toolchain for Rust.
-
-Examples:
-  althing new placement stowage
-  althing new placement stowage --dir programs/stowage")]
-pub(crate) struct Placement {
-    /// Name of the project and id of the program: a-z 0-9 - _, a letter first
-    name: String,
-    /// Language of the project; only Rust has an SDK for placement programs
-    #[arg(long = "lang", value_name = "LANGUAGE", default_value = "rust")]
-    language: Language,
-    /// Directory of the project; must be new or empty [default: NAME]
-    #[arg(long, value_name = "DIR")]
-    dir: Option<PathBuf>,
-}
-
-#[derive(Debug, clap::Args)]
-struct Project {
+pub(crate) struct Project {
     /// Name of the project and id of the program: 1 to 64 characters of a-z 0-9 - _, a letter first
     name: String,
     /// Language of the project: rust, python (no transforms) or js (only contracts and drivers)
@@ -154,15 +130,15 @@ struct Project {
 
 pub(crate) fn run(context: &Context, command: Command) -> Outcome {
     match command {
-        Command::Contract(args) => make(context, Kind::Contract, args.project),
+        Command::Contract(project) => make(context, Kind::Contract, project),
         Command::Actor(args) => actor(context, args),
-        Command::Transform(args) => make(context, Kind::Transform, args.project),
-        Command::Driver(args) => make(context, Kind::Driver, args.project),
+        Command::Transform(project) => make(context, Kind::Transform, project),
+        Command::Driver(project) => make(context, Kind::Driver, project),
         Command::Extension(args) => extension(context, args),
-        Command::Task(Task { name, language, dir }) => {
+        Command::Task { name, language, dir } => {
             make(context, Kind::Task, Project { name, language, dir })
         }
-        Command::Placement(Placement { name, language, dir }) => {
+        Command::Placement { name, language, dir } => {
             make(context, Kind::Placement, Project { name, language, dir })
         }
     }

@@ -47,26 +47,23 @@ enum Command {
     List,
     Install(Install),
     Build(Build),
-    Bundle(Bundle),
-}
-
-/// Put the built samples, plugins, transforms, extensions and tasks into a binary of althing
-#[derive(Debug, clap::Args)]
-#[command(after_help = "\
+    /// Put the built samples, plugins, transforms, extensions and tasks into a binary of althing
+    #[command(after_help = "\
 `cargo xtask dist` runs this command. The binary then installs its packages without build tools.
 Strip the binary first: `strip` removes a bundle.
 
 Examples:
   althing packages bundle target/dist/althing-x86_64")]
-struct Bundle {
-    /// The binary, for any processor; an earlier bundle in it is replaced
-    binary: PathBuf,
-    /// The directory in which `cargo xtask guests` has built the packages
-    #[arg(long, value_name = "DIR", default_value = "target")]
-    from: PathBuf,
-    /// The interpreter for Python, as that binary has compiled it
-    #[arg(long, value_name = "FILE")]
-    image: Option<PathBuf>,
+    Bundle {
+        /// The binary, for any processor; an earlier bundle in it is replaced
+        binary: PathBuf,
+        /// The directory in which `cargo xtask guests` has built the packages
+        #[arg(long, value_name = "DIR", default_value = "target")]
+        from: PathBuf,
+        /// The interpreter for Python, as that binary has compiled it
+        #[arg(long, value_name = "FILE")]
+        image: Option<PathBuf>,
+    },
 }
 
 /// Build transforms, each as NAME.wasm; no node is needed
@@ -102,7 +99,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         None | Some(Command::List) => list(context, &context.remote().await?).await,
         Some(Command::Install(args)) => install(context, &context.remote().await?, args).await,
         Some(Command::Build(args)) => build(context, args).await,
-        Some(Command::Bundle(Bundle { binary, from, image })) => {
+        Some(Command::Bundle { binary, from, image }) => {
             let names = bundle::names()?;
             let bytes = bundle::append(&binary, &from, &names, image.as_deref())?;
             context.out.show(&json!({ "files": names, "bytes": bytes }), || {

@@ -6,23 +6,20 @@ use std::path::PathBuf;
 /// Look after the machine's node, which the Debian package runs under systemd
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    Adopt(Adopt),
-}
-
-/// Move a user's data directory to /var/lib/althing, and start the machine's node with it
-#[derive(Debug, clap::Args)]
-#[command(after_help = "\
+    /// Move a user's data directory to /var/lib/althing, and start the machine's node with it
+    #[command(after_help = "\
 Stop the user's node first. The realm, the settings and all tokens stay the same. The keystore
 stays with the user. The user joins the group althing, whose commands reach the machine's node.
 
 Examples:
   sudo althing service adopt
   sudo althing service adopt /home/ada/althing/data")]
-pub(crate) struct Adopt {
-    /// The data directory [default: .local/share/althing in the home of the user who calls sudo]
-    dir: Option<PathBuf>,
+    Adopt {
+        /// The data directory [default: .local/share/althing in the home of the user who calls sudo]
+        dir: Option<PathBuf>,
+    },
 }
 
-pub(crate) async fn run(context: &Context, Command::Adopt(args): Command) -> Outcome {
-    adopt(context, args.dir.or_else(|| context.globals.data.clone())).await
+pub(crate) async fn run(context: &Context, Command::Adopt { dir }: Command) -> Outcome {
+    adopt(context, dir.or_else(|| context.globals.data.clone())).await
 }

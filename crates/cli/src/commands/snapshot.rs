@@ -29,15 +29,12 @@ Examples:
   althing snapshot restore --dry-run DATA/realm/snapshots/before-upgrade.snapshot")]
 pub(crate) enum Command {
     /// Write the state of the running node to its directory of snapshots
-    Save(Save),
+    Save {
+        /// Name of the snapshot [default: at-INDEX]
+        name: Option<String>,
+    },
     /// Replace the state of a stopped node by a snapshot
     Restore(Restore),
-}
-
-#[derive(Debug, clap::Args)]
-pub(crate) struct Save {
-    /// Name of the snapshot [default: at-INDEX]
-    name: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]
@@ -54,14 +51,14 @@ pub(crate) struct Restore {
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
-        Command::Save(args) => save(context, args).await,
+        Command::Save { name } => save(context, name).await,
         Command::Restore(args) => restore(context, args).await,
     }
 }
 
-async fn save(context: &Context, args: Save) -> Outcome {
+async fn save(context: &Context, name: Option<String>) -> Outcome {
     let remote = context.patient_remote().await?;
-    let saved = remote.answer(SNAPSHOT_SAVE, &SaveInput { name: args.name }).await?;
+    let saved = remote.answer(SNAPSHOT_SAVE, &SaveInput { name }).await?;
     let status = remote.send(REALM_STATUS, &Nothing {}).await;
     if status.is_ok_and(|status| status.voters > 1) {
         context.out.note(

@@ -20,30 +20,26 @@ const BAR: &str = "{spinner} {human_pos} files  {per_sec}  {elapsed}";
 /// How long a node that does not answer is left alone.
 const PAUSE: Duration = Duration::from_secs(5);
 
-/// Put the metadata of all files in a directory tree into the realm, or their contents
-#[derive(Debug, clap::Args)]
-#[command(after_help = "\
+const DETAILS: &str = "\
 Records path, kind, size, time and mode of every file, but no contents. Does not follow symlinks. A
 second run writes only what changed, and deletes the records of files that are gone. If the program
 tagger is deployed, it gets the files too. Then you can query files by tag.
 
 With --contents, each file becomes a capsule at the prefix plus its path below the directory. The
 command replaces and deletes only the capsules that it has put from this directory. If it skips a
-file, the exit code is 1.
-
+file, the exit code is 1.";
+const EXAMPLES: &str = "\
 Examples:
   althing ingest /usr/share/doc
   althing ingest ~/photos --prefix /desktop/files --watch
   althing ingest ~/Scans --contents --prefix /receipts --watch
-  althing ingest . --dry-run -v")]
-#[command(after_long_help = "\
-Records path, kind, size, time and mode of every file, but no contents. Does not follow symlinks. A
-second run writes only what changed, and deletes the records of files that are gone. If the program
-tagger is deployed, it gets the files too. Then you can query files by tag.
+  althing ingest . --dry-run -v";
 
-With --contents, each file becomes a capsule at the prefix plus its path below the directory. The
-command replaces and deletes only the capsules that it has put from this directory. If it skips a
-file, the exit code is 1.
+/// Put the metadata of all files in a directory tree into the realm, or their contents
+#[derive(Debug, clap::Args)]
+#[command(after_help = format!("{DETAILS}\n\n{EXAMPLES}"))]
+#[command(after_long_help = format!("\
+{DETAILS}
 
 The key of a record is the prefix plus the absolute path. The key of a directory ends with a slash.
 In names, a backslash becomes \\\\. A control character, or a byte that is not UTF-8, becomes \\xNN.
@@ -51,12 +47,8 @@ In names, a backslash becomes \\\\. A control character, or a byte that is not U
 Without --key, the node signs the records for the caller of your token. With --key, this command
 signs the records and streams them to the node.
 
-Examples:
-  althing ingest /usr/share/doc
-  althing ingest ~/photos --prefix /desktop/files --watch
-  althing ingest ~/Scans --contents --prefix /receipts --watch
-  althing ingest . --dry-run -v
-  althing query tagger by_tag '{\"tag\": \"image\"}'")]
+{EXAMPLES}
+  althing query tagger by_tag '{{\"tag\": \"image\"}}'"))]
 pub(crate) struct Args {
     /// The directory
     dir: PathBuf,

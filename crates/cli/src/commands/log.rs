@@ -160,16 +160,11 @@ fn calls(instructions: &[ShownInstruction]) -> String {
 
 /// Neighbours that are alike are counted.
 fn in_runs(names: impl Iterator<Item = String>) -> String {
-    let mut runs: Vec<(String, usize)> = Vec::new();
-    for name in names {
-        match runs.last_mut() {
-            Some((last, count)) if *last == name => *count += 1,
-            _ => runs.push((name, 1)),
-        }
-    }
-    let told = runs
-        .into_iter()
-        .map(|(name, count)| if count == 1 { name } else { format!("{name} x{count}") });
+    let names = Vec::from_iter(names);
+    let told = names.chunk_by(|a, b| a == b).map(|run| match run.len() {
+        1 => run[0].clone(),
+        count => format!("{} x{count}", run[0]),
+    });
     told.collect::<Vec<_>>().join(", ")
 }
 

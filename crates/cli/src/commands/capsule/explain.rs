@@ -18,10 +18,7 @@ pub(super) async fn run(context: &Context, path: &str) -> Outcome {
         parts.push(chunks(&explained, &machines));
         parts.join("\n\n")
     });
-    match explained.again {
-        Some(Again { is_same: Some(false), .. }) => Err(Stop::Refuted),
-        _ => shown,
-    }
+    verdict(!matches!(explained.again, Some(Again { is_same: Some(false), .. }))).and(shown)
 }
 
 fn located(layout: &Layout, machines: &Machines) -> String {

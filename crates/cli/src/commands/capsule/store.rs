@@ -91,9 +91,7 @@ pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
     };
     let shown =
         survey.show(context, &["CHUNKS", "SIZE", "MENDED", "DAMAGED CAPSULES"], row, damaged);
-    if survey.answered().any(|checked| checked.damaged > 0) {
-        return Err(Stop::Refuted);
-    }
+    verdict(survey.answered().all(|checked| checked.damaged == 0))?;
     survey.check_all_answered().and(shown)
 }
 

@@ -6,7 +6,7 @@ mod yaml;
 use super::{capsule::select, word};
 use crate::{
     context::{Context, Remote},
-    exit::{Outcome, Stop},
+    exit::{Outcome, verdict},
     output::{counted, printable, size, table},
 };
 use althing_capsules::{
@@ -148,11 +148,7 @@ async fn test(context: &Context, proposal: &Proposal) -> Outcome {
             table(&["CAPSULE", "A READ NOW", "THEN"], trial.samples.iter().map(row), ""),
         )
     });
-    if trial.samples.iter().any(|sample| sample.failure.is_some()) {
-        Err(Stop::Refuted)
-    } else {
-        shown
-    }
+    verdict(trial.samples.iter().all(|sample| sample.failure.is_none())).and(shown)
 }
 
 async fn list(context: &Context) -> Outcome {

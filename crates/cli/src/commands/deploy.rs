@@ -4,25 +4,17 @@ use super::{
     migration::{Activation, follow},
     prepare::prepare,
 };
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{self, short},
-    package::Package,
-};
+use crate::{package::Package, prelude::*};
 use althing_node::{
     api::realm::PROGRAM_LIST,
     outputs::programs::{Image, Program},
 };
 use althing_operations::{
-    Nothing,
     api::{PROGRAM_ACTIVATE, PROGRAM_STAGE},
     sys::{ActivateInput, Done, Signature, StageInput},
 };
-use althing_protocol::{Error, Result};
 use althing_sandbox::Kind;
 use serde::Serialize;
-use serde_json::{Value, json};
 use std::path::PathBuf;
 
 /// Upload, stage and activate a program

@@ -1,24 +1,17 @@
 //! `althing grant`, `revoke`, `grants`: who may do what, and where.
 
 use super::{doubts, names::Names, private, rights::Rights, token::lifetime};
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{self, table},
-    values,
-};
+use crate::{prelude::*, values};
 use althing_node::{
     api::realm::{GRANT_LIST, PROGRAM_SHOW, ProgramShowInput},
     outputs::admin,
 };
 use althing_operations::{
-    Nothing,
     api::{GRANT_ADD, GRANT_REVOKE},
     sys::{AddInput, RevokeInput},
     text::{encode_base64, optional_bytes},
 };
-use althing_protocol::{ACTOR, Error, Kind, Result, SYS, grant::NOBODY, prefix, v1};
-use serde_json::json;
+use althing_protocol::{ACTOR, SYS, grant::NOBODY, prefix, v1};
 use std::time::Duration;
 
 /// Let a key, a role or a program use a method of a program

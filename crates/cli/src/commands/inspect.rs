@@ -1,16 +1,10 @@
 //! `althing inspect`.
 
-use crate::{
-    context::Context,
-    exit::{Outcome, Stop},
-    output::{self, fields},
-    values::file_head,
-};
+use crate::{prelude::*, values::file_head};
 use althing_client::shell_word;
 use althing_packaging::Plugin;
-use althing_protocol::{Hash, Result, limits};
+use althing_protocol::{Hash, limits};
 use althing_sandbox::{Import, Report};
-use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// Show what a component contains, and why it would be refused

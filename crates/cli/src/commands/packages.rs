@@ -6,18 +6,13 @@ use super::{
 };
 use crate::{
     bundle,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{size, table},
     package::Package,
+    prelude::*,
     shipped::{self, Shipped},
     values::file_error,
 };
 use althing_node::{api::realm::PROGRAM_LIST, outputs::programs::Program};
-use althing_operations::Nothing;
 use althing_packaging::write_if_changed;
-use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
 use std::{collections::BTreeMap, fs, path::PathBuf};
 
 /// The folder among the user's tools in which all packages are built, so that they share the compiled SDK.

@@ -3,10 +3,9 @@
 use super::build::{blocking, build_into, tools};
 use crate::{
     bundle,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{printable, printable_lines, table, time},
+    output::printable_lines,
     plugins::{self, ENDINGS, Folder, INTERPRETER, Shipped},
+    prelude::*,
     values::file_error,
 };
 use althing_node::{
@@ -14,9 +13,7 @@ use althing_node::{
     api::drivers::DEVICE_LIST,
     outputs::devices::{Devices, PluginShown},
 };
-use althing_operations::{Nothing, api::KV_DELETE, sys::DeleteInput};
-use althing_protocol::{Error, Result};
-use serde_json::json;
+use althing_operations::{api::KV_DELETE, sys::DeleteInput};
 use std::{
     fs,
     path::Path,

@@ -1,18 +1,12 @@
 //! `althing role`.
 
 use super::{doubts, names::Names, presets, private::slips, token::lifetime};
-use crate::{
-    context::Context,
-    exit::Outcome,
-    output::{printable, table, time},
-};
+use crate::prelude::*;
 use althing_node::{api::realm::ROLE_LIST, outputs::admin};
 use althing_operations::{
-    Nothing,
     api::{ROLE_ADD, ROLE_REMOVE},
     sys::RoleInput,
 };
-use serde_json::json;
 
 /// Give roles to keys: each key of a role holds the grants of the role
 #[derive(Debug, clap::Subcommand)]

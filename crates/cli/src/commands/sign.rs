@@ -2,17 +2,14 @@
 
 use super::inspect;
 use crate::{
-    context::Context,
-    exit::Outcome,
-    output::fields,
     package::{Package, extension},
+    prelude::*,
     signature::{Signature, beside},
     values::file_error,
 };
 use althing_packaging::{Plugin, is_extension};
-use althing_protocol::{Error, ImageClaim, Result, SecretKey};
+use althing_protocol::{ImageClaim, SecretKey};
 use althing_transforms::Verification;
-use serde_json::json;
 use std::{
     fs,
     path::{Path, PathBuf},

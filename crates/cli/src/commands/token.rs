@@ -5,20 +5,12 @@ pub(super) mod lifetime;
 mod s3;
 
 use super::{grant, page};
-use crate::{
-    answer::Answer,
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{table, time},
-    values,
-};
+use crate::{prelude::*, values};
 use althing_node::{
     api::{TOKEN_CREATE, TOKEN_LIST, TOKEN_REVOKE, TokenInput},
     outputs::tokens::Listed,
 };
-use althing_operations::Nothing;
-use althing_protocol::{Error, Kind, Result, SYS};
-use serde_json::{Value, json};
+use althing_protocol::SYS;
 use std::{
     fs::OpenOptions,
     io::Write as _,

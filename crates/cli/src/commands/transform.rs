@@ -1,12 +1,10 @@
 //! `althing transform`.
 
 use super::build::blocking;
-use crate::{context::Context, exit::Outcome, values};
-use althing_protocol::{Error, Result};
+use crate::{prelude::*, values};
 use althing_transforms::{Body, Chain, Policy, Transform, Transforms, Trigger, limits};
 use etcetera::BaseStrategy as _;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use serde_json::json;
 use std::{
     fs::{File, Permissions},
     io::{self, IsTerminal as _, Read, Write},

@@ -4,18 +4,13 @@ use super::{
     deploy, init, observe, packages, page, plugins, semantics::unless_too_new, settings::Settings,
 };
 use crate::{
-    allocator,
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    models_program,
-    output::fields,
+    allocator, models_program,
     package::Package,
+    prelude::*,
     service::{self, machine::is_vacant, share::Share, supervision},
 };
 use althing_client::{Endpoint, shell_word};
 use althing_node::{BoardKind, Config, Elsewhere, Node, Overrides};
-use althing_protocol::{Error, Result};
-use serde_json::json;
 use std::{
     future,
     path::{Path, PathBuf},

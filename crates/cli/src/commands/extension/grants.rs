@@ -5,17 +5,12 @@ use super::{
     install::{Choices, conclude, decide},
     list::grants,
 };
-use crate::{
-    commands::grant::split,
-    context::Context,
-    exit::{Outcome, Stop},
-};
+use crate::{commands::grant::split, prelude::*};
 use althing_extensions::{
     Extension, Permit,
     api::{EXTENSION_GRANT, EXTENSION_REKEY, EXTENSION_REVOKE, GrantsInput},
 };
-use althing_operations::Nothing;
-use althing_protocol::{Error, Result, prefix::escape};
+use althing_protocol::prefix::escape;
 use clap::builder::NonEmptyStringValueParser;
 
 /// Give an extension a grant, or answer its requests

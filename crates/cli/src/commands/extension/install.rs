@@ -3,10 +3,8 @@
 use super::{connect, consent::Answers, source::Files, status};
 use crate::{
     commands::{capsule::upload, deploy::named},
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{printable, size, table},
     package::extension::Package,
+    prelude::*,
     values,
 };
 use althing_extensions::{
@@ -20,8 +18,6 @@ use althing_ocr::{
     Models,
     api::{ListModelsInput, MODELS_LIST},
 };
-use althing_protocol::{Error, Kind, Result};
-use serde_json::json;
 use std::{collections::BTreeMap, path::PathBuf};
 
 /// Install or upgrade an extension, and answer its requests for grants

@@ -1,15 +1,10 @@
 //! `althing extension audit` and `logs`.
 
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{printable, table, time},
-};
+use crate::prelude::*;
 use althing_extensions::{
     Called, LogLine, Logs,
     api::{EXTENSION_AUDIT, EXTENSION_LOGS, InstanceInput},
 };
-use althing_protocol::{Kind, Result};
 use std::time::Duration;
 
 const ASK_EVERY: Duration = Duration::from_millis(300);

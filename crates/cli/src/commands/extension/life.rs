@@ -1,14 +1,12 @@
 //! `althing extension rollback`, `disable`, `enable`, `remove` and `discard`.
 
 use super::{connect, find, named, status};
-use crate::{commands::confirm, context::Context, exit::Outcome, output::counted};
+use crate::{commands::confirm, prelude::*};
 use althing_extensions::{
     Extension, State, VersionShown,
     api::{EXTENSION_DISCARD, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput, RollbackInput},
 };
 use althing_operations::Op;
-use althing_protocol::{Error, Result};
-use serde_json::json;
 
 /// Digits of an id that name a version.
 const ID_DIGITS_MIN: usize = 6;

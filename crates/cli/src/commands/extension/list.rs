@@ -1,13 +1,7 @@
 //! `althing extension list`.
 
 use super::{find, named, needs};
-use crate::{
-    commands::word,
-    context::Context,
-    exit::Outcome,
-    output::{counted, fields, number, preview, printable, size, table, time},
-    shipped,
-};
+use crate::{commands::word, prelude::*, shipped};
 use althing_extensions::{
     Extension, Granted, InstanceShown, Lag, Limits, Placement, RequestShown, VersionShown,
     api::{EXTENSION_LIST, ListInput},

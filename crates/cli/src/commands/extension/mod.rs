@@ -10,16 +10,11 @@ mod reload;
 mod source;
 
 use super::{deploy, new, word};
-use crate::{
-    context::{Context, Remote},
-    exit::{Outcome, Stop},
-    output::{printable, printable_lines},
-};
+use crate::{output::printable_lines, prelude::*};
 use althing_extensions::{
     Extension, VersionShown,
     api::{EXTENSION_DISABLE, EXTENSION_ENABLE, EXTENSION_LIST, ListInput},
 };
-use althing_protocol::{Error, Result};
 
 /// Install and manage extensions, which react to files and call operations
 #[derive(Debug, clap::Subcommand)]

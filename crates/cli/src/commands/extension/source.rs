@@ -1,10 +1,9 @@
 //! From a word on the command line to a package.
 
 use crate::{
-    commands::build::component, context::Context, package::extension::Package,
-    shipped::ShippedPackages, signature::Signature,
+    commands::build::component, package::extension::Package, prelude::*, shipped::ShippedPackages,
+    signature::Signature,
 };
-use althing_protocol::Result;
 use std::path::{Path, PathBuf};
 
 /// The files beside a component, as for `althing deploy`.

@@ -4,11 +4,7 @@ mod file;
 mod yaml;
 
 use super::{capsule::select, word};
-use crate::{
-    context::{Context, Remote},
-    exit::{Outcome, verdict},
-    output::{counted, printable, size, table},
-};
+use crate::prelude::*;
 use althing_capsules::{
     Rule,
     api::{
@@ -16,11 +12,9 @@ use althing_capsules::{
         PolicyRemoveInput, PolicySetInput, Sample,
     },
 };
-use althing_operations::Nothing;
-use althing_protocol::{Result, prefix};
+use althing_protocol::prefix;
 use althing_transforms::{Policy, Trigger};
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
-use serde_json::json;
 use std::time::Duration;
 
 /// `set` waits no longer for its trial, because the first capsule may be a film.

@@ -11,19 +11,14 @@ use super::{
     rights::{self, Rights},
     token::lifetime,
 };
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-    output::{preview, table, time},
-};
+use crate::prelude::*;
 use althing_operations::text::shell_word;
 use althing_protocol::{
-    Error, Result, SYS,
+    SYS,
     grant::{NOBODY, OPENED, PAST},
     is_prefix, prefix, sys,
     v1::Grant,
 };
-use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
 const METHODS: &str = "get|list|put|delete";

@@ -3,11 +3,10 @@
 use super::{give, is_of_realm, opener, reserves_reads};
 use crate::{
     commands::{access, doubts, names::Names, rights::Rights, token::lifetime},
-    context::Remote,
-    output::preview,
+    prelude::*,
 };
 use althing_operations::text::shell_word;
-use althing_protocol::{Error, Result, SYS, grant::reservations, v1::Grant};
+use althing_protocol::{SYS, grant::reservations, v1::Grant};
 use std::collections::BTreeSet;
 
 /// Lets the path of the new exclusive grant outlast it. Gives notes for the grant's giver.

@@ -9,7 +9,7 @@ use crate::{
         private::slips,
         rights::{self, Rights},
     },
-    context::Remote,
+    prelude::*,
     values,
 };
 use althing_client::{Endpoint, Token, generate};
@@ -18,9 +18,7 @@ use althing_operations::{
     api::{ROLE_ADD, ROLE_REMOVE},
     sys::RoleInput,
 };
-use althing_protocol::{
-    AccessToken, Contact, Error, RealmId, Result, TokenRole, check_address, limits, sys, v1,
-};
+use althing_protocol::{AccessToken, Contact, RealmId, TokenRole, check_address, limits, sys, v1};
 
 /// A new token, and notes about it for a person.
 pub(super) struct Issued {

@@ -5,12 +5,11 @@
 
 use crate::{
     commands::rights::{self, Rights, member},
-    context::Remote,
-    output::time,
+    prelude::*,
     values,
 };
 use althing_node::{api::TOKEN_LIST, outputs::tokens::Listed};
-use althing_protocol::{Error, PublicKey, Result, TokenRole, sys};
+use althing_protocol::{PublicKey, TokenRole, sys};
 use std::time::{Duration, UNIX_EPOCH};
 
 /// The time of the log. If the caller may not ask for it, the time of this machine.

@@ -5,18 +5,13 @@ use super::{
     issue::{self, Issued},
     write_secret,
 };
-use crate::{
-    context::{Context, Remote},
-    exit::Outcome,
-};
+use crate::prelude::*;
 use althing_capsules::path::SECRETS;
 use althing_node::api::{
     realm::{KV_GET, KvGetInput},
     s3::{SealInput, TOKEN_SEAL},
 };
 use althing_operations::{api::KV_DELETE, sys::DeleteInput};
-use althing_protocol::{Kind, Result};
-use serde_json::json;
 
 /// Makes the token and shows its credentials. If a step fails, no token stays.
 pub(super) async fn new(context: &Context, remote: &Remote, args: &New) -> Outcome {

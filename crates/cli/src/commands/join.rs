@@ -5,6 +5,7 @@ use crate::{output::bar_style, prelude::*, values::Source};
 use althing_node::{JoinOptions, Joined, Node};
 use althing_protocol::{JoinToken, limits};
 use std::{
+    future,
     path::Path,
     time::{Duration, Instant},
 };
@@ -58,13 +59,13 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         () = signals.any() => return context.out.say("stopped; run the same command again to go on"),
     };
     let node = up::start(context, &mut signals, joined.config.clone()).await?;
-    let begin = async {
+    let life = async {
         catch_up(context, &node).await?;
         node.realm().announced().await;
         welcome(context, &data, &node, &joined, args.exit)?;
-        Ok(if args.exit { up::Then::Exit } else { up::Then::Run })
+        if args.exit { Ok(()) } else { future::pending().await }
     };
-    up::serve(context, &node, signals, begin).await
+    up::serve(context, &node, signals, life).await
 }
 
 fn token(source: &Source) -> Result<JoinToken> {

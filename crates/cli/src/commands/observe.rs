@@ -5,7 +5,7 @@ use crate::{prelude::*, values::Source};
 use althing_client::{Endpoint, Token};
 use althing_node::{Node, ObserveOptions};
 use althing_protocol::limits;
-use std::path::Path;
+use std::{future, path::Path};
 
 /// Follow a realm from outside: keep a copy of it, and serve reads and the page
 #[derive(Debug, clap::Args)]
@@ -69,11 +69,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         () = signals.any() => return context.out.say("stopped"),
     };
     let node = up::start(context, &mut signals, config).await?;
-    let begin = async {
+    let life = async {
         welcome(context, &data, &node)?;
-        Ok(up::Then::Run)
+        future::pending().await
     };
-    up::serve(context, &node, signals, begin).await
+    up::serve(context, &node, signals, life).await
 }
 
 pub(super) fn welcome(context: &Context, data: &Path, node: &Node) -> Outcome {

@@ -77,10 +77,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         Some(dir) => Some(Share::open(&data, dir).await?),
         None => None,
     };
-    let begin = async {
+    let life = async {
         if node.realm().observes() {
             observe::welcome(context, &data, &node)?;
-            return Ok(Then::Run);
+            return future::pending().await;
         }
         welcome(context, &data, &node, args.packages.as_deref()).await?;
         tell_refusal(context, &node).await?;
@@ -95,9 +95,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             }
             samples(context, &data).await?;
         }
-        Ok(Then::Run)
+        future::pending().await
     };
-    serve(context, &node, signals, begin).await
+    serve(context, &node, signals, life).await
 }
 
 /// What tells a node to stop.
@@ -143,27 +143,13 @@ pub(super) async fn start(
     }
 }
 
-/// What a node does once it has begun.
-pub(super) enum Then {
-    /// It runs until it is told to stop.
-    Run,
-    /// It has served.
-    Exit,
-}
-
-/// Runs a node that was started, until it is told to stop, has served, or its realm stops by itself.
+/// Runs a node that was started, until it is told to stop, `life` ends, or its realm stops by itself.
 pub(super) async fn serve(
     context: &Context,
     node: &Node,
     mut signals: Signals,
-    begin: impl Future<Output = Result<Then, Stop>>,
+    life: impl Future<Output = Outcome>,
 ) -> Outcome {
-    let life = async {
-        match begin.await? {
-            Then::Run => future::pending().await,
-            Then::Exit => Ok(()),
-        }
-    };
     let ran = tokio::select! {
         ended = life => ended,
         () = signals.any() => context.out.say("stopping"),

@@ -2,7 +2,7 @@
 
 use crate::{
     shipped,
-    values::{file_error, write_with_folders},
+    values::{file_error, unless_missing, write_with_folders},
 };
 use althing_packaging::Project;
 use althing_protocol::{Error, Hash, Result};
@@ -91,11 +91,8 @@ impl Folder {
     /// The shipped plugins that were ever installed here.
     pub(crate) fn noted(&self) -> Result<Vec<String>> {
         let path = self.0.join(INSTALLED);
-        match fs::read_to_string(&path) {
-            Ok(names) => Ok(names.lines().map(str::to_owned).collect()),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
-            Err(error) => Err(file_error(&path, &error)),
-        }
+        let names = unless_missing(&path, fs::read_to_string(&path))?.unwrap_or_default();
+        Ok(names.lines().map(str::to_owned).collect())
     }
 
     /// Notes that the shipped plugin `name` was installed.
@@ -141,10 +138,7 @@ impl Folder {
 }
 
 fn remove(path: &Path) -> Result<()> {
-    match fs::remove_file(path) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(file_error(path, &error)),
-        _ => Ok(()),
-    }
+    unless_missing(path, fs::remove_file(path)).map(drop)
 }
 
 #[cfg(test)]

@@ -2,7 +2,10 @@
 //!
 //! A template is a whole project, whose name becomes the name of the new one.
 
-use crate::{plugins::INTERPRETER, values::file_error};
+use crate::{
+    plugins::INTERPRETER,
+    values::{file_error, unless_missing},
+};
 use althing_packaging::Language;
 use althing_protocol::{ACTOR, Error, ProgramId, Result, SYS};
 use include_dir::{Dir, DirEntry, include_dir};
@@ -129,12 +132,7 @@ pub(crate) fn support(prefix: &Path, language: Language) -> Result<Vec<File>> {
 
 /// Writes the files into the directory `dir`, which is made when it is not there.
 pub(crate) fn write(dir: &Path, files: &[File]) -> Result<()> {
-    let is_taken = match fs::read_dir(dir) {
-        Ok(mut entries) => entries.next().is_some(),
-        Err(e) if e.kind() == std::io::ErrorKind::NotFound => false,
-        Err(e) => return Err(file_error(dir, &e)),
-    };
-    if is_taken {
+    if unless_missing(dir, fs::read_dir(dir))?.is_some_and(|mut entries| entries.next().is_some()) {
         return Err(Error::conflict(format!(
             "{}: is not empty; name another with --dir",
             dir.display()

@@ -8,7 +8,7 @@ use serde_json::Value;
 use std::{
     convert::Infallible,
     fs::{self, File},
-    io::{Read, stdin},
+    io::{self, Read, stdin},
     path::Path,
     str::FromStr,
     time::{SystemTime, UNIX_EPOCH},
@@ -90,6 +90,14 @@ impl Source {
     }
 }
 
+/// The result of some work on the file at `path`; none if the file is missing.
+pub(crate) fn unless_missing<T>(path: &Path, done: io::Result<T>) -> Result<Option<T>> {
+    match done {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        done => done.map(Some).map_err(|error| file_error(path, &error)),
+    }
+}
+
 /// As [`write_if_changed`], and makes the folders above `path`.
 pub(crate) fn write_with_folders(path: &Path, bytes: &[u8]) -> Result<()> {
     let parent = path.parent().unwrap_or(path);
@@ -103,7 +111,7 @@ pub(crate) fn file_head(path: &Path, bytes_max: usize) -> Result<Vec<u8>> {
 }
 
 /// One byte more than allowed is enough to see that it is too much.
-fn head(reader: impl Read, bytes_max: usize) -> std::io::Result<Vec<u8>> {
+fn head(reader: impl Read, bytes_max: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     reader.take(bytes_max as u64 + 1).read_to_end(&mut bytes)?;
     Ok(bytes)

@@ -6,7 +6,10 @@ use super::{
     machine::{self, NAME},
     run, start,
 };
-use crate::{prelude::*, values::file_error};
+use crate::{
+    prelude::*,
+    values::{file_error, unless_missing},
+};
 use althing_client::Endpoint;
 use std::{
     env,
@@ -100,12 +103,8 @@ fn transfer(source: &Path, target: &Path) -> Result<Option<PathBuf>> {
 /// Takes the node's lock, so that the node cannot start while its files move.
 fn hold(dir: &Path) -> Result<Option<File>> {
     let path = dir.join("lock");
-    let file = match File::open(&path) {
-        Ok(file) => file,
-        // The node has never run.
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(file_error(&path, &error)),
-    };
+    // Without the file, the node has never run.
+    let Some(file) = unless_missing(&path, File::open(&path))? else { return Ok(None) };
     match file.try_lock() {
         Ok(()) => Ok(Some(file)),
         Err(TryLockError::Error(error)) => Err(file_error(&path, &error)),

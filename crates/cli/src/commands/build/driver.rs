@@ -1,13 +1,12 @@
 //! What `althing build` tells the author of a driver: where the file goes, and which permissions it needs.
 
 use super::{blocking, here, tools};
-use crate::{prelude::*, values::file_error};
+use crate::{prelude::*, values::unless_missing};
 use althing_client::shell_word;
 use althing_packaging::Project;
 use althing_protocol::text_of;
 use std::{
     fs,
-    io::ErrorKind,
     path::{Path, PathBuf},
 };
 use toml::Table;
@@ -24,10 +23,7 @@ pub(in crate::commands) async fn script(project: &Project, out: PathBuf) -> Resu
 /// The section that the project asks of a node's `permission.toml`, if the project has such a file.
 pub(super) fn permission(project: &Project) -> Result<Option<String>> {
     let path = project.dir().join(PERMISSIONS);
-    let bytes = match fs::read(&path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        read => read.map_err(|error| file_error(&path, &error))?,
-    };
+    let Some(bytes) = unless_missing(&path, fs::read(&path))? else { return Ok(None) };
     let file = path.display().to_string();
     let section = section(project.name(), &text_of(&file, bytes)?);
     section.map(Some).map_err(|reason| Error::invalid(format!("{file}: {reason}")))

@@ -303,7 +303,5 @@ pub(super) async fn upload(context: &Context, remote: &Remote, package: &Package
     let bar = context.out.bar("{msg} {bar:30} {bytes}/{total_bytes} {bytes_per_sec}");
     bar.set_length(package.image.len() as u64);
     bar.set_message(format!("uploading {}", package.program));
-    let result = remote.client.upload(&package.image, |sent| bar.set_position(sent)).await;
-    bar.finish_and_clear();
-    result.map(|_| ())
+    remote.client.upload(&package.image, |sent| bar.set_position(sent)).await.map(drop)
 }

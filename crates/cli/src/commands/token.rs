@@ -41,7 +41,7 @@ pub(crate) enum Command {
     Revoke(Revoke),
 }
 
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 pub(crate) struct New {
     /// Name of the token
     name: String,
@@ -166,16 +166,7 @@ pub(super) async fn invite_observer(
     let names =
         std::iter::once("observer".to_owned()).chain((2..).map(|n| format!("observer-{n}")));
     let name = names.into_iter().find(|name| !taken.contains(name)).unwrap_or_default();
-    let args = New {
-        name,
-        grant: vec![format!("{SYS}/log_read|status")],
-        prefix: None,
-        role: None,
-        ttl,
-        qr: false,
-        s3: false,
-        out: None,
-    };
+    let args = New { name, grant: vec![format!("{SYS}/log_read|status")], ttl, ..New::default() };
     let issued = issue::issue(remote, &args, issue::Names::Voters).await?;
     if issued.token.nodes().is_empty() {
         issue::end(remote, &issued.key).await?;

@@ -180,36 +180,11 @@ impl<'de> Visitor<'de> for Strict<'_> {
     fn visit_map<A: MapAccess<'de>>(self, mut items: A) -> Result<Form<'de>, A::Error> {
         let below = self.below()?;
         let mut fields = Vec::new();
-        while let Some(field) = items.next_entry_seed(Key, below)? {
-            fields.push(field);
+        while let Some((key, value)) = items.next_entry_seed(below, below)? {
+            // The parser refuses any other key before it comes here.
+            let Form::Text(key) = key else { return Err(self.refuse("is no JSON".to_owned())) };
+            fields.push((key, value));
         }
         self.fields(fields)
-    }
-}
-
-/// Reads the key of a field.
-struct Key;
-
-impl<'de> DeserializeSeed<'de> for Key {
-    type Value = Cow<'de, str>;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Cow<'de, str>, D::Error> {
-        deserializer.deserialize_str(self)
-    }
-}
-
-impl<'de> Visitor<'de> for Key {
-    type Value = Cow<'de, str>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a key")
-    }
-
-    fn visit_borrowed_str<E>(self, key: &'de str) -> Result<Cow<'de, str>, E> {
-        Ok(Cow::Borrowed(key))
-    }
-
-    fn visit_str<E>(self, key: &str) -> Result<Cow<'de, str>, E> {
-        Ok(Cow::Owned(key.to_owned()))
     }
 }

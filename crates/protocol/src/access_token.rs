@@ -4,7 +4,7 @@
 //! that key decide. The rest never has to be sent. It tells our clients where the realm is, and by which
 //! keys they recognise its nodes before they show the secret to one. A browser needs the secret only.
 
-use crate::{Contact, Error, RealmId, Result, SecretKey, check_address, limits, strict, v1};
+use crate::{Contact, Error, RealmId, Result, SecretKey, limits, strict, v1};
 use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
 use prost::Message;
 use std::{fmt, str::FromStr};
@@ -92,11 +92,7 @@ impl AccessToken {
     /// The text. Anybody who has it may use the token.
     pub fn text(&self) -> Zeroizing<String> {
         let Some((realm, nodes)) = &self.nodes else { return self.secret.clone() };
-        let contact = |node: &Contact| v1::Contact {
-            address: node.address.clone(),
-            key: node.key.0.to_vec(),
-        };
-        let nodes = nodes.iter().map(contact).collect();
+        let nodes = nodes.iter().map(Contact::encode).collect();
         let mut bytes = v1::AccessContacts { realm: realm.0.to_vec(), nodes }.encode_to_vec();
         let checksum = self.checksum(&bytes);
         bytes.extend(checksum);
@@ -140,14 +136,9 @@ impl FromStr for AccessToken {
             return Err(refused("names too many nodes"));
         }
         let realm = RealmId::try_from(read.realm.as_slice())?;
-        let nodes = read.nodes.into_iter().map(contact).collect::<Result<_>>()?;
+        let nodes = read.nodes.into_iter().map(Contact::decode).collect::<Result<_>>()?;
         Ok(Self { nodes: Some((realm, nodes)), ..token })
     }
-}
-
-fn contact(contact: v1::Contact) -> Result<Contact> {
-    check_address(&contact.address)?;
-    Ok(Contact { address: contact.address, key: contact.key.as_slice().try_into()? })
 }
 
 impl fmt::Debug for AccessToken {

@@ -23,6 +23,17 @@ pub struct Contact {
     pub key: PublicKey,
 }
 
+impl Contact {
+    pub(crate) fn encode(&self) -> v1::Contact {
+        v1::Contact { address: self.address.clone(), key: self.key.0.to_vec() }
+    }
+
+    pub(crate) fn decode(contact: v1::Contact) -> Result<Self> {
+        check_address(&contact.address)?;
+        Ok(Self { address: contact.address, key: contact.key.as_slice().try_into()? })
+    }
+}
+
 /// Lets one machine join a realm.
 #[derive(Clone, Debug)]
 pub struct JoinToken {
@@ -55,14 +66,10 @@ impl JoinToken {
 
     /// The text. Who has it can join.
     pub fn text(&self) -> Zeroizing<String> {
-        let contact = |contact: &Contact| v1::Contact {
-            address: contact.address.clone(),
-            key: contact.key.0.to_vec(),
-        };
         let mut token = v1::JoinToken {
             realm: self.realm.0.to_vec(),
             secret: self.secret.seed().to_vec(),
-            contacts: self.contacts.iter().map(contact).collect(),
+            contacts: self.contacts.iter().map(Contact::encode).collect(),
         };
         let mut bytes = Zeroizing::new(token.encode_to_vec());
         token.secret.zeroize();
@@ -107,15 +114,10 @@ impl FromStr for JoinToken {
         let secret = Zeroizing::new(token.secret);
         let seed = <[u8; 32]>::try_from(secret.as_slice()).map(Zeroizing::new);
         let seed = seed.map_err(|_| refused("its secret has not 32 bytes"))?;
-        let contact = |contact: v1::Contact| {
-            check_address(&contact.address)?;
-            let key = PublicKey::try_from(contact.key.as_slice())?;
-            Ok(Contact { address: contact.address, key })
-        };
         Ok(Self {
             realm: RealmId::try_from(token.realm.as_slice())?,
             secret: SecretKey::from_seed(&seed),
-            contacts: token.contacts.into_iter().map(contact).collect::<Result<_>>()?,
+            contacts: token.contacts.into_iter().map(Contact::decode).collect::<Result<_>>()?,
         })
     }
 }

@@ -44,7 +44,21 @@ impl Operation {
     {
         let name = name.into().name();
         let descriptor = describe::<I, O>(name, OperationKind::Query, false, summary, grant);
-        Self { descriptor, body: direct(name, need, run) }
+        let run = Arc::new(run);
+        // The grant is asked for before `run` is called, whatever `run` does.
+        let body = Body::Direct(Box::new(move |context, input| {
+            let asked =
+                decode::<I>(name, input).and_then(|input| Ok((need(&input)?.into(), input)));
+            let run = Arc::clone(&run);
+            Box::pin(async move {
+                let (need, input) = asked?;
+                if let Some(need) = &need {
+                    context.allow(need).await?;
+                }
+                encode(&run(context, input).await?)
+            })
+        }));
+        Self { descriptor, body }
     }
 
     /// An action on this node only, never on the realm. `need` as for a query.
@@ -61,9 +75,9 @@ impl Operation {
         N: Into<Option<Need>>,
         F: Future<Output = Result<O>> + Send + 'static,
     {
-        let name = name.into().name();
-        let descriptor = describe::<I, O>(name, OperationKind::Action, false, summary, grant);
-        Self { descriptor, body: direct(name, need, run) }
+        let mut action = Self::query::<I, N, O, F>(name, summary, grant, need, run);
+        Arc::make_mut(&mut action.descriptor).kind = OperationKind::Action;
+        action
     }
 
     /// A replicated action: `plan` makes instructions of the input, `render` makes the output of
@@ -208,32 +222,6 @@ fn describe<I: JsonSchema, O: JsonSchema>(
         input_type: SchemaGenerator::subschema_for::<I>,
         output_type: SchemaGenerator::subschema_for::<O>,
     })
-}
-
-/// The grant is asked for before `run` is called, whatever `run` does.
-fn direct<I, N, O, F>(
-    name: &'static str,
-    need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
-    run: impl Fn(Context, I) -> F + Send + Sync + 'static,
-) -> Body
-where
-    I: DeserializeOwned + Send + 'static,
-    O: Serialize + 'static,
-    N: Into<Option<Need>>,
-    F: Future<Output = Result<O>> + Send + 'static,
-{
-    let run = Arc::new(run);
-    Body::Direct(Box::new(move |context, input| {
-        let asked = decode::<I>(name, input).and_then(|input| Ok((need(&input)?.into(), input)));
-        let run = Arc::clone(&run);
-        Box::pin(async move {
-            let (need, input) = asked?;
-            if let Some(need) = &need {
-                context.allow(need).await?;
-            }
-            encode(&run(context, input).await?)
-        })
-    }))
 }
 
 /// No input at all is an empty object. An array is refused: fields have names, not places.

@@ -15,10 +15,7 @@ pub(super) fn actions() -> Vec<Operation> {
             api::ACTOR_SEND,
             "Puts a message into an actor's mailbox, and does not wait until the actor handles it.",
             on_actor("send"),
-            |input: MessageInput| {
-                let (actor, message) = input.checked()?;
-                Ok(vec![actor::send(actor, message)])
-            },
+            |input: MessageInput| input.plan(actor::send),
             waiting,
         )
         .example(example()),
@@ -26,10 +23,7 @@ pub(super) fn actions() -> Vec<Operation> {
             api::ACTOR_REQUEST,
             "Delivers a message to an actor, and returns the new state and the messages that the actor sent.",
             on_actor("request"),
-            |input: MessageInput| {
-                let (actor, message) = input.checked()?;
-                Ok(vec![actor::request(actor, message)])
-            },
+            |input: MessageInput| input.plan(actor::request),
             reply,
         )
         .example(example()),
@@ -55,8 +49,8 @@ pub struct MessageInput {
 }
 
 impl MessageInput {
-    fn checked(self) -> Result<(String, Vec<u8>)> {
-        Ok((id(self.actor)?, message(&self.message)?))
+    fn plan(self, build: fn(String, Vec<u8>) -> v1::Instruction) -> Result<Vec<v1::Instruction>> {
+        Ok(vec![build(id(self.actor)?, message(&self.message)?)])
     }
 }
 

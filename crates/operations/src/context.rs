@@ -43,19 +43,15 @@ impl FromStr for Freshness {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        match text.split_once('=') {
-            None if text == "linearizable" => return Ok(Self::Linearizable),
-            None if text == "local" => return Ok(Self::Local),
-            Some(("at-least", index)) => {
-                if let Ok(index) = index.parse() {
-                    return Ok(Self::AtLeast(index));
-                }
-            }
-            _ => {}
+        let index = text.strip_prefix("at-least=").and_then(|index| index.parse().ok());
+        match (text, index) {
+            ("linearizable", _) => Ok(Self::Linearizable),
+            ("local", _) => Ok(Self::Local),
+            (_, Some(index)) => Ok(Self::AtLeast(index)),
+            (_, None) => Err(Error::invalid(format!(
+                "freshness {text:?}: unknown; use linearizable, local or at-least=INDEX"
+            ))),
         }
-        Err(Error::invalid(format!(
-            "freshness {text:?}: unknown; use linearizable, local or at-least=INDEX"
-        )))
     }
 }
 
@@ -68,8 +64,7 @@ pub trait Authority: Send + Sync {
     fn allow(&self, caller: &Caller, need: &Need) -> Result<()>;
 
     /// Whether `caller` needs no grant for `need`, because it could read the node's disk anyway.
-    fn exempts(&self, caller: &Caller, need: &Need) -> bool {
-        let _ = (caller, need);
+    fn exempts(&self, _caller: &Caller, _need: &Need) -> bool {
         false
     }
 
@@ -78,8 +73,7 @@ pub trait Authority: Send + Sync {
     ///
     /// # Errors
     /// `unavailable` when that cannot be had.
-    fn reach(&self, read: Freshness) -> BoxFuture<'_, Result<()>> {
-        let _ = read;
+    fn reach(&self, _read: Freshness) -> BoxFuture<'_, Result<()>> {
         Box::pin(async { Ok(()) })
     }
 

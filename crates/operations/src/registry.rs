@@ -3,10 +3,7 @@
 use crate::{Context, Descriptor, Operation, name};
 use althing_protocol::Result;
 use serde_json::Value;
-use std::{
-    collections::{BTreeMap, btree_map::Entry},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Why a set of operations is not a registry. A defect of the program, found when it starts.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -47,10 +44,9 @@ impl Registry {
             if descriptor.input.get("additionalProperties") != Some(&Value::Bool(false)) {
                 return Err(RegistryError::UnknownFields(own));
             }
-            match registry.entry(own) {
-                Entry::Vacant(slot) => slot.insert(operation),
-                Entry::Occupied(slot) => return Err(RegistryError::Duplicate(slot.key().clone())),
-            };
+            if registry.insert(own.clone(), operation).is_some() {
+                return Err(RegistryError::Duplicate(own));
+            }
         }
         Ok(Self { operations: registry })
     }

@@ -7,13 +7,14 @@
 use crate::http;
 use althing_protocol::{CertificateClaim, Error, PublicKey, Result};
 use data_encoding::BASE64;
+use parking_lot::Mutex;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, ring, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, PeerIncompatible, SignatureScheme};
 use serde::Deserialize;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
@@ -98,7 +99,7 @@ impl Trust {
     ) -> Result<TlsStream<TcpStream>> {
         let stream = self.handshake(host, address, speaks).await?;
         let presented = certificate(&stream)?;
-        if self.known().values().any(|known| *known == presented) {
+        if self.known.lock().values().any(|known| *known == presented) {
             return Ok(stream);
         }
         let asked = self.handshake(host, address, Speaks::Http1).await?;
@@ -112,13 +113,8 @@ impl Trust {
                 "node at {address}: changed its certificate just now; try again"
             )));
         }
-        self.known().insert(node, shown);
+        self.known.lock().insert(node, shown);
         Ok(stream)
-    }
-
-    // A value is whole at all times, so a panic elsewhere leaves nothing half done.
-    fn known(&self) -> MutexGuard<'_, BTreeMap<PublicKey, CertificateDer<'static>>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn handshake(

@@ -1,9 +1,10 @@
 //! A session of the signer: which sequence numbers are used, and that not too many are in flight.
 
 use althing_protocol::{Batch, PublicKey, RealmId, SecretKey, limits, sign, v1};
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 use tokio::sync::Notify;
 
@@ -91,7 +92,7 @@ impl Numbers {
 
 impl Drop for Numbers {
     fn drop(&mut self) {
-        self.session.window().settle(self.sequence, self.end, self.fate);
+        self.session.window.lock().settle(self.sequence, self.end, self.fate);
         self.session.freed.notify_waiters();
     }
 }
@@ -120,17 +121,17 @@ impl Session {
 
     /// Whether it is unknown what came of a number. What is new then belongs into a new session.
     pub(crate) fn has_gap(&self) -> bool {
-        self.window().has_gap
+        self.window.lock().has_gap
     }
 
     /// The sequence number that is taken next.
     pub(crate) fn next(&self) -> u64 {
-        self.window().next
+        self.window.lock().next
     }
 
     /// The next `count` numbers, if the window has room.
     pub(crate) fn try_take(self: &Arc<Self>, count: usize) -> Option<Numbers> {
-        let sequence = self.window().take(count as u64)?;
+        let sequence = self.window.lock().take(count as u64)?;
         let end = sequence + count as u64;
         Some(Numbers { session: Arc::clone(self), sequence, end, fate: Fate::Unknown })
     }
@@ -156,10 +157,6 @@ impl Session {
     ) -> v1::Envelope {
         let Self { realm, author, number: session, .. } = *self;
         sign(key, Batch { realm, author, session, sequence, instructions })
-    }
-
-    fn window(&self) -> MutexGuard<'_, Window> {
-        self.window.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -8,12 +8,8 @@ use governor::{
     nanos::Nanos,
     state::StateStore,
 };
-use std::{
-    collections::HashMap,
-    num::NonZeroU32,
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use parking_lot::Mutex;
+use std::{collections::HashMap, num::NonZeroU32, time::Duration};
 
 /// Authors remembered at once.
 const AUTHORS_MAX: usize = 4_096;
@@ -90,8 +86,7 @@ impl StateStore for Authors {
     where
         F: Fn(Option<Nanos>) -> Result<(T, Nanos), E>,
     {
-        // A value is whole at all times, so a panic elsewhere leaves nothing half done.
-        let mut authors = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut authors = self.0.lock();
         let (verdict, full_at) = f(authors.get(author).copied())?;
         if authors.len() >= AUTHORS_MAX && !authors.contains_key(author) {
             let freshest = authors.iter().min_by_key(|(_, full_at)| **full_at).map(|(key, _)| *key);
@@ -104,14 +99,11 @@ impl StateStore for Authors {
 
 impl governor::state::keyed::ShrinkableKeyedStateStore<PublicKey> for Authors {
     fn retain_recent(&self, drop_below: Nanos) {
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .retain(|_, full_at| *full_at > drop_below);
+        self.0.lock().retain(|_, full_at| *full_at > drop_below);
     }
 
     fn len(&self) -> usize {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).len()
+        self.0.lock().len()
     }
 
     fn is_empty(&self) -> bool {

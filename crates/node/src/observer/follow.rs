@@ -38,7 +38,7 @@ pub(super) async fn run(observer: Arc<Observer>, realm: Arc<Realm>) {
 impl Observer {
     /// The node at `url` sends no entries any more. Others are tried, and it again: the same reason is told once.
     fn lost(&self, url: &str, why: Option<Error>) {
-        let mut told = self.told();
+        let mut told = self.told.lock();
         told.source = None;
         if why.is_some() && why != told.trouble {
             let error = why.as_ref().map(ToString::to_string).unwrap_or_default();
@@ -49,7 +49,7 @@ impl Observer {
 
     /// The node at this place among all sends entries.
     fn found(&self, at: usize) {
-        let mut told = self.told();
+        let mut told = self.told.lock();
         (told.source, told.trouble) = (Some(at), None);
     }
 }
@@ -74,7 +74,7 @@ async fn read(observer: &Observer, realm: &Realm, at: usize, node: &Endpoint) ->
         let Some(piece) = piece.filter(|_| has_results == realm.keeps().is_some()) else {
             return Ok(());
         };
-        observer.told().heard = Some(Instant::now());
+        observer.told.lock().heard = Some(Instant::now());
         let mut decided = records.take(&piece)?.into_iter();
         while let Some(last) =
             decided.as_slice().iter().take(AT_ONCE).next_back().map(|last| last.index)

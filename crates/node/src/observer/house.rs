@@ -38,7 +38,7 @@ async fn listen(observer: &Observer, node: &Endpoint) -> Result<()> {
         while let Some(end) = buffer.windows(2).position(|two| two == b"\n\n") {
             let event: Vec<u8> = buffer.drain(..end + 2).collect();
             if let Some(house) = house_in(&event)? {
-                observer.told().house = Some(house);
+                observer.told.lock().house = Some(house);
             }
         }
         if buffer.len() > EVENT_BYTES_MAX {
@@ -66,7 +66,7 @@ fn house_in(event: &[u8]) -> Result<Option<House>> {
 impl Observer {
     /// The house as the realm's machines tell it, and how this one stands to it. None before one was told.
     pub(crate) fn house(&self, index: u64) -> Option<House> {
-        let house = self.told().house.clone()?;
+        let house = self.told.lock().house.clone()?;
         let (source, trouble) = self.source();
         Some(house.read_along(&ReadAlong { index, standing: self.standing(), source, trouble }))
     }

@@ -28,9 +28,10 @@ use althing_protocol::{Contact, Error, Head, Result};
 use althing_realm::{Opening, Realm};
 use data_encoding::BASE64;
 use futures::future::FutureExt;
+use parking_lot::Mutex;
 use serde::Deserialize;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 use tokio::task::JoinSet;
 use vouch::Vouchers;
@@ -133,13 +134,8 @@ impl Observer {
 
     /// All nodes, the one that entries come from first.
     fn nodes_to_ask(&self) -> impl Iterator<Item = &(Endpoint, Contact)> {
-        let first = self.told().source.unwrap_or(0);
+        let first = self.told.lock().source.unwrap_or(0);
         self.nodes.iter().cycle().skip(first).take(self.nodes.len())
-    }
-
-    // A value is whole at all times, so a panic elsewhere leaves nothing half done.
-    fn told(&self) -> MutexGuard<'_, Told> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

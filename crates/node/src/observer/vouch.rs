@@ -49,7 +49,7 @@ pub(super) async fn run(observer: Arc<Observer>, realm: Arc<Realm>) {
                 Err(error) => tracing::debug!(%voter, %error, "asking a voter for its signature"),
             }
         }
-        if let Some(index) = observer.told().vouchers.refuted(observer.nodes.len()) {
+        if let Some(index) = observer.told.lock().vouchers.refuted(observer.nodes.len()) {
             realm.distrust(format!(
                 "what this node read up to entry {index} is not what the voters signed: the node that it read \
                  from left something out, or changed it. Remove this data directory, and run `althing observe` \
@@ -63,10 +63,10 @@ pub(super) async fn run(observer: Arc<Observer>, realm: Arc<Realm>) {
 /// Compares a voter's head with the chains here, which may have to be read from the disk.
 async fn compare(observer: &Observer, realm: &Arc<Realm>, voter: PublicKey, head: Head) {
     let applied = *realm.applied().borrow();
-    let Some(head) = observer.told().vouchers.due(voter, head, applied) else { return };
+    let Some(head) = observer.told.lock().vouchers.due(voter, head, applied) else { return };
     let realm = Arc::clone(realm);
     match blocking(move || realm.head_at(head.index)).await {
-        Ok(own) => observer.told().vouchers.add(voter, head, own),
+        Ok(own) => observer.told.lock().vouchers.add(voter, head, own),
         Err(error) => tracing::warn!(%error, "comparing with a voter"),
     }
 }
@@ -74,7 +74,7 @@ async fn compare(observer: &Observer, realm: &Arc<Realm>, voter: PublicKey, head
 impl Observer {
     /// How far this node is.
     pub(crate) fn standing(&self) -> ObserverProgress {
-        let told = self.told();
+        let told = self.told.lock();
         ObserverProgress {
             vouched_to: told.vouchers.vouched_to(self.nodes.len()),
             silent: told.heard.map(|heard: Instant| heard.elapsed()),
@@ -84,7 +84,7 @@ impl Observer {
 
     /// The address of the node that entries come from, and why none do.
     pub(crate) fn source(&self) -> (Option<String>, Option<Error>) {
-        let told = self.told();
+        let told = self.told.lock();
         (told.source.map(|at| self.nodes[at].0.url.clone()), told.trouble.clone())
     }
 }

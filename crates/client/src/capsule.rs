@@ -3,7 +3,7 @@
 use crate::{
     Body, Client, Endpoint,
     client::no_answer,
-    retry::{Backoff, is_passing, retry, was_not_begun},
+    retry::{is_passing, pause, retry, was_not_begun},
 };
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, Result};
@@ -87,7 +87,7 @@ impl Client {
         bytes_from: impl Fn(u64) -> S,
     ) -> Result<u64> {
         let policy = self.options.retry;
-        let (mut backoff, mut farthest, mut stuck_since) = (Backoff::new(policy), offset, None);
+        let (mut backoff, mut farthest, mut stuck_since) = (policy.backoff(), offset, None);
         loop {
             let mut source_failed = false;
             let pieces = bytes_from(offset).inspect_err(|_| source_failed = true);
@@ -98,7 +98,7 @@ impl Client {
             if source_failed || !(is_passing(&error) || error.kind == Kind::Conflict) {
                 return Err(error);
             }
-            sleep(backoff.next(&error)).await;
+            sleep(pause(&mut backoff, &error)).await;
             let tried = std::mem::replace(&mut offset, self.uploaded(upload).await?);
             if offset > farthest {
                 (farthest, stuck_since) = (offset, None);

@@ -1,6 +1,6 @@
 //! When to try again, and for how long.
 
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Backoff, Error, Kind, Result};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -13,6 +13,12 @@ pub struct RetryPolicy {
     pub wait_max: Duration,
     /// From the first try on; then the last error is the answer.
     pub total: Duration,
+}
+
+impl RetryPolicy {
+    pub(crate) fn backoff(self) -> Backoff {
+        Backoff::new(self.wait_first, self.wait_max)
+    }
 }
 
 impl Default for RetryPolicy {
@@ -35,27 +41,10 @@ pub(crate) fn was_not_begun(error: &Error) -> bool {
     error.kind == Kind::Exhausted && error.retry_after_ms.is_some()
 }
 
-/// The waits between tries.
-pub(crate) struct Backoff {
-    policy: RetryPolicy,
-    wait: Duration,
-}
-
-impl Backoff {
-    pub(crate) fn new(policy: RetryPolicy) -> Self {
-        Self { policy, wait: policy.wait_first }
-    }
-
-    pub(crate) fn reset(&mut self) {
-        self.wait = self.policy.wait_first;
-    }
-
-    /// How long to wait after `error`. Many clients that failed together do not come back together.
-    pub(crate) fn next(&mut self, error: &Error) -> Duration {
-        let jittered = self.wait.mul_f64(rand::random_range(0.5..=1.0));
-        self.wait = (self.wait * 2).min(self.policy.wait_max);
-        jittered.max(Duration::from_millis(error.retry_after_ms.unwrap_or(0)))
-    }
+/// How long to wait after `error`. Many clients that failed together do not come back together.
+pub(crate) fn pause(backoff: &mut Backoff, error: &Error) -> Duration {
+    let jittered = backoff.pause().mul_f64(rand::random_range(0.5..=1.0));
+    jittered.max(Duration::from_millis(error.retry_after_ms.unwrap_or(0)))
 }
 
 /// Whether the node decided against it: it did nothing, and will do nothing.
@@ -77,7 +66,7 @@ pub(crate) async fn retry<T, F: Future<Output = Result<T>>>(
     mut attempt: impl FnMut() -> F,
 ) -> Tried<T> {
     let deadline = Instant::now() + policy.total;
-    let mut backoff = Backoff::new(policy);
+    let mut backoff = policy.backoff();
     let mut is_refused = true;
     loop {
         let error = match attempt().await {
@@ -85,7 +74,7 @@ pub(crate) async fn retry<T, F: Future<Output = Result<T>>>(
             Err(error) => error,
         };
         is_refused &= is_refusal(&error);
-        let until = Instant::now() + backoff.next(&error);
+        let until = Instant::now() + pause(&mut backoff, &error);
         if !again(&error) || until > deadline {
             return Tried { answer: Err(error), is_refused };
         }

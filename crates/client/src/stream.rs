@@ -3,12 +3,12 @@
 use crate::{
     Options,
     client::{check, check_envelope, counted, no_answer},
-    retry::{Backoff, is_passing, is_refusal},
+    retry::{is_passing, is_refusal, pause},
     session::{Fate, Numbers, Session},
     stub::Stub,
 };
 use althing_operations::task::spawn;
-use althing_protocol::{Error, Result, SecretKey, limits, v1};
+use althing_protocol::{Backoff, Error, Result, SecretKey, limits, v1};
 use althing_rpc::{from_status, v1::SubmitReply};
 use prost::Message;
 use std::{
@@ -83,7 +83,7 @@ pub(crate) fn start(
     session: Arc<Session>,
 ) -> SubmitStream {
     let (jobs, queue) = mpsc::channel(QUEUE);
-    let backoff = Backoff::new(options.retry);
+    let backoff = options.retry.backoff();
     let driver = Driver {
         stub,
         options,
@@ -309,7 +309,7 @@ impl Driver {
                 self.to_send.insert(sequence);
                 // Many that are refused together cost one wait.
                 if now >= progress.pause_until {
-                    progress.pause_until = now + self.backoff.next(&error);
+                    progress.pause_until = now + pause(&mut self.backoff, &error);
                 }
             }
             answer => {
@@ -345,7 +345,7 @@ impl Driver {
             self.settle(sequence, Err(error.clone()));
         }
         if !self.unanswered.is_empty() {
-            tokio::time::sleep(self.backoff.next(error)).await;
+            tokio::time::sleep(pause(&mut self.backoff, error)).await;
         }
     }
 

@@ -230,11 +230,7 @@ impl Client {
         }
         let Tried { answer, is_refused } = self.send_envelope(&envelope).await;
         let answer = answer.and_then(|outcomes| counted(outcomes, count));
-        match &answer {
-            Ok(_) => numbers.settle(Fate::Decided),
-            Err(_) if is_refused => numbers.settle(Fate::Refused),
-            Err(_) => numbers.settle(Fate::Unknown),
-        }
+        numbers.settle(Fate::of(&answer, is_refused));
         Ok((envelope, Tried { answer, is_refused }))
     }
 

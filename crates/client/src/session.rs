@@ -1,6 +1,6 @@
 //! A session of the signer: which sequence numbers are used, and that not too many are in flight.
 
-use althing_protocol::{Batch, PublicKey, RealmId, SecretKey, limits, sign, v1};
+use althing_protocol::{Batch, PublicKey, RealmId, Result, SecretKey, limits, sign, v1};
 use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -76,6 +76,17 @@ pub(crate) enum Fate {
     Unknown,
 }
 
+impl Fate {
+    /// `is_refused` says whether every try was refused.
+    pub(crate) fn of<T>(answer: &Result<T>, is_refused: bool) -> Self {
+        match answer {
+            Ok(_) => Self::Decided,
+            Err(_) if is_refused => Self::Refused,
+            Err(_) => Self::Unknown,
+        }
+    }
+}
+
 /// Sequence numbers in flight. If they are dropped, their fate is unknown.
 pub(crate) struct Numbers {
     session: Arc<Session>,
@@ -99,15 +110,12 @@ impl Drop for Numbers {
 
 impl Session {
     pub(crate) fn new(realm: RealmId, author: PublicKey, number: u64) -> Arc<Self> {
-        Self::from(realm, author, number, 1)
+        Self::resumed(realm, author, number, 1)
     }
 
     /// One that an earlier process has used up to the number before `next`.
     pub(crate) fn resumed(realm: RealmId, author: PublicKey, number: u64, next: u64) -> Arc<Self> {
-        Self::from(realm, author, number, next.max(1))
-    }
-
-    fn from(realm: RealmId, author: PublicKey, number: u64, next: u64) -> Arc<Self> {
+        let next = next.max(1);
         let window = Window {
             next,
             decided: next - 1,

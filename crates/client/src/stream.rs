@@ -303,9 +303,11 @@ impl Driver {
             Some(failure) => Err(Error::from(failure)),
             None => Ok(reply.outcomes),
         };
-        self.tried(sequence, answer.as_ref().err());
+        let Some(in_flight) = self.unanswered.get_mut(&sequence) else { return Ok(()) };
+        // Only an error that refuses the batch leaves it undone for sure.
+        in_flight.is_refused &= answer.as_ref().is_err_and(is_refusal);
         match answer {
-            Err(error) if is_passing(&error) && now < self.give_up(sequence) => {
+            Err(error) if is_passing(&error) && now < in_flight.give_up => {
                 self.to_send.insert(sequence);
                 // Many that are refused together cost one wait.
                 if now >= progress.pause_until {
@@ -325,14 +327,9 @@ impl Driver {
     /// Waits before the next connection. What waited long enough, or what no other connection
     /// would help, gets `error` as its answer.
     async fn lost(&mut self, error: &Error) {
-        let sent: Vec<u64> = self
-            .unanswered
-            .keys()
-            .filter(|sequence| !self.to_send.contains(sequence))
-            .copied()
-            .collect();
-        for sequence in sent {
-            self.tried(sequence, None);
+        for (sequence, in_flight) in &mut self.unanswered {
+            // A batch that was sent and has no answer may have taken effect.
+            in_flight.is_refused &= self.to_send.contains(sequence);
         }
         let now = Instant::now();
         let hopeless: Vec<u64> = self
@@ -349,18 +346,6 @@ impl Driver {
         }
     }
 
-    /// Notes what a try says about the fate of a batch: only an error that refuses it leaves it
-    /// undone for sure.
-    fn tried(&mut self, sequence: u64, error: Option<&Error>) {
-        if let Some(in_flight) = self.unanswered.get_mut(&sequence) {
-            in_flight.is_refused &= error.is_some_and(is_refusal);
-        }
-    }
-
-    fn give_up(&self, sequence: u64) -> Instant {
-        self.unanswered.get(&sequence).map_or_else(Instant::now, |in_flight| in_flight.give_up)
-    }
-
     /// Answers a batch; its numbers are free then.
     fn settle(&mut self, sequence: u64, answer: Result<Vec<v1::Outcome>>) {
         let Some(in_flight) = self.unanswered.remove(&sequence) else { return };
@@ -368,11 +353,7 @@ impl Driver {
         self.to_send.remove(&sequence);
         let InFlight { count, answer: to, numbers, is_refused, .. } = in_flight;
         let answer = answer.and_then(|outcomes| counted(outcomes, count));
-        numbers.settle(match &answer {
-            Ok(_) => Fate::Decided,
-            Err(_) if is_refused => Fate::Refused,
-            Err(_) => Fate::Unknown,
-        });
+        numbers.settle(Fate::of(&answer, is_refused));
         // Nobody may be interested any more.
         let _ = to.send(answer);
     }

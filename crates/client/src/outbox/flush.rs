@@ -209,11 +209,7 @@ impl Flush<'_> {
         }
         self.mark(place, command, State::Sent, None)?;
         let tried = self.client.send_envelope(&command.envelope).await;
-        numbers.settle(match &tried.answer {
-            Ok(_) => Fate::Decided,
-            Err(_) if tried.is_refused => Fate::Refused,
-            Err(_) => Fate::Unknown,
-        });
+        numbers.settle(Fate::of(&tried.answer, tried.is_refused));
         let verdict = self.judge(command, tried).await?;
         if matches!(verdict, Verdict::Unseated { .. }) {
             self.client.forget(&session).await;

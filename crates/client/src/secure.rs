@@ -12,7 +12,7 @@ use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, Server
 use rustls::crypto::{CryptoProvider, ring, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, PeerIncompatible, SignatureScheme};
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::net::TcpStream;
@@ -40,20 +40,13 @@ pub(crate) enum Speaks {
 
 #[derive(Deserialize)]
 struct Identity {
-    node: PublicKeyText,
+    #[serde(deserialize_with = "public_key")]
+    node: PublicKey,
     signature: String,
 }
 
-#[derive(Deserialize)]
-#[serde(try_from = "String")]
-struct PublicKeyText(PublicKey);
-
-impl TryFrom<String> for PublicKeyText {
-    type Error = Error;
-
-    fn try_from(text: String) -> Result<Self> {
-        text.parse().map(Self)
-    }
+fn public_key<'de, D: Deserializer<'de>>(deserializer: D) -> Result<PublicKey, D::Error> {
+    String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
 }
 
 impl Trust {
@@ -139,16 +132,15 @@ impl Trust {
 
     /// The trusted node that says of itself that `shown` is its certificate, and has signed that.
     fn check(&self, identity: &[u8], shown: &CertificateDer<'_>) -> Result<PublicKey> {
-        let identity: Identity = serde_json::from_slice(identity)
+        let Identity { node, signature } = serde_json::from_slice(identity)
             .map_err(|error| Error::denied(format!("does not say who it is: {error}")))?;
-        let PublicKeyText(node) = identity.node;
         if !self.nodes.contains(&node) {
             return Err(Error::denied(format!(
                 "has the key {node}, which the token does not name; if the machine joined the realm later, \
                  make a new token with `althing token new`; if it is an observer, use a browser or curl"
             )));
         }
-        let signature = BASE64.decode(identity.signature.as_bytes()).unwrap_or_default();
+        let signature = BASE64.decode(signature.as_bytes()).unwrap_or_default();
         CertificateClaim(shown).verify(&node, &signature)?;
         Ok(node)
     }

@@ -13,6 +13,7 @@ use rand::{TryRng, rngs::SysRng};
 use std::{
     fs,
     io::{self, Read, Write},
+    os::unix::fs::{DirBuilderExt, PermissionsExt},
     path::{Path, PathBuf},
 };
 use zeroize::Zeroizing;
@@ -151,11 +152,9 @@ impl Keystore {
     /// `denied` when others may look into the directory, with the command that mends it.
     pub fn open(dir: impl Into<PathBuf>) -> Result<Self> {
         let dir = dir.into();
-        let mut builder = fs::DirBuilder::new();
-        #[cfg(unix)]
-        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
         // Parents that are missing get the same mode.
-        builder.recursive(true).create(&dir).map_err(|e| failed(&dir, &e))?;
+        let made = fs::DirBuilder::new().mode(0o700).recursive(true).create(&dir);
+        made.map_err(|e| failed(&dir, &e))?;
         let metadata = fs::metadata(&dir).map_err(|e| failed(&dir, &e))?;
         owner_only(&dir, &metadata, "700")?;
         Ok(Self { dir })
@@ -257,9 +256,8 @@ fn is_name(name: &str) -> bool {
         && name.bytes().all(allowed)
 }
 
-#[cfg(unix)]
 fn owner_only(path: &Path, metadata: &fs::Metadata, mode: &str) -> Result<()> {
-    let found = std::os::unix::fs::PermissionsExt::mode(&metadata.permissions()) & 0o777;
+    let found = metadata.permissions().mode() & 0o777;
     if found & 0o077 == 0 {
         return Ok(());
     }
@@ -268,11 +266,6 @@ fn owner_only(path: &Path, metadata: &fs::Metadata, mode: &str) -> Result<()> {
         path.display(),
         path.display()
     )))
-}
-
-#[cfg(not(unix))]
-fn owner_only(_: &Path, _: &fs::Metadata, _: &str) -> Result<()> {
-    Ok(())
 }
 
 fn damaged(path: &Path, reason: &str) -> Error {

@@ -1,7 +1,6 @@
 //! The house as an observer shows it: the words of a member, and how fresh they are.
 
 use super::{House, Need, Reads, State};
-use crate::observer::ObserverProgress;
 use althing_protocol::{Error, Kind};
 use std::time::Duration;
 
@@ -12,7 +11,10 @@ const QUIET: Duration = Duration::from_secs(15);
 pub(crate) struct ReadAlong {
     /// The last entry that ran here.
     pub(crate) index: u64,
-    pub(crate) standing: ObserverProgress,
+    /// More than half of the voters vouch up to this entry.
+    pub(crate) vouched_to: u64,
+    /// For how long no node has sent anything; none before the first did.
+    pub(crate) silent: Option<Duration>,
     /// The node that is read from.
     pub(crate) source: Option<String>,
     /// Why none is.
@@ -22,18 +24,17 @@ pub(crate) struct ReadAlong {
 impl House {
     /// The house of a machine that reads along.
     pub(crate) fn read_along(mut self, along: &ReadAlong) -> Self {
-        let ReadAlong { index, standing, source, .. } = along;
-        (self.member, self.index) = (0, *index);
-        let vouched_to = standing.vouched_to;
-        self.reads = Some(Reads { from: source.clone(), read_to: *index, vouched_to });
+        let ReadAlong { index, vouched_to, silent, ref source, .. } = *along;
+        (self.member, self.index) = (0, index);
+        self.reads = Some(Reads { from: source.clone(), read_to: index, vouched_to });
         for machine in &mut self.machines {
             machine.here = false;
         }
-        if standing.silent.is_none_or(|silent| silent > QUIET) || !standing.is_connected {
+        let is_heard = silent.is_some_and(|silent| silent <= QUIET);
+        let Some(source) = source.as_ref().filter(|_| is_heard) else {
             return self.without_news(along);
-        }
-        let from = source.as_ref().map_or_else(String::new, |source| format!(" from {source}"));
-        self.rest = format!("{} This machine only reads along{from}.", self.rest);
+        };
+        self.rest = format!("{} This machine only reads along from {source}.", self.rest);
         self
     }
 
@@ -56,7 +57,7 @@ impl ReadAlong {
         let why = self.trouble.as_ref().map(|why| format!(" The last answer: {}", why.message));
         let reason = format!(
             "The voters vouch for what is here up to entry {}.{}",
-            self.standing.vouched_to,
+            self.vouched_to,
             why.unwrap_or_default()
         );
         let is_refused = self.trouble.as_ref().is_some_and(|why| why.kind == Kind::Denied);
@@ -84,8 +85,8 @@ mod tests {
     #[test]
     fn a_refusal_takes_another_remedy_than_silence() {
         let need = |trouble: Error| {
-            let standing = ObserverProgress { vouched_to: 7, silent: None, is_connected: false };
-            ReadAlong { index: 9, standing, source: None, trouble: Some(trouble) }.need()
+            let trouble = Some(trouble);
+            ReadAlong { index: 9, vouched_to: 7, silent: None, source: None, trouble }.need()
         };
         assert_eq!(need(Error::unavailable("gone")).command, None);
         let refused = need(Error::denied("token: was revoked"));

@@ -66,8 +66,13 @@ fn house_in(event: &[u8]) -> Result<Option<House>> {
 impl Observer {
     /// The house as the realm's machines tell it, and how this one stands to it. None before one was told.
     pub(crate) fn house(&self, index: u64) -> Option<House> {
-        let house = self.told.lock().house.clone()?;
-        let (source, trouble) = self.source();
-        Some(house.read_along(&ReadAlong { index, standing: self.standing(), source, trouble }))
+        let told = self.told.lock();
+        Some(told.house.clone()?.read_along(&ReadAlong {
+            index,
+            vouched_to: told.vouchers.vouched_to(self.nodes.len()),
+            silent: told.heard.map(|heard| heard.elapsed()),
+            source: told.source.map(|at| self.nodes[at].0.url.clone()),
+            trouble: told.trouble.clone(),
+        }))
     }
 }

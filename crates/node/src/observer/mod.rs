@@ -19,7 +19,6 @@ mod state;
 mod vouch;
 
 pub use found::{ObserveOptions, observe};
-pub(crate) use vouch::ObserverProgress;
 
 use crate::data_dir;
 use crate::house::House;

@@ -1,12 +1,12 @@
 //! Compares the chains that voters sign with those of this node.
 
 use super::{Observer, head};
-use althing_protocol::{Error, Head, PublicKey};
+use althing_protocol::{Head, PublicKey};
 use althing_realm::{Realm, blocking};
 use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::time::sleep;
 
 /// Between two questions to each voter.
@@ -24,16 +24,6 @@ struct Voucher {
     differs_at: Option<u64>,
     /// A head that this node has not reached yet.
     ahead: Option<Head>,
-}
-
-/// How far an observer is, and how far voters vouch for it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ObserverProgress {
-    /// More than half of the voters vouch up to this entry.
-    pub(crate) vouched_to: u64,
-    /// For how long no node has sent anything; none before the first did.
-    pub(crate) silent: Option<Duration>,
-    pub(crate) is_connected: bool,
 }
 
 /// Compares until the realm stops, and stops it when more than half of the voters have other chains.
@@ -71,24 +61,6 @@ async fn compare(observer: &Observer, realm: &Arc<Realm>, voter: PublicKey, head
     }
 }
 
-impl Observer {
-    /// How far this node is.
-    pub(crate) fn standing(&self) -> ObserverProgress {
-        let told = self.told.lock();
-        ObserverProgress {
-            vouched_to: told.vouchers.vouched_to(self.nodes.len()),
-            silent: told.heard.map(|heard: Instant| heard.elapsed()),
-            is_connected: told.source.is_some(),
-        }
-    }
-
-    /// The address of the node that entries come from, and why none do.
-    pub(crate) fn source(&self) -> (Option<String>, Option<Error>) {
-        let told = self.told.lock();
-        (told.source.map(|at| self.nodes[at].0.url.clone()), told.trouble.clone())
-    }
-}
-
 impl Vouchers {
     /// The head of a voter to compare now. One that this node has not `applied` yet is kept for later.
     fn due(&mut self, voter: PublicKey, head: Head, applied: u64) -> Option<Head> {
@@ -112,7 +84,7 @@ impl Vouchers {
     }
 
     /// The entry up to which more than half of `voters` vouch.
-    fn vouched_to(&self, voters: usize) -> u64 {
+    pub(super) fn vouched_to(&self, voters: usize) -> u64 {
         let mut agreed: Vec<u64> = self.0.values().map(|voucher| voucher.agrees_to).collect();
         agreed.sort_unstable_by(|a, b| b.cmp(a));
         agreed.get(voters / 2).copied().unwrap_or(0)

@@ -38,7 +38,10 @@ pub async fn observe(options: ObserveOptions) -> Result<Config> {
     let realm = access.realm().ok_or_else(|| Error::invalid("token: names no realm"))?;
     let text = access.text();
     if init::is_vacant(&dir)? {
-        let genesis = genesis(&observer).await?;
+        let genesis = observer.ask_in_turn(|node, _| async move {
+            node.get("/v1/genesis").await?.all(GENESIS_BYTES_MAX).await
+        });
+        let genesis = genesis.await?;
         if realm_id(&genesis) != realm {
             return Err(Error::denied(format!("the node begins with another realm than {realm}")));
         }
@@ -60,17 +63,4 @@ pub async fn observe(options: ObserveOptions) -> Result<Config> {
     }
     overrides.flags.extend(settings);
     Config::load(dir, &overrides)
-}
-
-/// The realm's beginning, from the first node that answers.
-async fn genesis(observer: &Observer) -> Result<Vec<u8>> {
-    let mut failed = None;
-    for (node, _) in &observer.nodes {
-        let genesis = async { node.get("/v1/genesis").await?.all(GENESIS_BYTES_MAX).await };
-        match genesis.await {
-            Ok(genesis) => return Ok(genesis),
-            Err(error) => failed = Some(error),
-        }
-    }
-    Err(failed.unwrap_or_else(|| Error::unavailable("there is no node to ask")))
 }

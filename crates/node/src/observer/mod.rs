@@ -118,17 +118,28 @@ impl Observer {
 
     /// The last entry that a node knows to be acknowledged.
     async fn newest(&self) -> Result<u64> {
-        let mut failed = None;
+        let head = self.ask_in_turn(|node, contact| head(node, contact, "read=linearizable")).await;
+        head.map(|head| head.index).map_err(|error| {
+            Error::unavailable(format!(
+                "realm: no node of it says what its newest entry is: {}; read what is here with --read local",
+                error.message
+            ))
+        })
+    }
+
+    /// The answer of the first node that has one, or else the error of the last node.
+    async fn ask_in_turn<'a, T, F: Future<Output = Result<T>>>(
+        &'a self,
+        ask: impl Fn(&'a Endpoint, &'a Contact) -> F,
+    ) -> Result<T> {
+        let mut failure = Error::unavailable("there is no node to ask");
         for (node, contact) in self.nodes_to_ask() {
-            match head(node, contact, "read=linearizable").await {
-                Ok(head) => return Ok(head.index),
-                Err(error) => failed = Some(error),
+            match ask(node, contact).await {
+                Ok(answer) => return Ok(answer),
+                Err(error) => failure = error,
             }
         }
-        let why = failed.map_or_else(String::new, |error| error.message);
-        Err(Error::unavailable(format!(
-            "realm: no node of it says what its newest entry is: {why}; read what is here with --read local"
-        )))
+        Err(failure)
     }
 
     /// All nodes, the one that entries come from first.

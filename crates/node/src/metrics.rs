@@ -4,8 +4,8 @@
 
 use crate::{host::Host, house::House};
 use althing_backup::schedule;
-use althing_operations::Freshness;
 use althing_operations::jobs::{JobCounts, JobsOverview};
+use althing_operations::{Freshness, input_schema};
 use althing_protocol::{Error, Result};
 use althing_readings::Reading;
 use althing_realm::access::{ReadCheck, Visible};
@@ -17,7 +17,6 @@ use prometheus_client::metrics::{
     histogram::Histogram,
 };
 use prometheus_client::registry::Registry;
-use schemars::{JsonSchema, generate::SchemaSettings};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, atomic::AtomicU64};
@@ -39,8 +38,8 @@ const COUNTED: [(&str, &str); 4] = [
 /// The help texts of the gauges that are fields of a status: the documentation of those fields.
 static FIELD_HELP: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
     let mut help = BTreeMap::new();
-    describe("realm", &schema::<althing_realm::Status>(), &mut help);
-    describe("capsules", &schema::<althing_capsules::Report>(), &mut help);
+    describe("realm", input_schema::<althing_realm::Status>().as_value(), &mut help);
+    describe("capsules", input_schema::<althing_capsules::Report>().as_value(), &mut help);
     help
 });
 
@@ -252,11 +251,6 @@ fn flatten(path: &str, value: &Value, numbers: &mut BTreeMap<String, f64>) {
         }
         _ => {}
     }
-}
-
-fn schema<T: JsonSchema>() -> Value {
-    let settings = SchemaSettings::default().with(|settings| settings.inline_subschemas = true);
-    settings.into_generator().into_root_schema_for::<T>().to_value()
 }
 
 /// The first sentence about each field of `schema`, under the name that [`flatten`] gives the field.

@@ -118,7 +118,7 @@ impl Descriptors {
 
 /// Schema of what is read as `T`. Nothing is behind a reference: a person reads it from top to
 /// bottom.
-pub(crate) fn input_schema<T: JsonSchema>() -> Schema {
+pub fn input_schema<T: JsonSchema>() -> Schema {
     settings().into_generator().into_root_schema_for::<T>()
 }
 

@@ -30,7 +30,7 @@ pub mod text;
 pub mod uptime;
 
 pub use context::{Authority, Caller, Context, Freshness, Need};
-pub use descriptor::{AddType, Descriptor, Descriptors, GrantNeeded, OperationKind};
+pub use descriptor::{AddType, Descriptor, Descriptors, GrantNeeded, OperationKind, input_schema};
 pub use known::known_fields;
 pub use name::unknown_operation;
 pub use op::Op;

@@ -3,6 +3,7 @@
 use super::{Object, capsules, refusals, schemas, shared};
 use crate::server::http::{CallRequest, SubmitRequest};
 use crate::server::identity::{CERTIFICATE, IDENTITY};
+use althing_operations::input_schema;
 use serde_json::{Value, json};
 
 /// All endpoints for programs. Those that only the page uses are left out.
@@ -36,7 +37,7 @@ fn call() -> Value {
         "requestBody": {
             "required": true,
             "content": { "application/json": {
-                "schema": schemas::read::<CallRequest>(),
+                "schema": input_schema::<CallRequest>().to_value(),
                 "example": { "operation": "query:kv.get.v1", "input": { "key": "/a" }, "read": "local" },
             } },
         },
@@ -57,7 +58,7 @@ fn submit() -> Value {
         "requestBody": {
             "required": true,
             "content": {
-                "application/json": { "schema": schemas::read::<SubmitRequest>() },
+                "application/json": { "schema": input_schema::<SubmitRequest>().to_value() },
                 "application/octet-stream": {},
             },
         },

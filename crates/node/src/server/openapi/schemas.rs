@@ -5,7 +5,7 @@ use super::{Object, operations::identifier, shared};
 use althing_operations::Registry;
 use althing_protocol::Kind;
 use althing_realm::{ShownEntry, ShownEvent, ShownOutcome};
-use schemars::{JsonSchema, SchemaGenerator, generate::SchemaSettings};
+use schemars::SchemaGenerator;
 use serde_json::{Value, json};
 
 /// All schemas, by name. An operation has two names that never change, and each refers to a type.
@@ -82,13 +82,4 @@ fn key_change() -> Value {
 
 pub(super) fn index() -> Value {
     json!({ "description": "Index of an entry.", "type": "integer", "format": "uint64", "minimum": 0 })
-}
-
-/// Schema of a `T` that a client sends to one endpoint only.
-pub(super) fn read<T: JsonSchema>() -> Value {
-    let settings = SchemaSettings::draft2020_12().with(|settings| {
-        settings.meta_schema = None;
-        settings.inline_subschemas = true;
-    });
-    settings.into_generator().into_root_schema_for::<T>().into()
 }

@@ -3,7 +3,7 @@
 use althing_client::Keystore;
 use althing_protocol::{Error, Result, SecretKey};
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::Write;
+use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -151,7 +151,7 @@ pub(crate) fn make_private(dir: &Path) -> Result<()> {
 /// Writes a file whole or not at all, for its owner alone, and makes it survive a power loss.
 pub(crate) fn write_private(path: &Path, bytes: &[u8]) -> Result<()> {
     let dir = path.parent().unwrap_or(Path::new("."));
-    let write = || -> std::io::Result<()> {
+    let write = || -> io::Result<()> {
         let mut file = tempfile::Builder::new()
             .prefix(".new-")
             .permissions(fs::Permissions::from_mode(0o600))
@@ -166,14 +166,17 @@ pub(crate) fn write_private(path: &Path, bytes: &[u8]) -> Result<()> {
 
 /// Removes a file that may be gone already.
 pub(crate) fn remove(path: &Path) -> Result<()> {
-    match fs::remove_file(path) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(failed("remove", path)(error))
-        }
-        _ => Ok(()),
+    unless_missing(fs::remove_file(path), "remove", path).map(drop)
+}
+
+/// The result of an access to `path`. None if `path` does not exist.
+pub(crate) fn unless_missing<T>(done: io::Result<T>, verb: &str, path: &Path) -> Result<Option<T>> {
+    match done {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        done => done.map(Some).map_err(failed(verb, path)),
     }
 }
 
-pub(crate) fn failed<'a>(verb: &'a str, path: &'a Path) -> impl Fn(std::io::Error) -> Error + 'a {
+pub(crate) fn failed<'a>(verb: &'a str, path: &'a Path) -> impl Fn(io::Error) -> Error + 'a {
     move |error| Error::unavailable(format!("{}: cannot {verb} it: {error}", path.display()))
 }

@@ -133,12 +133,7 @@ fn not_replaced(realm: &Path, error: Errno) -> Error {
 }
 
 pub(crate) fn remove_leftover(dir: &Path) -> Result<()> {
-    match fs::remove_dir_all(dir) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(data_dir::failed("remove", dir)(error))
-        }
-        _ => Ok(()),
-    }
+    data_dir::unless_missing(fs::remove_dir_all(dir), "remove", dir).map(drop)
 }
 
 fn free_name(dir: &Path, why: &str) -> Result<PathBuf> {

@@ -70,11 +70,8 @@ impl Observer {
     /// The observer in a data directory, if it is one's.
     pub(crate) fn load(dir: &Path) -> Result<Option<Arc<Self>>> {
         let path = data_dir::observed(dir);
-        let text = match std::fs::read_to_string(&path) {
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-            text => text.map_err(data_dir::failed("read", &path))?,
-        };
-        Self::of(&Token::new(&text)).map(Arc::new).map(Some)
+        let text = data_dir::unless_missing(std::fs::read_to_string(&path), "read", &path)?;
+        text.map(|text| Self::of(&Token::new(&text)).map(Arc::new)).transpose()
     }
 
     fn of(token: &Token) -> Result<Self> {

@@ -92,10 +92,8 @@ impl Own {
     }
 
     pub(super) fn read(path: &Path) -> Result<Option<Self>> {
-        let text = match fs::read_to_string(path) {
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-            text => text.map_err(data_dir::failed("read", path))?,
-        };
+        let text = data_dir::unless_missing(fs::read_to_string(path), "read", path)?;
+        let Some(text) = text else { return Ok(None) };
         let refused = |why: String| {
             Error::unavailable(format!(
                 "{}: {why}; remove the file, and the node makes a new certificate",

@@ -80,13 +80,13 @@ impl Own {
         let authority = match kept.filter(|authority| authority.fits(names)) {
             // Its key stays, so a browser that has installed the authority goes on trusting it.
             Some(Authority { names, expires_s, key, .. }) if is_early(expires_s, AUTHORITY_S) => {
-                Authority::sign(names, &KeyPair::from_pem(&key).map_err(|error| failed(&error))?)?
+                Authority::sign(names, &KeyPair::from_pem(&key).map_err(failed)?)?
             }
             Some(authority) => authority,
             None => Authority::make(names)?,
         };
         let own = Self::make(names, authority)?;
-        let text = toml::to_string(&own).map_err(|error| failed(&error))?;
+        let text = toml::to_string(&own).map_err(failed)?;
         data_dir::write_private(path, text.as_bytes())?;
         Ok(own)
     }
@@ -114,10 +114,10 @@ impl Own {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         params.use_authority_key_identifier_extension = true;
-        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| failed(&error))?;
-        let signer = KeyPair::from_pem(&authority.key).map_err(|error| failed(&error))?;
+        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(failed)?;
+        let signer = KeyPair::from_pem(&authority.key).map_err(failed)?;
         let issuer = Issuer::new(authority.params()?, signer);
-        let certificate = params.signed_by(&key, &issuer).map_err(|error| failed(&error))?;
+        let certificate = params.signed_by(&key, &issuer).map_err(failed)?;
         let (certificate, key) = (certificate.pem(), key.serialize_pem());
         Ok(Self { format: FORMAT, names: names.to_vec(), expires_s, certificate, key, authority })
     }
@@ -126,7 +126,7 @@ impl Own {
 impl Authority {
     fn make(names: &[String]) -> Result<Self> {
         let names = names.iter().filter(|name| !is_home(name)).cloned().collect();
-        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| failed(&error))?;
+        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(failed)?;
         Self::sign(names, &key)
     }
 
@@ -134,7 +134,7 @@ impl Authority {
         let expires_s = now_s() + AUTHORITY_S;
         let mut made =
             Self { names, expires_s, certificate: String::new(), key: key.serialize_pem() };
-        let certificate = made.params()?.self_signed(key).map_err(|error| failed(&error))?;
+        let certificate = made.params()?.self_signed(key).map_err(failed)?;
         made.certificate = certificate.pem();
         Ok(made)
     }
@@ -190,7 +190,7 @@ fn params(name: &str, expires_s: u64) -> CertificateParams {
 fn subject(name: &str) -> Result<SanType> {
     Ok(match name.parse::<IpAddr>() {
         Ok(address) => SanType::IpAddress(address),
-        Err(_) => SanType::DnsName(name.try_into().map_err(|error| failed(&error))?),
+        Err(_) => SanType::DnsName(name.try_into().map_err(failed)?),
     })
 }
 
@@ -217,7 +217,7 @@ fn is_within(address: IpAddr, network: IpAddr, bits: u8) -> bool {
     }
 }
 
-fn failed(error: &dyn std::fmt::Display) -> Error {
+fn failed(error: impl std::fmt::Display) -> Error {
     Error::internal(format!("certificate of this node: {error}"))
 }
 

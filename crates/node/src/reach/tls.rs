@@ -88,22 +88,20 @@ impl Source {
             Self::Owner { certificate, key } => {
                 let chain = CertificateDer::pem_file_iter(certificate)
                     .and_then(Iterator::collect::<std::result::Result<Vec<_>, _>>);
-                let chain = chain.map_err(|error| refused(certificate, &error))?;
-                let secret =
-                    PrivateKeyDer::from_pem_file(key).map_err(|error| refused(key, &error))?;
-                Current::new(chain, secret, None, node)
-                    .map_err(|error| refused(certificate, &error))
+                let chain = chain.map_err(refused(certificate))?;
+                let secret = PrivateKeyDer::from_pem_file(key).map_err(refused(key))?;
+                Current::new(chain, secret, None, node).map_err(refused(certificate))
             }
             Self::Node { file, names } => {
                 let own = Own::load(file, names)?;
                 let certificates = [&own.certificate, &own.authority.certificate];
                 let chain = certificates.map(|pem| CertificateDer::from_pem_slice(pem.as_bytes()));
                 let chain = chain.into_iter().collect::<std::result::Result<_, _>>();
-                let chain = chain.map_err(|error| refused(file, &error))?;
+                let chain = chain.map_err(refused(file))?;
                 let secret = PrivateKeyDer::from_pem_slice(own.key.as_bytes());
-                let secret = secret.map_err(|error| refused(file, &error))?;
+                let secret = secret.map_err(refused(file))?;
                 Current::new(chain, secret, Some(own.authority.certificate), node)
-                    .map_err(|error| refused(file, &error))
+                    .map_err(refused(file))
             }
         }
     }
@@ -137,10 +135,12 @@ impl Current {
     }
 }
 
-fn refused(path: &Path, error: &dyn std::fmt::Display) -> Error {
-    Error::invalid(format!(
-        "certificate {}: {error}; wants PEM: the certificate with those that vouch for it behind it, and its \
-         secret key",
-        path.display()
-    ))
+fn refused<E: std::fmt::Display>(path: &Path) -> impl Fn(E) -> Error {
+    move |error| {
+        Error::invalid(format!(
+            "certificate {}: {error}; wants PEM: the certificate with those that vouch for it behind it, and its \
+             secret key",
+            path.display()
+        ))
+    }
 }

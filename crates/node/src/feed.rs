@@ -8,8 +8,8 @@
 use crate::admission::Permit;
 use crate::host::Host;
 use althing_context::Follower;
-use althing_operations::{Authority, Caller, Freshness, Need};
-use althing_protocol::{Error, Result, SYS};
+use althing_operations::{Caller, Freshness};
+use althing_protocol::{Error, Result};
 use althing_realm::LogEntry;
 use futures::future::BoxFuture;
 use futures::stream::{self, Stream};
@@ -25,7 +25,6 @@ const IDLE_CHECK: Duration = Duration::from_secs(5);
 pub(crate) struct LogFeed {
     host: Arc<Host>,
     caller: Caller,
-    need: Need,
     next: u64,
     /// The feed ends before this entry.
     end: u64,
@@ -61,8 +60,7 @@ pub(crate) struct LogQuery {
 impl LogFeed {
     /// Opens the log for `caller`, who needs the grant sys/log_read.
     pub(crate) async fn open(host: &Arc<Host>, caller: Caller, query: LogQuery) -> Result<Self> {
-        let need = Need::new(SYS, "log_read");
-        host.allow(&caller, &need)?;
+        host.allow_log(&caller)?;
         check_is_there(host, query.from.saturating_sub(1)).await?;
         let first_kept = host.realm.first_kept()?;
         if query.from > 0 && query.from < first_kept {
@@ -74,7 +72,6 @@ impl LogFeed {
         let next = query.from.max(first_kept);
         Ok(Self {
             caller,
-            need,
             next,
             end: next.saturating_add(query.limit.unwrap_or(u64::MAX)),
             follow: query.follow,
@@ -90,7 +87,7 @@ impl LogFeed {
             if self.next >= self.end {
                 return Ok(None);
             }
-            self.host.allow(&self.caller, &self.need)?;
+            self.host.allow_log(&self.caller)?;
             self.page = FOLLOWER.page(&self.host.realm, self.next, self.end - 1).await?.into();
             if self.page.is_empty() && !(self.follow && self.wait().await?) {
                 return Ok(None);
@@ -109,7 +106,7 @@ impl LogFeed {
                     return Ok(changed.is_ok());
                 }
                 () = tokio::time::sleep(IDLE_CHECK) => {
-                    self.host.allow(&self.caller, &self.need)?;
+                    self.host.allow_log(&self.caller)?;
                     if let Some(reason) = self.host.realm.stopped() {
                         return Err(Error::unavailable(format!("realm: stopped: {reason}")));
                     }

@@ -123,6 +123,11 @@ impl Host {
         self.callers.knows(caller) || self.visitors.knows(&self.realm, caller)
     }
 
+    /// Whether the caller may read the log, and with it the log's results.
+    pub(crate) fn allow_log(&self, caller: &Caller) -> Result<()> {
+        self.allow(caller, &Need::new(SYS, "log_read"))
+    }
+
     /// The check for the items of a stream or a route.
     pub(crate) fn read_check(&self, caller: &Caller, asked: Need) -> Result<ReadCheck> {
         ReadCheck::of_caller(&self.realm, self, caller, asked)

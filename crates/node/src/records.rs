@@ -3,8 +3,8 @@
 use crate::admission::Permit;
 use crate::feed::check_is_there;
 use crate::host::Host;
-use althing_operations::{Authority, Caller};
-use althing_protocol::{Error, Need, Result, SYS};
+use althing_operations::Caller;
+use althing_protocol::{Error, Result};
 use axum::body::Bytes;
 use prost::Message;
 use std::sync::Arc;
@@ -24,7 +24,6 @@ const KEEP_ALIVE: Duration = Duration::from_secs(5);
 pub(crate) struct RecordFeed {
     host: Arc<Host>,
     caller: Caller,
-    need: Need,
     next: u64,
     follow: bool,
     results: bool,
@@ -41,14 +40,12 @@ impl RecordFeed {
         follow: bool,
         results: bool,
     ) -> Result<Self> {
-        let need = Need::new(SYS, "log_read");
-        host.allow(&caller, &need)?;
+        host.allow_log(&caller)?;
         check_is_there(host, from.saturating_sub(1)).await?;
         // A refusal comes before the answer has begun.
         host.realm.decided(from, 0, 0, results).await?;
         Ok(Self {
             caller,
-            need,
             next: from,
             follow,
             results,
@@ -60,7 +57,7 @@ impl RecordFeed {
 
     /// The next records; none at the end, which a feed that follows has only when the node stops.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>> {
-        self.host.allow(&self.caller, &self.need)?;
+        self.host.allow_log(&self.caller)?;
         let realm = &self.host.realm;
         let records =
             realm.decided(self.next, PIECE_ENTRIES_MAX, PIECE_BYTES_MAX, self.results).await?;

@@ -5,8 +5,8 @@
 use super::http::parameters;
 use super::{admitted::Admitted, refusal::Refusal};
 use crate::host::Host;
-use althing_operations::{Authority, Caller, Freshness};
-use althing_protocol::{Error, Hash, Head, Need, Result, SYS};
+use althing_operations::Freshness;
+use althing_protocol::{Error, Hash, Head, Result};
 use althing_realm::blocking;
 use axum::body::{Body, Bytes};
 use axum::extract::Path;
@@ -33,13 +33,8 @@ pub(super) fn routes() -> Router<Arc<Host>> {
         .route("/v1/images/{hash}", get(image))
 }
 
-/// A caller that may read the log may read its results.
-fn check(host: &Host, caller: &Caller) -> Result<()> {
-    host.allow(caller, &Need::new(SYS, "log_read"))
-}
-
 async fn genesis(Admitted { host, caller }: Admitted) -> Result<Response, Refusal> {
-    check(&host, &caller)?;
+    host.allow_log(&caller)?;
     Ok(([(header::CONTENT_TYPE, BYTES)], host.realm.genesis()).into_response())
 }
 
@@ -55,7 +50,7 @@ struct HeadParameters {
 /// The chains after an entry, signed by this node.
 async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Result<Json<Value>, Refusal> {
     let asked: HeadParameters = parameters(&uri)?;
-    check(&host, &caller)?;
+    host.allow_log(&caller)?;
     let read = asked.read.map_or(Ok(Freshness::Local), |read| read.parse())?;
     host.realm.view(read).await?;
     let head = match asked.at {
@@ -81,7 +76,7 @@ async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Result<Json<Valu
 
 /// A file with the state of now, and this node's signature of it. Asking keeps the file for a while.
 async fn offer(Admitted { host, caller }: Admitted) -> Result<Json<Value>, Refusal> {
-    check(&host, &caller)?;
+    host.allow_log(&caller)?;
     let (outgoing, signature) = host.realm.offer_state().await?;
     let offer = outgoing.offer();
     Ok(Json(json!({
@@ -99,7 +94,7 @@ async fn state(
     Path(file): Path<String>,
     headers: HeaderMap,
 ) -> Result<Response, Refusal> {
-    check(&host, &caller)?;
+    host.allow_log(&caller)?;
     let outgoing = host.realm.offered_state(&file.parse()?).ok_or_else(|| {
         Error::not_found(format!(
             "state {file:?}: is not offered any more; ask GET /v1/state for a new one"
@@ -122,7 +117,7 @@ async fn image(
     Path(hash): Path<String>,
     headers: HeaderMap,
 ) -> Result<Response, Refusal> {
-    check(&host, &caller)?;
+    host.allow_log(&caller)?;
     let (hash, start): (Hash, _) = (hash.parse()?, start(&headers)?);
     let realm = Arc::clone(&host.realm);
     let read = move |offset| {

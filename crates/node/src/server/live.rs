@@ -58,7 +58,7 @@ fn last_index(headers: &HeaderMap) -> Result<Option<u64>> {
 
 /// Why the stream ends. An event named `error` would look like a broken connection to a browser.
 fn refused(error: &Error) -> Event {
-    Event::default().event("refused").data(json!({ "error": refusal::shown(error) }).to_string())
+    Event::default().event("refused").data(refusal::shown(error).to_string())
 }
 
 struct Live {

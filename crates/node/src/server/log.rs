@@ -13,7 +13,7 @@ use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
 use serde::{Deserialize, Deserializer};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::convert::Infallible;
 
 const NDJSON: &str = "application/x-ndjson";
@@ -55,7 +55,7 @@ pub(super) async fn log(
     let feed = LogFeed::open(&host, caller, query).await?;
     let entries = stream_of(feed, |feed| Box::pin(next_line(feed)));
     let lines = entries.map(|line| {
-        let line = line.unwrap_or_else(|error| json!({ "error": refusal::shown(&error) }));
+        let line = line.unwrap_or_else(|error| refusal::shown(&error));
         Ok::<_, Infallible>(Bytes::from(format!("{line}\n")))
     });
     Ok(([(header::CONTENT_TYPE, NDJSON)], Body::from_stream(lines)).into_response())

@@ -42,8 +42,7 @@ impl From<Error> for Refusal {
 
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
-        let body = Json(json!({ "error": shown(&self.error) }));
-        let mut response = (self.status, body).into_response();
+        let mut response = (self.status, Json(shown(&self.error))).into_response();
         let headers = response.headers_mut();
         if let Some(ms) = self.error.retry_after_ms {
             headers.insert(header::RETRY_AFTER, HeaderValue::from(ms.div_ceil(1_000).max(1)));
@@ -55,10 +54,11 @@ impl IntoResponse for Refusal {
     }
 }
 
+/// The document of a refusal. A stream gives the same one as its last item.
 pub(crate) fn shown(error: &Error) -> Value {
     let mut shown = json!({ "kind": error.kind.name(), "message": error.message });
     if let Some(ms) = error.retry_after_ms {
         shown["retry_after_ms"] = ms.into();
     }
-    shown
+    json!({ "error": shown })
 }

@@ -12,7 +12,6 @@ use axum::http::{HeaderMap, Uri, header};
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
 use serde::Deserialize;
-use serde_json::json;
 use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -91,7 +90,7 @@ async fn chunk(watcher: &mut Watcher) -> Result<Option<Bytes>> {
 }
 
 pub(super) fn refused(name: &str, error: &Error) -> String {
-    format!("event: {name}\ndata: {}\n\n", json!({ "error": refusal::shown(error) }))
+    format!("event: {name}\ndata: {}\n\n", refusal::shown(error))
 }
 
 #[cfg(test)]

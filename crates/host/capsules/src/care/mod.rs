@@ -96,31 +96,16 @@ impl Care {
         options: &Options,
     ) -> Self {
         let pace = Arc::new(Pace::new(options.background_bytes_per_second));
-        let (reads, dirs) = (Arc::<ReadCounts>::default(), options.snapshot_dirs.clone());
-        let surplus = Arc::new(Surplus::new(records.clone(), store.clone(), pace.clone()));
+        let (reads, steady_for) = (Arc::<ReadCounts>::default(), options.steady_for);
+        let surplus = Surplus::new(records.clone(), store.clone(), pace.clone());
         let repair = Repair::new(records.clone(), store.clone(), surplus.clone(), pace.clone());
+        let dirs = options.snapshot_dirs.clone();
         let collector =
-            Collector::new(records.clone(), store.clone(), trash, surplus.clone(), dirs).into();
-        let reviewer = Reviewer::new(
-            records.clone(),
-            store.clone(),
-            decisions,
-            reads.clone(),
-            options.steady_for,
-        )
-        .into();
-        let disk = DiskWatch::new(records.clone(), store.clone(), options.clone()).into();
-        Self {
-            records,
-            store,
-            pace,
-            surplus,
-            reviewer,
-            disk,
-            reads,
-            repair: repair.into(),
-            collector,
-        }
+            Collector::new(records.clone(), store.clone(), trash, surplus.clone(), dirs);
+        let reviewer =
+            Reviewer::new(records.clone(), store.clone(), decisions, reads.clone(), steady_for);
+        let disk = DiskWatch::new(records.clone(), store.clone(), options.clone());
+        Self { records, store, pace, surplus, reviewer, disk, reads, repair, collector }
     }
 }
 

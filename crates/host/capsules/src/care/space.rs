@@ -33,8 +33,8 @@ pub(super) struct DiskWatch {
 }
 
 impl DiskWatch {
-    pub(super) fn new(records: Arc<Records>, store: Arc<Store>, options: Options) -> Self {
-        Self { records, store, options, births: Mutex::default() }
+    pub(super) fn new(records: Arc<Records>, store: Arc<Store>, options: Options) -> Arc<Self> {
+        Arc::new(Self { records, store, options, births: Mutex::default() })
     }
 
     pub(super) async fn watch(self: Arc<Self>, has_programs: bool) -> Result<()> {

@@ -51,9 +51,9 @@ struct Parts {
 }
 
 impl Surplus {
-    pub(super) fn new(records: Arc<Records>, store: Arc<Store>, pace: Arc<Pace>) -> Self {
+    pub(super) fn new(records: Arc<Records>, store: Arc<Store>, pace: Arc<Pace>) -> Arc<Self> {
         let (parts, turn) = Default::default();
-        Self { records, store, pace, parts, turn }
+        Arc::new(Self { records, store, pace, parts, turn })
     }
 
     pub(super) fn note(&self, parts: impl IntoIterator<Item = Part>) {

@@ -60,9 +60,9 @@ impl Collector {
         trash: Arc<Trash>,
         surplus: Arc<Surplus>,
         snapshot_dirs: Vec<PathBuf>,
-    ) -> Self {
+    ) -> Arc<Self> {
         let (collecting, making_room) = Default::default();
-        Self { records, store, trash, surplus, snapshot_dirs, collecting, making_room }
+        Arc::new(Self { records, store, trash, surplus, snapshot_dirs, collecting, making_room })
     }
 
     pub(crate) async fn collect(self: &Arc<Self>) -> Result<Collected> {

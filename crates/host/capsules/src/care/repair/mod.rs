@@ -68,9 +68,9 @@ impl Repair {
         store: Arc<Store>,
         surplus: Arc<Surplus>,
         pace: Arc<Pace>,
-    ) -> Self {
+    ) -> Arc<Self> {
         let (obtains, progress) = (Semaphore::new(OBTAINS_MAX), Mutex::default());
-        Self { records, store, surplus, pace, obtains, progress }
+        Arc::new(Self { records, store, surplus, pace, obtains, progress })
     }
 
     pub(super) fn progress(&self) -> Progress {

@@ -80,9 +80,9 @@ impl Reviewer {
         decisions: Arc<Decisions>,
         reads: Arc<ReadCounts>,
         steady_for: Duration,
-    ) -> Self {
+    ) -> Arc<Self> {
         let (reviews, settled_up_to) = Default::default();
-        Self { records, store, decisions, reads, steady_for, reviews, settled_up_to }
+        Arc::new(Self { records, store, decisions, reads, steady_for, reviews, settled_up_to })
     }
 
     /// Whether a policy named a placement program at the last look.

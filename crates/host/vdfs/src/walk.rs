@@ -9,7 +9,7 @@ use crate::{
 };
 use althing_capsules::{Capsules, attached, mount, path};
 use althing_operations::Context;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Result, limits::within};
 use althing_realm::{View, access::ReadCheck, kv};
 
 const PAGE_ITEMS_DEFAULT: usize = 100;
@@ -48,10 +48,7 @@ impl Walk {
         context: &Context,
         takes: impl Fn(&Entry, Option<&Embedding>) -> bool,
     ) -> Result<EntryPage> {
-        let limit = self.limit.unwrap_or(PAGE_ITEMS_DEFAULT);
-        if !(1..=PAGE_ITEMS_MAX).contains(&limit) {
-            return Err(Error::invalid(format!("limit {limit}: use 1 to {PAGE_ITEMS_MAX}")));
-        }
+        let limit = within("limit", self.limit.unwrap_or(PAGE_ITEMS_DEFAULT), 1..=PAGE_ITEMS_MAX)?;
         mount::check_may_have_entry(view, &self.folder)?;
         let check = ReadCheck::of_list(capsules.realm(), context, self.folder.as_str())?;
         let mut start = self.behind(self.after.as_deref().unwrap_or_default().max(&self.folder));

@@ -11,7 +11,7 @@ use crate::{
 };
 use althing_capsules::Capsules;
 use althing_operations::Context;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, limits::within};
 use althing_realm::{
     Freshness, View,
     access::{ReadCheck, Visible},
@@ -121,9 +121,7 @@ impl Tree {
         except: Option<String>,
         limit: usize,
     ) -> Result<Similar> {
-        if !(1..=SIMILAR_ENTRIES_MAX).contains(&limit) {
-            return Err(Error::invalid(format!("limit {limit}: use 1 to {SIMILAR_ENTRIES_MAX}")));
-        }
+        within("limit", limit, 1..=SIMILAR_ENTRIES_MAX)?;
         let vectors = self.vectors.facts(&self.capsules, context.read).await?;
         let (folder, context) = (folder(path), context.clone());
         let found = self.capsules.look(Freshness::Local, move |capsules, view| {

@@ -1,9 +1,9 @@
 //! The headers of an object, as the attributes of a capsule.
 
-use crate::{refusal::Answer, screen::text};
+use crate::{refusal::Answer, screen::text, tags};
 use althing_capsules::{Attributes, Capsule};
 use hyper::{HeaderMap, header::HeaderName};
-use s3s::dto::{GetObjectOutput, Metadata, Timestamp, TimestampFormat};
+use s3s::dto::{GetObjectOutput, Metadata, ServerSideEncryption, Timestamp, TimestampFormat};
 use std::{
     collections::BTreeMap,
     time::{Duration, UNIX_EPOCH},
@@ -52,8 +52,15 @@ pub(crate) fn headers(capsule: &Capsule) -> GetObjectOutput {
         last_modified: Some(modified(capsule)),
         metadata: Some(shown),
         missing_meta: Some(missing.len() as i32).filter(|count| *count > 0),
+        server_side_encryption: encryption(capsule.encrypted),
+        tag_count: Some(tags::of(capsule).len() as i32).filter(|count| *count > 0),
         ..GetObjectOutput::default()
     }
+}
+
+/// S3 has one name for encryption with the keys of the server, so the name stands for each cipher.
+pub(crate) fn encryption(is_encrypted: bool) -> Option<ServerSideEncryption> {
+    is_encrypted.then(|| ServerSideEncryption::from_static(ServerSideEncryption::AES256))
 }
 
 /// rclone and s3cmd note the MD5 of a file in its metadata. They would take a result of transforms for damage.

@@ -2,21 +2,22 @@
 //! transforms.
 
 use crate::{
-    attributes,
     conditions::{Conditions, Write},
     functions::Call,
     get::Object,
-    payload::Payload,
-    place::Place,
-    put,
+    notes::Notes,
+    payload::{Payload, with_checksum},
+    place::{Place, RAW_SUFFIX},
+    put::{self, Plan},
     refusal::{Answer, Refusal},
 };
 use althing_capsules::{Attributes, Change, WHOLE};
 use althing_protocol::Kind;
+use futures::TryStreamExt;
 use hyper::HeaderMap;
 use s3s::{
     S3ErrorCode as Code, S3Request,
-    dto::{CopyObjectInput, CopyObjectOutput, CopyObjectResult, CopySource, MetadataDirective},
+    dto::{CopyObjectInput, CopyObjectOutput, CopyObjectResult, CopySource},
 };
 use std::time::SystemTime;
 
@@ -29,11 +30,8 @@ pub(crate) async fn source(
     let CopySource::Bucket { bucket, key, version_id } = source else {
         return Err(Refusal::missing("access point"));
     };
-    if version_id.as_deref().is_some_and(|version| version != "null") {
-        return Err(Refusal::missing("version of the source"));
-    }
     let place = Place::new(bucket, key);
-    let object = Object::open(call, &place).await?;
+    let object = Object::open(call, &place, version_id.as_deref()).await?;
     Conditions::of_source(headers).check(&object)?;
     Ok((place, object))
 }
@@ -44,32 +42,58 @@ pub(crate) async fn copy(
 ) -> Answer<CopyObjectOutput> {
     let S3Request { input, headers, .. } = request;
     let place = Place::new(&input.bucket, &input.key);
+    let mut plan = Plan::of(&headers, input.metadata)?;
+    plan.check(&call, &place).await?;
     let write = Write::begin(&call, place, Conditions::of(&headers)).await?;
     let (from, object) = source(&call, &input.copy_source, &headers).await?;
-    let mut attributes = match input.metadata_directive.as_ref().map(MetadataDirective::as_str) {
-        Some(MetadataDirective::REPLACE) => attributes::of(&headers, input.metadata)?,
-        _ => Attributes {
-            content_type: Some(object.capsule.content_type.clone()),
-            metadata: object.capsule.metadata.clone(),
-            etag: None,
-        },
-    };
-    attributes.etag = Some(object.measure.etag.clone());
-    let change = match link(&call, &from, &object, &write.place, attributes.clone()).await? {
+    let (etag, notes) = (object.measure.etag.clone(), Notes::of(&object.capsule));
+    plan.attributes.etag = Some(etag.clone());
+    if input.metadata_directive.is_none_or(|directive| directive.as_str() != "REPLACE") {
+        plan.attributes.content_type = Some(object.capsule.content_type.clone());
+        plan.attributes.metadata.clone_from(&object.capsule.metadata);
+    }
+    if input.tagging_directive.is_none_or(|directive| directive.as_str() != "REPLACE") {
+        plan.notes.tags = notes.tags;
+    }
+    plan.notes.checksum = notes.checksum;
+    let read = || call.capsules.read(&call.context, &object.found, WHOLE);
+    if plan.algorithm.is_some() {
+        let payload = Payload::default();
+        payload.compute(plan.algorithm);
+        let mut body = payload.watch(read().await?);
+        while body.try_next().await?.is_some() {}
+        plan.notes.keep(&payload.verify()?.checksum, &etag);
+    }
+    let to = &write.place;
+    let linked = link(&call, &from, &object, to, plan.attributes.clone()).await?;
+    let is_linked = linked.is_some();
+    let change = match linked {
         Some(change) => change,
         None => {
-            check_keeps_original(&call, &from, &write.place).await?;
-            let body = call.capsules.read(&call.context, &object.found, WHOLE).await?;
-            put::store(&call, &write.place, attributes, Payload::default(), body).await?.0
+            guard_result(&call, &object, to).await?;
+            // The original of an old version has passed the on-write transforms of its policy.
+            let is_raw = to.is_raw
+                || from.is_raw && call.capsules.has_policy_of(&object.found, &to.path).await?;
+            let (to, attributes) = (Place { is_raw, ..to.clone() }, plan.attributes.clone());
+            put::store(&call, &to, attributes, Payload::default(), read().await?).await?.0
         }
     };
-    write.commit(&call, change.expect(&from.path, Some(object.capsule.revision))).await?;
-    let result = CopyObjectResult {
-        e_tag: Some(object.etag()),
-        last_modified: Some(SystemTime::now().into()),
-        ..CopyObjectResult::default()
-    };
-    Ok(CopyObjectOutput { copy_object_result: Some(result), ..CopyObjectOutput::default() })
+    let revision = Some(object.capsule.revision).filter(|_| !object.found.is_old());
+    let change = change.expect(&from.path, revision);
+    let put = plan.commit(&call, &write, change, etag).await?;
+    if is_linked && !object.found.is_lossless(&object.measure) {
+        call.capsules.mark_copy(&object.found, false).await?;
+    }
+    let (e_tag, checksum_type) = (put.e_tag, put.checksum_type);
+    let last_modified = Some(SystemTime::now().into());
+    let result = with_checksum!(put, CopyObjectResult { e_tag, checksum_type, last_modified });
+    Ok(CopyObjectOutput {
+        copy_object_result: Some(result),
+        server_side_encryption: put.server_side_encryption,
+        version_id: put.version_id,
+        copy_source_version_id: object.version_id.clone(),
+        ..CopyObjectOutput::default()
+    })
 }
 
 /// The change that gives the original a second path. None if the bytes must be read and put.
@@ -82,7 +106,8 @@ async fn link(
 ) -> Answer<Option<Change>> {
     let Call { capsules, context, .. } = call;
     let is_original = from.is_raw || object.capsule.transforms.is_empty();
-    if to.is_raw || !(is_original || capsules.has_policy_of(&object.found, &to.path).await?) {
+    let is_read = to.is_raw || object.found.is_old();
+    if is_read || !(is_original || capsules.has_policy_of(&object.found, &to.path).await?) {
         return Ok(None);
     }
     match capsules.copy(context, &from.path, &to.path, Some(attributes)).await {
@@ -92,19 +117,33 @@ async fn link(
     }
 }
 
-/// Refuses to store a result under the policy that made it, if the result lacks something. Clients rename and touch
-/// by a copy, and that must not replace a photo by its thumbnail.
-pub(crate) async fn check_keeps_original(call: &Call, from: &Place, to: &Place) -> Answer<()> {
-    // Opened anew, because the result may have been measured only just now.
-    let found = call.capsules.open(&call.context, &from.path, from.is_raw).await?;
-    if found.is_lossless() || !call.capsules.has_policy_of(&found, &to.path).await? {
+/// Comes before a copy stores a result. If the result lacks something, the copy must not cost the original: clients
+/// rename, touch and move by a copy. Under the same policy the copy is refused, and elsewhere the next delete.
+pub(crate) async fn guard_result(call: &Call, source: &Object, to: &Place) -> Answer<()> {
+    if source.found.is_lossless(&source.measure) {
         return Ok(());
     }
-    let path = &from.path;
-    Err(Refusal::new(
-        Code::AccessDenied,
-        format!(
-            "capsule {path}: the copy would have the result in place of the original; copy within the bucket NAME--raw"
-        ),
-    ))
+    if !call.capsules.has_policy_of(&source.found, &to.path).await? {
+        return Ok(call.capsules.mark_copy(&source.found, true).await?);
+    }
+    let reason = "the copy would have the result in place of the original; copy";
+    Err(refusal(&source.capsule.path, reason))
+}
+
+/// Refuses the second half of a move whose copy lacks something. A delete in the raw bucket means the original.
+pub(crate) async fn guard_delete(call: &Call, place: &Place) -> Answer<()> {
+    if place.is_raw || !call.capsules.has_lossy_copy(&place.path).await? {
+        return Ok(());
+    }
+    // A caller that may not delete learns nothing about the capsule.
+    drop(call.capsules.remove(&call.context, &place.path).await?);
+    let reason =
+        "its recent copy has only the result of the transforms; move or delete the original";
+    Err(refusal(&place.path, reason))
+}
+
+fn refusal(path: &str, reason: &str) -> Refusal {
+    let bucket = path.split('/').nth(1).unwrap_or_default();
+    let message = format!("capsule {path}: {reason} within the bucket {bucket}{RAW_SUFFIX}");
+    Refusal::new(Code::AccessDenied, message)
 }

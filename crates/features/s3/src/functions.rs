@@ -5,6 +5,7 @@ use crate::{
     multipart::{self, Uploads},
     put,
     refusal::{Answer, Refusal},
+    tags,
 };
 use althing_capsules::Capsules;
 use althing_operations::Context;
@@ -90,7 +91,10 @@ functions! {
     list_objects_v2(ListObjectsV2Input) -> ListObjectsV2Output = list::v2;
     get_object(GetObjectInput) -> GetObjectOutput = get::get;
     head_object(HeadObjectInput) -> HeadObjectOutput = get::head;
-    get_object_tagging(GetObjectTaggingInput) -> GetObjectTaggingOutput = get::tags;
+    get_object_tagging(GetObjectTaggingInput) -> GetObjectTaggingOutput = tags::get;
+    put_object_tagging(PutObjectTaggingInput) -> PutObjectTaggingOutput = tags::put;
+    delete_object_tagging(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput = tags::delete;
+    get_object_attributes(GetObjectAttributesInput) -> GetObjectAttributesOutput = get::summary;
     put_object(PutObjectInput) -> PutObjectOutput = put::put;
     copy_object(CopyObjectInput) -> CopyObjectOutput = copy::copy;
     delete_object(DeleteObjectInput) -> DeleteObjectOutput = delete::one;

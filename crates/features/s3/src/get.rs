@@ -4,9 +4,12 @@ use crate::{
     attributes, body,
     conditions::Conditions,
     functions::Call,
+    notes::Notes,
+    payload::with_checksum,
     place::Place,
     refusal::{Answer, Refusal},
     screen::text,
+    versions,
 };
 use althing_capsules::{Capsule, Found, Measure, WHOLE};
 use futures::StreamExt;
@@ -14,8 +17,8 @@ use hyper::HeaderMap;
 use s3s::{
     S3ErrorCode as Code, S3Request,
     dto::{
-        self, ETag, GetObjectInput, GetObjectOutput, GetObjectTaggingInput, GetObjectTaggingOutput,
-        HeadObjectInput, HeadObjectOutput, Timestamp, TimestampFormat,
+        self, ETag, GetObjectInput, GetObjectOutput, HeadObjectInput, HeadObjectOutput,
+        ObjectAttributes, Timestamp, TimestampFormat,
     },
 };
 use std::ops::Range;
@@ -25,25 +28,32 @@ pub(crate) struct Object {
     pub(crate) found: Found,
     pub(crate) capsule: Capsule,
     pub(crate) measure: Measure,
+    pub(crate) version_id: Option<String>,
 }
 
 impl Object {
-    pub(crate) async fn open(call: &Call, place: &Place) -> Answer<Self> {
-        Self::of(call, call.capsules.open(&call.context, &place.path, place.is_raw).await?).await
+    pub(crate) async fn open(call: &Call, place: &Place, version: Option<&str>) -> Answer<Self> {
+        let found = versions::open(call, place, version).await?;
+        let version_id = versions::id_of(call, place, &found).await?;
+        Ok(Self { version_id, ..Self::of(call, found).await? })
     }
 
     pub(crate) async fn of(call: &Call, found: Found) -> Answer<Self> {
         let measure = call.capsules.measure(&found).await?;
         let mut capsule = found.show(&call.context);
         // An ETag with a dash comes from a put, so the read gives back the bytes of that put.
-        if !found.is_lossless() && !measure.etag.contains('-') {
+        if !found.is_lossless(&measure) && !measure.etag.contains('-') {
             attributes::drop_md5(&mut capsule.metadata);
         }
-        Ok(Self { found, capsule, measure })
+        Ok(Self { found, capsule, measure, version_id: None })
     }
 
     pub(crate) fn etag(&self) -> ETag {
         ETag::Strong(self.measure.etag.clone())
+    }
+
+    pub(crate) fn checksum(&self) -> Option<dto::Checksum> {
+        Notes::of(&self.capsule).checksum(&self.measure.etag)
     }
 
     pub(crate) fn cut(&self, range: dto::Range) -> Answer<Range<u64>> {
@@ -70,20 +80,27 @@ impl Object {
         });
         let range = range.filter(|_| is_unchanged).map(|range| self.cut(range)).transpose()?;
         let (size, part) = (self.measure.size, range.as_ref());
+        let is_asked = part.is_none()
+            && text(headers, "x-amz-checksum-mode")
+                .is_some_and(|mode| mode.eq_ignore_ascii_case("ENABLED"));
+        let checksum = self.checksum().filter(|_| is_asked).unwrap_or_default();
         let output = GetObjectOutput {
+            checksum_type: checksum.checksum_type,
             accept_ranges: Some("bytes".into()),
             content_length: Some(part.map_or(size, |part| part.end - part.start) as i64),
             content_range: part.map(|part| format!("bytes {}-{}/{size}", part.start, part.end - 1)),
             e_tag: Some(self.etag()),
+            version_id: self.version_id.clone(),
             ..attributes::headers(&self.capsule)
         };
-        Ok((output, range.unwrap_or(WHOLE)))
+        Ok((with_checksum!(checksum => output), range.unwrap_or(WHOLE)))
     }
 }
 
 pub(crate) async fn get(call: Call, request: S3Request<GetObjectInput>) -> Answer<GetObjectOutput> {
     let input = request.input;
-    let object = Object::open(&call, &Place::new(&input.bucket, &input.key)).await?;
+    let place = Place::new(&input.bucket, &input.key);
+    let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
     let (output, range) = object.describe(&request.headers, input.range)?;
     let bytes = call.capsules.read(&call.context, &object.found, range).await?;
     let permit = call.permit;
@@ -102,32 +119,60 @@ pub(crate) async fn head(
     request: S3Request<HeadObjectInput>,
 ) -> Answer<HeadObjectOutput> {
     let input = request.input;
-    let object = Object::open(&call, &Place::new(&input.bucket, &input.key)).await?;
+    let place = Place::new(&input.bucket, &input.key);
+    let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
     let (get, _) = object.describe(&request.headers, input.range)?;
-    Ok(HeadObjectOutput {
-        accept_ranges: get.accept_ranges,
-        cache_control: input.response_cache_control.or(get.cache_control),
-        content_disposition: input.response_content_disposition.or(get.content_disposition),
-        content_encoding: input.response_content_encoding.or(get.content_encoding),
-        content_language: input.response_content_language.or(get.content_language),
-        content_length: get.content_length,
-        content_range: get.content_range,
-        content_type: input.response_content_type.or(get.content_type),
-        e_tag: get.e_tag,
-        expires: input.response_expires.or(get.expires),
-        last_modified: get.last_modified,
-        metadata: get.metadata,
-        missing_meta: get.missing_meta,
-        ..HeadObjectOutput::default()
-    })
+    Ok(with_checksum!(
+        get,
+        HeadObjectOutput {
+            accept_ranges: get.accept_ranges,
+            cache_control: input.response_cache_control.or(get.cache_control),
+            content_disposition: input.response_content_disposition.or(get.content_disposition),
+            content_encoding: input.response_content_encoding.or(get.content_encoding),
+            content_language: input.response_content_language.or(get.content_language),
+            content_length: get.content_length,
+            content_range: get.content_range,
+            content_type: input.response_content_type.or(get.content_type),
+            e_tag: get.e_tag,
+            expires: input.response_expires.or(get.expires),
+            last_modified: get.last_modified,
+            metadata: get.metadata,
+            missing_meta: get.missing_meta,
+            checksum_type: get.checksum_type,
+            server_side_encryption: get.server_side_encryption,
+            version_id: get.version_id,
+        }
+    ))
 }
 
-/// No object has tags. Some clients ask for them before a copy.
-pub(crate) async fn tags(
+/// `GetObjectAttributes`. Of the parts of an upload, only the number in the ETag is left.
+pub(crate) async fn summary(
     call: Call,
-    request: S3Request<GetObjectTaggingInput>,
-) -> Answer<GetObjectTaggingOutput> {
-    let place = Place::new(&request.input.bucket, &request.input.key);
-    call.capsules.open(&call.context, &place.path, place.is_raw).await?;
-    Ok(GetObjectTaggingOutput::default())
+    request: S3Request<dto::GetObjectAttributesInput>,
+) -> Answer<dto::GetObjectAttributesOutput> {
+    let input = request.input;
+    let place = Place::new(&input.bucket, &input.key);
+    let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
+    Conditions::of(&request.headers).check_read(&object)?;
+    let last_modified = Some(attributes::modified(&object.capsule));
+    let mut output = dto::GetObjectAttributesOutput { last_modified, ..Default::default() };
+    output.version_id.clone_from(&object.version_id);
+    let count = object.measure.etag.split_once('-').and_then(|(_, count)| count.parse().ok());
+    let parts = dto::GetObjectAttributesParts { total_parts_count: count, ..Default::default() };
+    for name in input.object_attributes.iter().flat_map(|names| names.as_str().split(',')) {
+        match name.trim() {
+            ObjectAttributes::ETAG => output.e_tag = Some(object.etag()),
+            ObjectAttributes::CHECKSUM => output.checksum = object.checksum(),
+            ObjectAttributes::OBJECT_PARTS => output.object_parts = count.map(|_| parts.clone()),
+            ObjectAttributes::OBJECT_SIZE => output.object_size = Some(object.measure.size as i64),
+            ObjectAttributes::STORAGE_CLASS => {
+                output.storage_class = Some("STANDARD".to_owned().into())
+            }
+            other => {
+                let message = format!("attribute {other}: is unknown; leave it out");
+                return Err(Refusal::new(Code::InvalidArgument, message));
+            }
+        }
+    }
+    Ok(output)
 }

@@ -24,6 +24,7 @@ mod keep_alive;
 mod limits;
 mod list;
 mod multipart;
+mod notes;
 mod payload;
 mod place;
 mod put;
@@ -31,6 +32,7 @@ mod refusal;
 mod screen;
 mod service;
 mod settings;
+mod tags;
 mod versions;
 
 pub use credentials::operations;

@@ -18,5 +18,15 @@ pub(crate) const PART_NUMBER_MAX: i32 = 10_000;
 pub(crate) const PARTS_MAX: usize = 50_000;
 /// A node forgets a multipart upload that nobody touches for this long.
 pub(crate) const UPLOAD_IDLE_MAX: Duration = Duration::from_hours(24);
+/// A node repeats the answer to a completion for this long.
+pub(crate) const COMPLETION_AGE_MAX: Duration = Duration::from_hours(1);
+/// Completions whose answers a node keeps.
+pub(crate) const COMPLETIONS_MAX: usize = 4_096;
+/// Tags of an object.
+pub(crate) const TAGS_MAX: usize = 10;
+/// The key of a tag. S3 counts in UTF-16.
+pub(crate) const TAG_KEY_CHARS_MAX: usize = 128;
+/// The value of a tag.
+pub(crate) const TAG_VALUE_CHARS_MAX: usize = 256;
 /// A list waits this long for the sizes of results. Then it answers `SlowDown`.
 pub(crate) const MEASURE_WAIT_MAX: Duration = Duration::from_secs(5);

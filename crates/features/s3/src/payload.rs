@@ -16,11 +16,12 @@ use s3s::{
     crypto::{Checksum as _, Md5},
     dto::{Checksum, StreamingBlob},
 };
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 const HEADER_PREFIX: &str = "x-amz-checksum-";
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Algorithm {
     Crc32,
     Crc32c,
@@ -30,15 +31,15 @@ pub(crate) enum Algorithm {
 }
 
 impl Algorithm {
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Crc32, Self::Crc32c, Self::Crc64Nvme, Self::Sha1, Self::Sha256];
+
+    pub(crate) fn name(self) -> String {
+        format!("{self:?}").to_ascii_uppercase()
+    }
+
     pub(crate) fn named(name: &str) -> Option<Self> {
-        match name.to_ascii_lowercase().as_str() {
-            "crc32" => Some(Self::Crc32),
-            "crc32c" => Some(Self::Crc32c),
-            "crc64nvme" => Some(Self::Crc64Nvme),
-            "sha1" => Some(Self::Sha1),
-            "sha256" => Some(Self::Sha256),
-            _ => None,
-        }
+        Self::ALL.into_iter().find(|algorithm| algorithm.name().eq_ignore_ascii_case(name))
     }
 
     pub(crate) fn of_header(name: &str) -> Option<Self> {
@@ -67,18 +68,20 @@ impl Algorithm {
     }
 }
 
-/// Builds a type of s3s that has a field for each algorithm.
+/// Builds a type of s3s that has a field for each algorithm, or fills those fields in a value.
 macro_rules! with_checksum {
-    ($checksum:expr, $type:ident { $($field:ident: $value:expr),* $(,)? }) => {{
-        let mut built = $type { $($field: $value,)* ..Default::default() };
-        let checksum = &$checksum;
-        built.checksum_crc32.clone_from(&checksum.checksum_crc32);
-        built.checksum_crc32c.clone_from(&checksum.checksum_crc32c);
-        built.checksum_crc64nvme.clone_from(&checksum.checksum_crc64nvme);
-        built.checksum_sha1.clone_from(&checksum.checksum_sha1);
-        built.checksum_sha256.clone_from(&checksum.checksum_sha256);
+    ($checksum:expr => $built:expr) => {{
+        let mut built = $built;
+        built.checksum_crc32.clone_from(&$checksum.checksum_crc32);
+        built.checksum_crc32c.clone_from(&$checksum.checksum_crc32c);
+        built.checksum_crc64nvme.clone_from(&$checksum.checksum_crc64nvme);
+        built.checksum_sha1.clone_from(&$checksum.checksum_sha1);
+        built.checksum_sha256.clone_from(&$checksum.checksum_sha256);
         built
     }};
+    ($checksum:expr, $type:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => {
+        with_checksum!($checksum => $type { $($field $(: $value)?,)* ..Default::default() })
+    };
 }
 pub(crate) use with_checksum;
 
@@ -150,8 +153,10 @@ impl Payload {
     }
 
     /// Computes this checksum too.
-    pub(crate) fn compute(&self, algorithm: Algorithm) {
-        algorithm.enable(&mut self.0.lock().hasher);
+    pub(crate) fn compute(&self, algorithm: Option<Algorithm>) {
+        if let Some(algorithm) = algorithm {
+            algorithm.enable(&mut self.0.lock().hasher);
+        }
     }
 
     /// The same bytes, hashed as they pass.

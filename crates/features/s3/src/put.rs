@@ -4,15 +4,87 @@ use crate::{
     attributes,
     conditions::{Conditions, Write},
     functions::Call,
-    payload::{Digests, Payload, with_checksum},
+    notes::Notes,
+    payload::{Algorithm, Digests, Payload, with_checksum},
     place::Place,
-    refusal::Answer,
+    refusal::{Answer, Refusal},
+    screen::text,
+    tags, versions,
 };
 use althing_capsules::{Announced, Attributes, Body, Change};
+use hyper::HeaderMap;
 use s3s::{
-    S3Request,
-    dto::{ETag, PutObjectInput, PutObjectOutput},
+    S3ErrorCode as Code, S3Request,
+    dto::{ETag, Metadata, PutObjectInput, PutObjectOutput, ServerSideEncryption},
 };
+
+/// The things that a put, a copy or an upload asks for.
+#[derive(Clone, Default)]
+pub(crate) struct Plan {
+    pub(crate) attributes: Attributes,
+    pub(crate) notes: Notes,
+    pub(crate) algorithm: Option<Algorithm>,
+    /// Whether the checksum of an upload is over the checksums of its parts.
+    pub(crate) is_composite: bool,
+    pub(crate) must_encrypt: bool,
+}
+
+impl Plan {
+    pub(crate) fn of(headers: &HeaderMap, metadata: Option<Metadata>) -> Answer<Self> {
+        let encryption = text(headers, "x-amz-server-side-encryption");
+        if let Some(other) = encryption.filter(|name| *name != ServerSideEncryption::AES256) {
+            return Err(Refusal::missing(format!("encryption {other}")));
+        }
+        let tags =
+            headers.get("x-amz-tagging").map(|tags| String::from_utf8_lossy(tags.as_bytes()));
+        let names = ["x-amz-checksum-algorithm", "x-amz-sdk-checksum-algorithm"];
+        Ok(Self {
+            attributes: attributes::of(headers, metadata)?,
+            notes: Notes { tags: tags::parse(&tags.unwrap_or_default())?, checksum: None },
+            algorithm: names.iter().find_map(|name| Algorithm::named(text(headers, name)?)),
+            is_composite: false,
+            must_encrypt: encryption.is_some(),
+        })
+    }
+
+    /// Refuses a place that would store the bytes in the clear. Comes before the first byte.
+    pub(crate) async fn check(&self, call: &Call, place: &Place) -> Answer<()> {
+        if self.must_encrypt && !call.capsules.encrypts(&call.context, &place.path).await? {
+            return Err(in_the_clear(place));
+        }
+        Ok(())
+    }
+
+    /// Commits `change` with the notes. Gives the answer to a put of the bytes that have `etag`.
+    pub(crate) async fn commit(
+        &self,
+        call: &Call,
+        write: &Write,
+        change: Change,
+        etag: String,
+    ) -> Answer<PutObjectOutput> {
+        let (place, checksum) = (&write.place, self.notes.checksum(&etag).unwrap_or_default());
+        let (change, is_encrypted) =
+            call.capsules.annotate(change, &place.path, self.notes.encode()).await?;
+        // The policy may have changed since the check.
+        if self.must_encrypt && !is_encrypted {
+            return Err(in_the_clear(place));
+        }
+        let put = PutObjectOutput {
+            e_tag: Some(ETag::Strong(etag)),
+            checksum_type: checksum.checksum_type,
+            server_side_encryption: attributes::encryption(is_encrypted),
+            version_id: versions::written(change.version_id),
+            ..PutObjectOutput::default()
+        };
+        write.commit(call, change).await.map(|()| with_checksum!(checksum => put))
+    }
+}
+
+fn in_the_clear(place: &Place) -> Refusal {
+    let reason = "its policy does not encrypt; change the policy, or do not ask for AES256";
+    Refusal::new(Code::InvalidRequest, format!("capsule {}: {reason}", place.path))
+}
 
 pub(crate) async fn put(
     call: Call,
@@ -20,13 +92,15 @@ pub(crate) async fn put(
 ) -> Answer<PutObjectOutput> {
     let (payload, body) = Payload::of(request.input.body.take(), &request)?;
     let S3Request { input, headers, .. } = request;
-    let attributes = attributes::of(&headers, input.metadata)?;
     let place = Place::new(&input.bucket, &input.key);
+    let mut plan = Plan::of(&headers, input.metadata)?;
+    plan.check(&call, &place).await?;
+    payload.compute(plan.algorithm);
     let write = Write::begin(&call, place, Conditions::of(&headers)).await?;
-    let (change, digests) = store(&call, &write.place, attributes, payload, body).await?;
-    write.commit(&call, change).await?;
-    let etag = ETag::Strong(digests.etag());
-    Ok(with_checksum!(digests.checksum, PutObjectOutput { e_tag: Some(etag) }))
+    let (change, digests) =
+        store(&call, &write.place, plan.attributes.clone(), payload, body).await?;
+    plan.notes.keep(&digests.checksum, &digests.etag());
+    plan.commit(&call, &write, change, digests.etag()).await
 }
 
 /// Stores `body`, and seals it if all claims about it hold. Unless `attributes` have an ETag, the MD5 is the ETag.

@@ -30,7 +30,7 @@ pub struct Change {
     /// A second condition on a key does not replace the first one.
     expected: BTreeSet<(String, u64)>,
     /// None deletes the key.
-    writes: BTreeMap<String, Option<Vec<u8>>>,
+    pub(crate) writes: BTreeMap<String, Option<Vec<u8>>>,
     holds: Vec<Arc<Hold>>,
     /// If the change began as the put or copy of one capsule, the version that it writes.
     pub version_id: VersionId,

@@ -50,7 +50,8 @@ impl Capsules {
             target.announced.size = Some(record.size());
             target.announced.attributes = attributes.clone();
             let received = self.store_for(target, source.original(&self.store, WHOLE)).await?;
-            self.seal(context, &received, attributes).await?
+            let sealed = self.seal(context, &received, attributes).await?;
+            self.annotate(sealed, &received.target.path, details.notes).await?.0
         } else {
             target.write(&record)?.holding(self.store.ledger.hold(&record.links))
         };

@@ -56,6 +56,9 @@ pub struct Capsule {
     /// The error of the transforms, if they failed on this capsule.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
+    /// The tags and the checksum that S3 keeps in the record. No operation shows them.
+    #[serde(skip)]
+    pub notes: serde_json::Value,
 }
 
 /// A capsule with its policy, as one state has them. Later writes do not change it.
@@ -142,6 +145,7 @@ impl Found {
             transforms: transforms.into_iter().map(|transform| transform.name).collect(),
             result: self.measure(),
             failure: self.measured.as_ref().and_then(Measured::failure),
+            notes: details.notes,
         }
     }
 

@@ -15,6 +15,7 @@
 //!   decide/                       placement programs
 //!   contents/                     the bytes that contracts read and write
 //!   attached                      sidecars        kept                  capsules of other features
+//!   notes                         facts of S3     lossy                 marks of copies that lost bytes
 //!   backup, archived              into a backup, and out of it
 //! ```
 //!
@@ -42,7 +43,9 @@ mod keys;
 mod layout;
 pub mod limits;
 mod list;
+mod lossy;
 pub mod mount;
+mod notes;
 pub mod operations;
 pub mod path;
 mod pin;

@@ -1,7 +1,7 @@
 //! The first step of a write: a node takes the bytes and seals a record.
 
 use crate::{
-    Announced, Body, Capsules, Change, Content, Rule, VersionId, Versioning, WHOLE,
+    Announced, Body, Capsules, Change, Content, Rule, Versioning, WHOLE,
     access::{self, PUT_RAW, need},
     chunk::Packing,
     decide::Plan,
@@ -141,8 +141,7 @@ impl Received {
             written_by: self.target.rule.writer(),
             sent,
             placed: plan.map(|plan| plan.placed.clone()),
-            version_id: VersionId::default(),
-            origin: None,
+            ..Details::default()
         };
         Record { links: self.content.links.clone(), details }
     }

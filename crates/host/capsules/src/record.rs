@@ -45,6 +45,9 @@ pub(crate) struct Details {
     pub(crate) placed: Option<Placed>,
     #[serde(default, skip_serializing_if = "VersionId::is_null")]
     pub(crate) version_id: VersionId,
+    /// See [`Capsule::notes`](crate::Capsule::notes).
+    #[serde(default, skip_serializing_if = "serde_json::Value::is_null")]
+    pub(crate) notes: serde_json::Value,
     /// Present while the capsule lies in the trash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) origin: Option<Origin>,

@@ -1,13 +1,15 @@
 //! The completion of an upload: one put of the chosen parts.
 
-use super::uploads::{Name, Part};
+use super::uploads::{Name, Part, RequestHash};
 use crate::{
     conditions::{Conditions, Write},
     functions::Call,
-    payload::{Algorithm, Payload, mismatch},
+    notes::checksum_type,
+    payload::{Algorithm, Payload, mismatch, with_checksum},
     refusal::{Answer, Refusal},
 };
 use althing_capsules::{Announced, Attributes};
+use althing_protocol::Error;
 use data_encoding::{BASE64, HEXLOWER};
 use futures::{StreamExt, stream};
 use hyper::HeaderMap;
@@ -15,17 +17,49 @@ use s3s::{
     S3ErrorCode as Code, S3Request,
     checksum::ChecksumHasher,
     crypto::{Checksum as _, Md5},
-    dto::{CompleteMultipartUploadInput, CompleteMultipartUploadOutput, CompletedPart, ETag},
+    dto::{
+        CompleteMultipartUploadInput, CompleteMultipartUploadOutput, CompletedPart, PutObjectOutput,
+    },
 };
 use std::{collections::BTreeMap, sync::Arc};
+use tokio::sync::OwnedMutexGuard;
 
 pub(crate) async fn complete(
     call: Call,
     request: S3Request<CompleteMultipartUploadInput>,
 ) -> Answer<CompleteMultipartUploadOutput> {
-    let S3Request { input, headers, .. } = request;
-    let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    let (plan, kept) =
+    let S3Request { input, headers, uri, .. } = request;
+    let name = Name::new(&call, input.bucket.clone(), input.key.clone(), input.upload_id.clone());
+    let hash = Md5::checksum(format!("{} {input:?}", name.owner).as_bytes());
+    let completing = call.uploads.read(&name, |upload| Arc::clone(&upload.completing));
+    let turn = completing.unwrap_or_default().lock_owned().await;
+    let put = match call.uploads.answer(hash) {
+        Some(put) => put,
+        None => assemble(call, name.clone(), input, headers, hash, turn).await?,
+    };
+    Ok(with_checksum!(
+        put,
+        CompleteMultipartUploadOutput {
+            location: Some(uri.path().to_owned()),
+            bucket: Some(name.bucket),
+            key: Some(name.key),
+            e_tag: put.e_tag,
+            checksum_type: put.checksum_type,
+            server_side_encryption: put.server_side_encryption,
+            version_id: put.version_id,
+        }
+    ))
+}
+
+async fn assemble(
+    call: Call,
+    name: Name,
+    input: CompleteMultipartUploadInput,
+    headers: HeaderMap,
+    hash: RequestHash,
+    turn: OwnedMutexGuard<()>,
+) -> Answer<PutObjectOutput> {
+    let (mut plan, kept) =
         call.uploads.read(&name, |upload| (upload.plan.clone(), upload.parts.clone()))?;
     let parts =
         choose(&kept, &input.multipart_upload.and_then(|upload| upload.parts).unwrap_or_default())?;
@@ -34,27 +68,40 @@ pub(crate) async fn complete(
         return Err(mismatch("x-amz-mp-object-size"));
     }
     let (etag, claims) = (etag(&parts), open_claims(&headers, &parts));
+    if plan.algorithm.is_none() {
+        plan.algorithm = headers.keys().find_map(|name| Algorithm::of_header(name.as_str()));
+        plan.is_composite = claims.is_empty();
+    } else if input.checksum_type.is_some_and(|named| named != checksum_type(plan.is_composite)) {
+        return Err(mismatch("x-amz-checksum-type"));
+    }
+    let of_parts = plan.algorithm.filter(|_| plan.is_composite).and_then(|it| {
+        Some((it, format!("{}-{}", composite(it, &parts)?, parts.len()), etag.clone()))
+    });
+    plan.check(&call, &name.place()).await?;
     let write = Write::begin(&call, name.place(), Conditions::of(&headers)).await?;
 
     let Call { capsules, context, .. } = &call;
     let (reader, payload) = (Arc::clone(capsules), Payload::new(&claims, None)?);
+    payload.compute(plan.algorithm.filter(|_| !plan.is_composite));
     let body = stream::iter(parts).flat_map(move |part| reader.read_part(&part.content)).boxed();
     // Hashing is the slowest stage, and each part has been hashed already.
-    let body = if claims.is_empty() { body } else { payload.watch(body) };
+    let body = if claims.is_empty() && plan.is_composite { body } else { payload.watch(body) };
     let (place, attributes) = (&write.place, plan.attributes.clone());
     let announced = Announced { size: Some(size), attributes, upload: Some(name.id.clone()) };
     let received = capsules.receive(context, &place.path, place.is_raw, announced, body).await?;
-    payload.verify()?;
-    let attributes = Attributes { etag: Some(etag.clone()), ..plan.attributes };
-    write.commit(&call, capsules.seal(context, &received, attributes).await?).await?;
-    call.uploads.forget(&name);
-    Ok(CompleteMultipartUploadOutput {
-        location: Some(request.uri.path().to_owned()),
-        bucket: Some(name.bucket),
-        key: Some(name.key),
-        e_tag: Some(ETag::Strong(etag)),
-        ..CompleteMultipartUploadOutput::default()
-    })
+    plan.notes.keep(&payload.verify()?.checksum, &etag);
+    plan.notes.checksum = of_parts.or(plan.notes.checksum);
+    let attributes = Attributes { etag: Some(etag.clone()), ..plan.attributes.clone() };
+    let change = capsules.seal(context, &received, attributes).await?;
+    // A task, because a client that hangs up during the commit repeats its request.
+    let commit = tokio::spawn(async move {
+        let _turn = turn;
+        // An abort may have come in the meantime.
+        call.uploads.read(&name, |_| ())?;
+        let put = plan.commit(&call, &write, change, etag).await;
+        put.inspect(|put| call.uploads.complete(&name, hash, put.clone()))
+    });
+    commit.await.map_err(|error| Error::internal(format!("completion: {error}")))?
 }
 
 fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[CompletedPart]) -> Answer<Vec<Arc<Part>>> {

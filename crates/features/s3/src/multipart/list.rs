@@ -4,6 +4,7 @@ use super::uploads::{self, Name};
 use crate::{
     functions::Call,
     list::{Encoding, page_size},
+    notes::checksum_type,
     payload::with_checksum,
     refusal::Answer,
 };
@@ -23,11 +24,11 @@ pub(crate) async fn parts(
     let input = request.input;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
     let (limit, after) = (page_size(input.max_parts)?, input.part_number_marker.unwrap_or(0));
-    let (parts, is_truncated) = call.uploads.read(&name, |upload| {
+    let (parts, is_truncated, algorithm, is_composite) = call.uploads.read(&name, |upload| {
         let mut rest = upload.parts.range((Bound::Excluded(after), Bound::Unbounded));
         let page: Vec<_> =
             rest.by_ref().take(limit).map(|(number, part)| show(*number, part)).collect();
-        (page, rest.next().is_some())
+        (page, rest.next().is_some(), upload.plan.algorithm, upload.plan.is_composite)
     })?;
     Ok(ListPartsOutput {
         bucket: Some(name.bucket),
@@ -38,6 +39,8 @@ pub(crate) async fn parts(
         part_number_marker: Some(after),
         next_part_number_marker: parts.last().and_then(|part| part.part_number),
         parts: Some(parts),
+        checksum_algorithm: algorithm.map(|algorithm| algorithm.name().into()),
+        checksum_type: algorithm.map(|_| checksum_type(is_composite)),
         ..ListPartsOutput::default()
     })
 }

@@ -11,21 +11,23 @@ use crate::{
     attributes, copy,
     functions::Call,
     limits::PART_NUMBER_MAX,
+    notes::checksum_type,
     payload::{Algorithm, Payload, with_checksum},
     place::Place,
+    put::Plan,
     refusal::{Answer, Refusal},
 };
 use althing_capsules::{Announced, Body, WHOLE, path, write_need};
 use s3s::{
     S3ErrorCode as Code, S3Request,
     dto::{
-        AbortMultipartUploadInput, AbortMultipartUploadOutput, CopyPartResult,
+        AbortMultipartUploadInput, AbortMultipartUploadOutput, ChecksumType, CopyPartResult,
         CreateMultipartUploadInput, CreateMultipartUploadOutput, ETag, Range, UploadPartCopyInput,
         UploadPartCopyOutput, UploadPartInput, UploadPartOutput,
     },
 };
 use std::{sync::Arc, time::SystemTime};
-use uploads::{Name, Part, Plan};
+use uploads::{Name, Part};
 
 impl Name {
     fn new(call: &Call, bucket: String, key: String, id: String) -> Self {
@@ -45,22 +47,37 @@ pub(crate) async fn create(
     let name =
         Name::new(&call, input.bucket, input.key, format!("{:032x}", rand::random::<u128>()));
     call.context.allow(&write_need(&path::parse(&name.place().path)?, false)).await?;
-    let plan = Plan {
-        attributes: attributes::of(&request.headers, input.metadata)?,
-        algorithm: input
-            .checksum_algorithm
-            .as_ref()
-            .and_then(|name| Algorithm::named(name.as_str())),
-    };
+    let mut plan = Plan::of(&request.headers, input.metadata)?;
+    plan.is_composite =
+        is_composite(plan.algorithm, input.checksum_type.as_ref().map(ChecksumType::as_str))?;
+    plan.check(&call, &name.place()).await?;
+    let server_side_encryption = attributes::encryption(plan.must_encrypt);
+    let checksum_type = plan.algorithm.map(|_| checksum_type(plan.is_composite));
     call.uploads.begin(name.clone(), plan)?;
     Ok(CreateMultipartUploadOutput {
         bucket: Some(name.bucket),
         key: Some(name.key),
         upload_id: Some(name.id),
         checksum_algorithm: input.checksum_algorithm,
-        checksum_type: input.checksum_type,
+        checksum_type,
+        server_side_encryption,
         ..CreateMultipartUploadOutput::default()
     })
+}
+
+/// As in S3, a SHA of an upload is always composite, and a CRC64NVME never.
+fn is_composite(algorithm: Option<Algorithm>, asked: Option<&str>) -> Answer<bool> {
+    use Algorithm::{Crc32, Crc32c, Crc64Nvme, Sha1, Sha256};
+    match (algorithm, asked) {
+        (Some(Crc32 | Crc32c | Sha1 | Sha256), None | Some(ChecksumType::COMPOSITE)) => Ok(true),
+        (Some(Crc32 | Crc32c | Crc64Nvme), Some(ChecksumType::FULL_OBJECT)) | (_, None) => {
+            Ok(false)
+        }
+        _ => Err(Refusal::new(
+            Code::InvalidRequest,
+            "header x-amz-checksum-type: does not fit the algorithm; leave it out",
+        )),
+    }
 }
 
 pub(crate) async fn put_part(
@@ -71,8 +88,9 @@ pub(crate) async fn put_part(
     let input = request.input;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
     let part = store(&call, &name, input.part_number, payload, body).await?;
-    let etag = ETag::Strong(part.digests.etag());
-    Ok(with_checksum!(part.digests.checksum, UploadPartOutput { e_tag: Some(etag) }))
+    let (e_tag, server_side_encryption) =
+        (Some(ETag::Strong(part.digests.etag())), part.encryption.clone());
+    Ok(with_checksum!(part.digests.checksum, UploadPartOutput { e_tag, server_side_encryption }))
 }
 
 pub(crate) async fn copy_part(
@@ -81,19 +99,21 @@ pub(crate) async fn copy_part(
 ) -> Answer<UploadPartCopyOutput> {
     let input = request.input;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    let (from, source) = copy::source(&call, &input.copy_source, &request.headers).await?;
-    copy::check_keeps_original(&call, &from, &name.place()).await?;
+    let (_, source) = copy::source(&call, &input.copy_source, &request.headers).await?;
     let range = match input.copy_source_range.as_deref().map(Range::parse) {
         None => WHOLE,
-        Some(Ok(range @ Range::Int { last: Some(last), .. })) if last < source.measure.size => {
+        Some(Ok(range @ Range::Int { last: Some(last), .. })) => {
+            // Unlike a GET, a copy refuses a range that ends behind the source.
+            source.cut(Range::Int { first: last, last: None })?;
             source.cut(range)?
         }
         Some(_) => {
-            let message =
-                "header x-amz-copy-source-range: wants bytes=FIRST-LAST, within the source";
+            let message = "header x-amz-copy-source-range: wants bytes=FIRST-LAST";
             return Err(Refusal::new(Code::InvalidArgument, message));
         }
     };
+    call.uploads.read(&name, |_| ())?;
+    copy::guard_result(&call, &source, &name.place()).await?;
     let body = call.capsules.read(&call.context, &source.found, range).await?;
     let part = store(&call, &name, input.part_number, Payload::default(), body).await?;
     let (etag, time) = (ETag::Strong(part.digests.etag()), part.time.into());
@@ -101,7 +121,12 @@ pub(crate) async fn copy_part(
         part.digests.checksum,
         CopyPartResult { e_tag: Some(etag), last_modified: Some(time) }
     );
-    Ok(UploadPartCopyOutput { copy_part_result: Some(result), ..UploadPartCopyOutput::default() })
+    Ok(UploadPartCopyOutput {
+        copy_part_result: Some(result),
+        copy_source_version_id: source.version_id,
+        server_side_encryption: part.encryption.clone(),
+        ..UploadPartCopyOutput::default()
+    })
 }
 
 async fn store(
@@ -115,15 +140,16 @@ async fn store(
         let message = format!("part {number}: wants a number from 1 to {PART_NUMBER_MAX}");
         return Err(Refusal::new(Code::InvalidArgument, message));
     }
-    let Plan { attributes, algorithm } = call.uploads.read(name, |upload| upload.plan.clone())?;
-    if let Some(algorithm) = algorithm {
-        payload.compute(algorithm);
-    }
+    let plan = call.uploads.read(name, |upload| upload.plan.clone())?;
+    plan.check(call, &name.place()).await?;
+    let encryption = attributes::encryption(plan.must_encrypt);
+    payload.compute(plan.algorithm);
     let (size, body) = (payload.claimed_length(), payload.watch(body));
-    let announced = Announced { size, attributes, upload: Some(name.id.clone()) };
+    let announced = Announced { size, attributes: plan.attributes, upload: Some(name.id.clone()) };
     let content =
         call.capsules.receive_part(&call.context, &name.place().path, announced, body).await?;
-    let part = Arc::new(Part { content, digests: payload.verify()?, time: SystemTime::now() });
+    let part =
+        Arc::new(Part { content, digests: payload.verify()?, time: SystemTime::now(), encryption });
     call.uploads.add(name, number, Arc::clone(&part))?;
     Ok(part)
 }
@@ -137,4 +163,23 @@ pub(crate) async fn abort(
     call.uploads.read(&name, |_| ())?;
     call.uploads.forget(&name);
     Ok(AbortMultipartUploadOutput::default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_type_of_a_checksum_must_fit_its_algorithm() {
+        let (yes, no) = (Some(true), Some(false));
+        for (name, expected) in [
+            ("crc32c", [yes, yes, no]),
+            ("SHA256", [yes, yes, None]),
+            ("CRC64NVME", [no, None, no]),
+            ("", [no, None, None]),
+        ] {
+            let types = [None, Some("COMPOSITE"), Some("FULL_OBJECT")];
+            assert_eq!(types.map(|it| is_composite(Algorithm::named(name), it).ok()), expected);
+        }
+    }
 }

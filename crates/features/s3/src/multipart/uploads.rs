@@ -1,16 +1,24 @@
 //! The unfinished uploads of one node. Only the token that began an upload reaches it.
 
 use crate::{
-    limits::{PARTS_MAX, TOKEN_UPLOADS_MAX, UPLOAD_IDLE_MAX, UPLOADS_MAX},
-    payload::{Algorithm, Digests},
+    limits::{
+        COMPLETION_AGE_MAX, COMPLETIONS_MAX, PARTS_MAX, TOKEN_UPLOADS_MAX, UPLOAD_IDLE_MAX,
+        UPLOADS_MAX,
+    },
+    payload::Digests,
+    place::Place,
+    put::Plan,
     refusal::{Answer, Refusal},
 };
-use althing_capsules::{Attributes, Content};
+use althing_capsules::Content;
 use althing_protocol::PublicKey;
 use parking_lot::Mutex;
-use s3s::S3ErrorCode as Code;
+use s3s::{
+    S3ErrorCode as Code,
+    dto::{PutObjectOutput, ServerSideEncryption},
+};
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, HashMap, VecDeque},
     sync::Arc,
     time::{Instant, SystemTime},
 };
@@ -28,33 +36,36 @@ pub(crate) struct Part {
     pub(super) content: Content,
     pub(super) digests: Digests,
     pub(super) time: SystemTime,
+    pub(super) encryption: Option<ServerSideEncryption>,
 }
 
-/// The facts that the first request of an upload gives.
-#[derive(Clone, Default)]
-pub(super) struct Plan {
-    pub(super) attributes: Attributes,
-    pub(super) algorithm: Option<Algorithm>,
-}
+/// The MD5 of a completion's request and its token.
+pub(super) type RequestHash = [u8; 16];
 
 pub(super) struct Upload<P> {
     pub(super) plan: Plan,
     pub(super) parts: BTreeMap<i32, P>,
+    /// A repeated completion waits here for the first one.
+    pub(super) completing: Arc<tokio::sync::Mutex<()>>,
     begun: SystemTime,
     touched: Instant,
 }
 
-pub(crate) struct Uploads<P = Arc<Part>>(Mutex<HashMap<Name, Upload<P>>>);
+pub(crate) struct Uploads<P = Arc<Part>> {
+    open: Mutex<HashMap<Name, Upload<P>>>,
+    /// The oldest comes first.
+    completed: Mutex<VecDeque<(RequestHash, Instant, PutObjectOutput)>>,
+}
 
 impl<P> Default for Uploads<P> {
     fn default() -> Self {
-        Self(Mutex::default())
+        Self { open: Mutex::default(), completed: Mutex::default() }
     }
 }
 
 impl<P> Uploads<P> {
     pub(super) fn begin(&self, name: Name, plan: Plan) -> Answer<()> {
-        let mut all = self.0.lock();
+        let mut all = self.open.lock();
         if all.len() >= UPLOADS_MAX {
             return Err(full("uploads", UPLOADS_MAX));
         }
@@ -62,17 +73,18 @@ impl<P> Uploads<P> {
             return Err(full("uploads of this token", TOKEN_UPLOADS_MAX));
         }
         let (begun, touched) = (SystemTime::now(), Instant::now());
-        all.insert(name, Upload { plan, parts: BTreeMap::new(), begun, touched });
+        let (parts, completing) = Default::default();
+        all.insert(name, Upload { plan, parts, completing, begun, touched });
         Ok(())
     }
 
     pub(super) fn read<T>(&self, name: &Name, read: impl FnOnce(&Upload<P>) -> T) -> Answer<T> {
-        Ok(read(touch(&mut self.0.lock(), name)?))
+        Ok(read(touch(&mut self.open.lock(), name)?))
     }
 
     /// A part replaces an earlier part of the same number.
     pub(super) fn add(&self, name: &Name, number: i32, part: P) -> Answer<()> {
-        let mut all = self.0.lock();
+        let mut all = self.open.lock();
         let count: usize = all.values().map(|upload| upload.parts.len()).sum();
         let parts = &mut touch(&mut all, name)?.parts;
         if count >= PARTS_MAX && !parts.contains_key(&number) {
@@ -83,7 +95,29 @@ impl<P> Uploads<P> {
     }
 
     pub(super) fn forget(&self, name: &Name) {
-        self.0.lock().remove(name);
+        self.open.lock().remove(name);
+    }
+
+    /// Ends an upload, and keeps the answer for a repetition of `request`.
+    pub(super) fn complete(&self, name: &Name, request: RequestHash, answer: PutObjectOutput) {
+        let mut completed = self.completed.lock();
+        if completed.len() == COMPLETIONS_MAX {
+            completed.pop_front();
+        }
+        completed.push_back((request, Instant::now(), answer));
+        self.forget(name);
+    }
+
+    pub(super) fn answer(&self, request: RequestHash) -> Option<PutObjectOutput> {
+        self.completed.lock().iter().find(|it| it.0 == request).map(|it| it.2.clone())
+    }
+
+    /// Aborts the uploads of all tokens below `prefix` that began before `time`, also in the raw bucket.
+    pub(crate) fn abort_begun_before(&self, bucket: &str, prefix: &str, time: SystemTime) {
+        let prefix = Place::new(bucket, prefix).path;
+        self.open
+            .lock()
+            .retain(|name, it| it.begun >= time || !name.place().path.starts_with(&prefix));
     }
 
     /// Key, id and beginning of each upload of `owner` into `bucket`, in order.
@@ -92,7 +126,7 @@ impl<P> Uploads<P> {
         owner: &PublicKey,
         bucket: &str,
     ) -> Vec<(String, String, SystemTime)> {
-        let all = self.0.lock();
+        let all = self.open.lock();
         let own = all.iter().filter(|(name, _)| name.owner == *owner && name.bucket == bucket);
         let mut own: Vec<_> =
             own.map(|(name, upload)| (name.key.clone(), name.id.clone(), upload.begun)).collect();
@@ -101,7 +135,8 @@ impl<P> Uploads<P> {
     }
 
     pub(crate) fn expire(&self, now: Instant) {
-        self.0.lock().retain(|_, upload| now.duration_since(upload.touched) < UPLOAD_IDLE_MAX);
+        self.open.lock().retain(|_, upload| now.duration_since(upload.touched) < UPLOAD_IDLE_MAX);
+        self.completed.lock().retain(|it| now.duration_since(it.1) < COMPLETION_AGE_MAX);
     }
 }
 
@@ -146,6 +181,34 @@ mod tests {
         assert_eq!(room(9), 0);
         uploads.expire(Instant::now() + UPLOAD_IDLE_MAX);
         assert_eq!(room(9), TOKEN_UPLOADS_MAX);
+    }
+
+    #[test]
+    fn answers_to_completions_are_bounded_and_expire() {
+        let (uploads, name) = (Uploads::<()>::default(), name(0, 0));
+        let request = |number: usize| (number as u128).to_le_bytes();
+        uploads.begin(name.clone(), Plan::default()).unwrap();
+        for number in 0..=COMPLETIONS_MAX {
+            uploads.complete(&name, request(number), PutObjectOutput::default());
+        }
+        assert_eq!(uploads.read(&name, |_| ()).unwrap_err().code, Code::NoSuchUpload);
+        uploads.expire(Instant::now());
+        assert!(uploads.answer(request(0)).is_none() && uploads.answer(request(1)).is_some());
+        uploads.expire(Instant::now() + COMPLETION_AGE_MAX);
+        assert!(uploads.answer(request(COMPLETIONS_MAX)).is_none());
+    }
+
+    #[test]
+    fn only_old_uploads_below_the_prefix_are_aborted() {
+        let (uploads, name) = (Uploads::<()>::default(), name(0, 0));
+        uploads.begin(name.clone(), Plan::default()).unwrap();
+        let (early, late) = (SystemTime::UNIX_EPOCH, SystemTime::now() + UPLOAD_IDLE_MAX);
+        for (bucket, prefix, time) in [("b", "", early), ("b", "kk", late), ("bb", "", late)] {
+            uploads.abort_begun_before(bucket, prefix, time);
+            uploads.read(&name, |_| ()).unwrap();
+        }
+        uploads.abort_begun_before("b", "k", late);
+        assert!(uploads.read(&name, |_| ()).is_err());
     }
 
     #[test]

@@ -60,12 +60,11 @@ fn key(result: &Hash) -> String {
 }
 
 impl Found {
-    /// Whether a read is known to give the original, or the bytes that the writer sent.
-    pub fn is_lossless(&self) -> bool {
-        match &self.measured {
-            Some(Measured::Whole { hash, .. }) => self.etag_of_put(hash).is_some(),
-            _ => self.result.is_none(),
-        }
+    /// Whether the read that has `measure` gives the original, or the bytes that the writer sent.
+    pub fn is_lossless(&self, measure: &Measure) -> bool {
+        let details = &self.record.details;
+        measure.etag == details.etag
+            || details.sent.as_ref().is_some_and(|sent| sent.1 == measure.etag)
     }
 
     /// The measure, if it is known without running transforms.

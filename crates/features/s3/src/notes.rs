@@ -1,0 +1,74 @@
+//! The facts about an object that are no metadata: its tags and its checksum.
+
+use crate::{payload::Algorithm, tags::Tags};
+use althing_capsules::Capsule;
+use s3s::dto::{Checksum, ChecksumType};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Notes {
+    pub(crate) tags: Tags,
+    /// The algorithm, the checksum, and the ETag of the bytes that have this checksum.
+    pub(crate) checksum: Option<(Algorithm, String, String)>,
+}
+
+impl Notes {
+    pub(crate) fn of(capsule: &Capsule) -> Self {
+        Self::deserialize(&capsule.notes).unwrap_or_default()
+    }
+
+    pub(crate) fn encode(&self) -> serde_json::Value {
+        if *self == Self::default() { serde_json::Value::Null } else { serde_json::json!(self) }
+    }
+
+    /// Keeps one checksum of the bytes that have `etag`.
+    pub(crate) fn keep(&mut self, computed: &Checksum, etag: &str) {
+        let kept = |it: Algorithm| Some((it, it.value(computed)?.to_owned(), etag.to_owned()));
+        self.checksum = Algorithm::ALL.into_iter().find_map(kept);
+    }
+
+    /// The checksum of the bytes that have `etag`. Bytes that a transform has changed have another ETag.
+    pub(crate) fn checksum(&self, etag: &str) -> Option<Checksum> {
+        let (algorithm, value, _) = self.checksum.as_ref().filter(|kept| kept.2 == etag)?;
+        let of = |wanted| (*algorithm == wanted).then(|| value.clone());
+        Some(Checksum {
+            checksum_crc32: of(Algorithm::Crc32),
+            checksum_crc32c: of(Algorithm::Crc32c),
+            checksum_crc64nvme: of(Algorithm::Crc64Nvme),
+            checksum_sha1: of(Algorithm::Sha1),
+            checksum_sha256: of(Algorithm::Sha256),
+            checksum_type: Some(checksum_type(value.contains('-'))),
+        })
+    }
+}
+
+pub(crate) fn checksum_type(is_composite: bool) -> ChecksumType {
+    let name = if is_composite { ChecksumType::COMPOSITE } else { ChecksumType::FULL_OBJECT };
+    ChecksumType::from_static(name)
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn a_checksum_holds_only_for_the_bytes_of_its_etag() {
+        let mut notes = Notes::default();
+        assert!(notes.encode().is_null());
+        for (value, is_composite) in [("y/Q5Jg==", false), ("y/Q5Jg==-2", true)] {
+            let sent = Checksum { checksum_crc32c: Some(value.into()), ..Checksum::default() };
+            notes.keep(&sent, "sent");
+            let stored = Notes::deserialize(notes.encode()).unwrap();
+            let checksum_type = Some(checksum_type(is_composite));
+            assert_eq!(stored.checksum("sent"), Some(Checksum { checksum_type, ..sent }));
+            assert_eq!(stored.checksum("result"), None);
+        }
+    }
+
+    #[test]
+    fn stored_notes_keep_their_form() {
+        let stored = serde_json::json!({"tags": {"a": "b"}, "checksum": ["Crc64Nvme", "v", "e"]});
+        assert_eq!(Notes::deserialize(&stored).unwrap().encode(), stored);
+    }
+}

@@ -1,0 +1,134 @@
+//! The tags of an object.
+
+use crate::{
+    functions::Call,
+    limits::{TAG_KEY_CHARS_MAX, TAG_VALUE_CHARS_MAX, TAGS_MAX},
+    notes::Notes,
+    place::Place,
+    refusal::{Answer, Refusal},
+    versions,
+};
+use althing_capsules::Capsule;
+use percent_encoding::percent_decode_str;
+use s3s::{S3ErrorCode as Code, S3Request, dto};
+use std::collections::BTreeMap;
+
+pub(crate) type Tags = BTreeMap<String, String>;
+
+pub(crate) fn of(capsule: &Capsule) -> Tags {
+    Notes::of(capsule).tags
+}
+
+/// The tags in the header `x-amz-tagging`, which has the form of a query.
+pub(crate) fn parse(header: &str) -> Answer<Tags> {
+    let decode =
+        |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned();
+    let pairs = header.split('&').filter(|pair| !pair.is_empty());
+    let pairs = pairs.map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+    checked(pairs.map(|(key, value)| (decode(key), decode(value))))
+}
+
+fn checked(pairs: impl Iterator<Item = (String, String)>) -> Answer<Tags> {
+    let is_allowed = |it: char| it.is_alphanumeric() || " +-=._:/@".contains(it);
+    let fits = |text: &str, max| text.encode_utf16().count() <= max && text.chars().all(is_allowed);
+    let mut tags = Tags::new();
+    for (key, value) in pairs {
+        let fault: &str = if key.is_empty()
+            || !fits(&key, TAG_KEY_CHARS_MAX)
+            || !fits(&value, TAG_VALUE_CHARS_MAX)
+        {
+            &format!(
+                "wants a key of 1 to {TAG_KEY_CHARS_MAX} and a value of at most {TAG_VALUE_CHARS_MAX} letters, digits, spaces or +-=._:/@"
+            )
+        } else if key.starts_with("aws:") || tags.contains_key(&key) {
+            "begins with aws:, or comes twice; choose another key"
+        } else if tags.len() == TAGS_MAX {
+            &format!("is one too many; use at most {TAGS_MAX} tags")
+        } else {
+            tags.insert(key, value);
+            continue;
+        };
+        return Err(Refusal::new(
+            Code::InvalidTag,
+            format!("tag {key:.TAG_KEY_CHARS_MAX$}: {fault}"),
+        ));
+    }
+    Ok(tags)
+}
+
+pub(crate) async fn get(
+    call: Call,
+    request: S3Request<dto::GetObjectTaggingInput>,
+) -> Answer<dto::GetObjectTaggingOutput> {
+    let (input, place) = (&request.input, Place::new(&request.input.bucket, &request.input.key));
+    let found = versions::open(&call, &place, input.version_id.as_deref()).await?;
+    let tags = of(&found.show(&call.context)).into_iter();
+    let tag_set =
+        tags.map(|(key, value)| dto::Tag { key: Some(key), value: Some(value) }).collect();
+    let version_id = versions::id_of(&call, &place, &found).await?;
+    Ok(dto::GetObjectTaggingOutput { tag_set, version_id })
+}
+
+pub(crate) async fn put(
+    call: Call,
+    request: S3Request<dto::PutObjectTaggingInput>,
+) -> Answer<dto::PutObjectTaggingOutput> {
+    let dto::PutObjectTaggingInput { bucket, key, version_id, tagging, .. } = request.input;
+    let pair = |tag: dto::Tag| (tag.key.unwrap_or_default(), tag.value.unwrap_or_default());
+    let tags = checked(tagging.tag_set.into_iter().map(pair))?;
+    let version_id = replace(&call, Place::new(&bucket, &key), version_id, tags).await?;
+    Ok(dto::PutObjectTaggingOutput { version_id })
+}
+
+pub(crate) async fn delete(
+    call: Call,
+    request: S3Request<dto::DeleteObjectTaggingInput>,
+) -> Answer<dto::DeleteObjectTaggingOutput> {
+    let dto::DeleteObjectTaggingInput { bucket, key, version_id, .. } = request.input;
+    let version_id = replace(&call, Place::new(&bucket, &key), version_id, Tags::new()).await?;
+    Ok(dto::DeleteObjectTaggingOutput { version_id })
+}
+
+/// Gives the id of the version that has the tags now.
+async fn replace(
+    call: &Call,
+    place: Place,
+    version: Option<String>,
+    tags: Tags,
+) -> Answer<Option<String>> {
+    let Call { capsules, context, .. } = call;
+    let found = versions::open(call, &place, version.as_deref()).await?;
+    if found.is_old() {
+        return Err(Refusal::missing("change of the tags of an old version"));
+    }
+    let version = versions::id_of(call, &place, &found).await?;
+    let notes = Notes { tags, ..Notes::of(&found.show(context)) };
+    capsules.commit(context, capsules.replace_notes(context, found, notes.encode()).await?).await?;
+    Ok(version)
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn the_header_is_a_query() {
+        let tags = parse("k=a+b%2Bc&Gr%C3%BC%C3%9Fe&&x==").unwrap();
+        let pairs = Vec::from_iter(tags.iter().map(|(key, value)| (key.as_str(), value.as_str())));
+        assert_eq!(pairs, [("Grüße", ""), ("k", "a b+c"), ("x", "=")]);
+    }
+
+    #[test]
+    fn tags_have_the_limits_of_s3() {
+        let many = |count| Vec::from_iter((0..count).map(|key| format!("{key}=v"))).join("&");
+        let long = |key, value| format!("{}={}", "ü".repeat(key), "ü".repeat(value));
+        for good in [String::new(), many(10), long(128, 256)] {
+            assert!(parse(&good).is_ok(), "{good}");
+        }
+        let odd = ["=v", "a=1&a=2", "aws:a=b", "a=%00", "a=%FF", "a<=b"].map(String::from);
+        for bad in [many(11), long(129, 0), long(1, 257)].into_iter().chain(odd) {
+            assert_eq!(parse(&bad).unwrap_err().code, Code::InvalidTag, "{bad}");
+        }
+    }
+}

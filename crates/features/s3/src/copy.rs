@@ -71,11 +71,8 @@ pub(crate) async fn copy(
         Some(change) => change,
         None => {
             guard_result(&call, &object, to).await?;
-            // The original of an old version has passed the on-write transforms of its policy.
-            let is_raw = to.is_raw
-                || from.is_raw && call.capsules.has_policy_of(&object.found, &to.path).await?;
-            let (to, attributes) = (Place { is_raw, ..to.clone() }, plan.attributes.clone());
-            put::store(&call, &to, attributes, Payload::default(), read().await?).await?.0
+            let attributes = plan.attributes.clone();
+            put::store(&call, to, attributes, Payload::default(), read().await?).await?.0
         }
     };
     let revision = Some(object.capsule.revision).filter(|_| !object.found.is_old());
@@ -106,11 +103,15 @@ async fn link(
 ) -> Answer<Option<Change>> {
     let Call { capsules, context, .. } = call;
     let is_original = from.is_raw || object.capsule.transforms.is_empty();
-    let is_read = to.is_raw || object.found.is_old();
-    if is_read || !(is_original || capsules.has_policy_of(&object.found, &to.path).await?) {
+    if to.is_raw || !(is_original || capsules.has_policy_of(&object.found, &to.path).await?) {
         return Ok(None);
     }
-    match capsules.copy(context, &from.path, &to.path, Some(attributes)).await {
+    let copied = if object.found.is_old() {
+        capsules.copy_of(context, object.found.clone(), &to.path, Some(attributes)).await
+    } else {
+        capsules.copy(context, &from.path, &to.path, Some(attributes)).await
+    };
+    match copied {
         // The caller may read the result, and perhaps not the original.
         Err(error) if error.kind == Kind::Denied && !is_original => Ok(None),
         copied => Ok(Some(copied?)),

@@ -3,10 +3,10 @@
 use crate::limits::{ANSWER_TOKENS_MAX, RESPONSE_BYTES_MAX};
 use althing_outbound::{
     Outbound,
-    credentials::{Secret, secret_for},
+    credentials::secret_for,
     http::{
         self, Bounds, Method, Request, Response, Url,
-        header::{CONTENT_TYPE, HeaderName, HeaderValue},
+        header::{CONTENT_TYPE, HeaderValue},
     },
 };
 use althing_protocol::{Error, Kind, Result};
@@ -78,7 +78,9 @@ impl Chat<'_> {
         request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         if let Some(name) = credential {
             let secret = secret_for(self.outbound, name, &self.endpoint.origin()).await;
-            let (name, value) = header(&secret.map_err(blame_setup)?)?;
+            let (name, value) = secret.map_err(blame_setup)?.header().ok_or_else(|| {
+                Error::conflict("ai.credential cannot stand in a header; store it again")
+            })?;
             request.headers.insert(name, value);
         }
         let bounds = Bounds { bytes_max: RESPONSE_BYTES_MAX, time_max: *timeout };
@@ -89,16 +91,6 @@ impl Chat<'_> {
 /// `denied` or `not-found` would tell the caller that the caller lacks something.
 fn blame_setup(error: Error) -> Error {
     if error.kind == Kind::Unavailable { error } else { Error::conflict(error.message) }
-}
-
-fn header(secret: &Secret) -> Result<(HeaderName, HeaderValue)> {
-    let (name, value) = secret.header();
-    let (Ok(name), Ok(mut value)) = (HeaderName::try_from(name), HeaderValue::try_from(value))
-    else {
-        return Err(Error::conflict("ai.credential cannot stand in a header; store it again"));
-    };
-    value.set_sensitive(true);
-    Ok((name, value))
 }
 
 /// No error repeats the server's words. Some servers quote the key in them.

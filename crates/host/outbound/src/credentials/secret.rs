@@ -1,7 +1,10 @@
 //! A secret on its way to a receiver.
 
 use super::{refresh, sealed::Sealed};
-use crate::Outbound;
+use crate::{
+    Outbound,
+    http::header::{HeaderName, HeaderValue},
+};
 use althing_protocol::{Error, Result};
 use data_encoding::BASE64;
 use std::sync::Arc;
@@ -53,17 +56,20 @@ impl Secret {
         }
     }
 
-    /// The name, in lower case, and the value of the header that carries the secret in HTTP.
-    pub fn header(&self) -> (&str, String) {
-        match self {
+    /// The header that carries the secret in HTTP, marked as sensitive. None if no header can hold the secret.
+    pub fn header(&self) -> Option<(HeaderName, HeaderValue)> {
+        let (name, value) = match self {
             Self::Password { user, password } => {
                 (AUTHORIZATION, basic(user.as_deref().unwrap_or_default(), password))
             }
-            Self::ApiKey { header: Some(header), key } => (header, key.clone()),
+            Self::ApiKey { header: Some(header), key } => (header.as_str(), key.clone()),
             Self::ApiKey { .. } | Self::Token { .. } => {
                 (AUTHORIZATION, format!("Bearer {}", self.text()))
             }
-        }
+        };
+        let mut value = HeaderValue::try_from(value).ok()?;
+        value.set_sensitive(true);
+        Some((name.parse().ok()?, value))
     }
 }
 

@@ -88,19 +88,14 @@ impl Journey {
     async fn add_credential(&mut self, outbound: &Arc<Outbound>, name: &str) -> Result<()> {
         let secret =
             credentials::secret_for(outbound, name, &place::origin(&self.request.url)).await?;
-        let (header, value) = secret.header();
-        let pair = HeaderName::from_bytes(header.as_bytes())
-            .ok()
-            .zip(HeaderValue::from_bytes(value.as_bytes()).ok());
-        let (header, mut sent) = pair.ok_or_else(|| {
+        let (header, value) = secret.header().ok_or_else(|| {
             Error::invalid(format!("credential {name}: cannot stand in a header; store it again"))
         })?;
-        sent.set_sensitive(true);
-        self.request.headers.insert(header, sent);
         self.echo.watch(secret.text());
-        if let Some(encoded) = value.strip_prefix("Basic ") {
+        if let Some(encoded) = String::from_utf8_lossy(value.as_bytes()).strip_prefix("Basic ") {
             self.echo.watch(encoded.trim_end_matches('='));
         }
+        self.request.headers.insert(header, value);
         Ok(())
     }
 

@@ -86,7 +86,7 @@ async fn each_kind_becomes_its_header_and_goes_only_to_its_receivers() {
         for to in ["https://A.example:443/v1", "http://b.example:8080"] {
             assert_eq!(
                 secret_for(outbound, "a", to).await.unwrap().header(),
-                (header, value.to_owned())
+                Some((header.parse().unwrap(), value.parse().unwrap()))
             );
         }
         for to in [

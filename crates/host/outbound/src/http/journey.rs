@@ -10,8 +10,13 @@ use super::{
 };
 use crate::{Outbound, credentials};
 use althing_operations::{Context, RateLimit};
-use althing_protocol::{Error, Result};
-use std::sync::Arc;
+use althing_protocol::{Error, PublicKey, Result};
+use parking_lot::Mutex;
+use std::{
+    collections::HashMap,
+    sync::{Arc, Weak},
+};
+use tokio::sync::Semaphore;
 
 /// The only headers that follow a redirect to another origin. Any other header may hold a secret of the caller.
 const HARMLESS: [HeaderName; 5] = [
@@ -27,6 +32,8 @@ pub(super) struct Gateway {
     pub(super) outbound: Arc<Outbound>,
     pub(super) guard: Guard,
     pub(super) rate: RateLimit,
+    /// Each caller has turns of its own, so a server that stalls delays no other caller.
+    pub(super) turns: Mutex<HashMap<PublicKey, Weak<Semaphore>>>,
 }
 
 pub(super) struct Journey {

@@ -21,25 +21,15 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::BTreeMap,
     sync::{Arc, Weak},
 };
 use tokio::sync::Semaphore;
 
-struct Http {
-    gateway: Gateway,
-    /// Each caller has turns of its own, so a server that stalls delays no other caller.
-    turns: Mutex<HashMap<PublicKey, Weak<Semaphore>>>,
-}
-
 /// Both operations. `guard` has the resolver.
 pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
-    let gateway = Gateway {
-        outbound: outbound.clone(),
-        guard,
-        rate: RateLimit::per_minute(REQUESTS_PER_MINUTE),
-    };
-    let http = Arc::new(Http { gateway, turns: Mutex::default() });
+    let (outbound, rate) = (Arc::clone(outbound), RateLimit::per_minute(REQUESTS_PER_MINUTE));
+    let gateway = Arc::new(Gateway { outbound, guard, rate, turns: Mutex::default() });
     // A grant for a wildcard counts too, so the guard asks for the grant.
     vec![
         Operation::query(
@@ -47,7 +37,7 @@ pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
             "Sends GET or HEAD to a web server.",
             GrantNeeded::new(PROGRAM, "http_get").at("url"),
             |input: &Input| check_is_query(input).map(|()| None::<Need>),
-            with(&http, request),
+            with(&gateway, request),
         )
         .example(json!({"url": "https://api.example.com/v1/rates"})),
         Operation::local_action(
@@ -56,7 +46,7 @@ pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
             GrantNeeded::new(PROGRAM, "http_get, http_post, http_put, http_patch, http_delete")
                 .at("url"),
             |_: &Input| Ok(None::<Need>),
-            with(&http, request),
+            with(&gateway, request),
         )
         .example(
             json!({"method": "POST", "url": "https://api.example.com/v1/notes", "body": "hello"}),
@@ -97,7 +87,7 @@ fn check_is_query(input: &Input) -> Result<()> {
     Err(Error::invalid(format!("{fault}; use action:http.request.v1")))
 }
 
-async fn request(http: Arc<Http>, context: Context, mut input: Input) -> Result<Answer> {
+async fn request(gateway: Arc<Gateway>, context: Context, mut input: Input) -> Result<Answer> {
     let mut journey = Journey {
         request: input.request()?,
         credential: input.credential.take(),
@@ -110,7 +100,7 @@ async fn request(http: Arc<Http>, context: Context, mut input: Input) -> Result<
     let capsule = input.capsule.as_deref().map(path::parse).transpose()?;
     allow(&context, &journey, capsule.as_deref()).await?;
     let first = place::origin(&journey.request.url);
-    http.answer(&context, &mut journey, capsule).await.map_err(|error| {
+    gateway.answer(&context, &mut journey, capsule).await.map_err(|error| {
         // Path and query may hold a secret of the caller.
         let place = match journey.redirects {
             0 => first,
@@ -138,7 +128,7 @@ async fn allow(context: &Context, journey: &Journey, capsule: Option<&str>) -> R
     context.allow(&write_need(path, false)).await
 }
 
-impl Http {
+impl Gateway {
     async fn answer(
         &self,
         context: &Context,
@@ -151,7 +141,7 @@ impl Http {
                 "the caller has {OPEN_PER_CALLER_MAX} open requests; wait until one ends"
             ))
         })?;
-        let head = journey.travel(&self.gateway, context).await?;
+        let head = journey.travel(self, context).await?;
         // The page of an error must not replace the caller's file.
         let capsule = capsule.filter(|_| head.status().is_success());
         let (status, headers) = (head.status().as_u16(), shown(head.headers()));
@@ -196,7 +186,7 @@ impl Http {
         // If the server's type is malformed, the ending of the path decides.
         let attributes = if typed.check().is_ok() { typed } else { Attributes::default() };
         let announced = Announced { attributes: attributes.clone(), ..Announced::default() };
-        let capsules = &self.gateway.outbound.capsules;
+        let capsules = &self.outbound.capsules;
         let received = capsules.receive(context, path, false, announced, body).await?;
         capsules
             .commit(context, capsules.seal(context, &received, attributes).await?)

@@ -7,7 +7,7 @@
 use super::{
     endpoint, key,
     oauth::Grant,
-    sealed::{Sealed, unseal},
+    sealed::{Sealed, seal, unseal},
     shown::connect_command,
     tokens::{self, Failure, Newest, Tokens},
 };
@@ -234,7 +234,9 @@ async fn keep(
     if !is_news {
         return Ok(());
     }
-    let mut change = now.replace(&outbound.capsules, &tokens::key(name, grant), next).await?;
+    // If another node was faster, this change fails.
+    let key = tokens::key(name, grant);
+    let mut change = seal(&outbound.capsules, &key, next).await?.expect(&key, Some(now.revision));
     if let Some(Failure { reason, retry_us: None, .. }) = &next.failure {
         let payload = json!({"name": name, "reason": reason, "command": connect_command(name)});
         let event = Announcement::of_node(RECONNECT_TOPIC, payload);

@@ -1,10 +1,7 @@
 //! The newest tokens of an account, and the times of its refreshes. All times count from the Unix epoch.
 
-use super::{
-    oauth::Grant,
-    sealed::{self, unseal},
-};
-use althing_capsules::{Capsules, Change};
+use super::{oauth::Grant, sealed::unseal};
+use althing_capsules::Capsules;
 use althing_protocol::Result;
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
@@ -116,16 +113,6 @@ impl Newest {
             None => (None, 0),
         };
         Ok(Self { tokens: tokens.unwrap_or_else(|| grant.first.clone()), revision })
-    }
-
-    /// The change that puts `next` in the place of these tokens, unless another node was faster.
-    pub(super) async fn replace(
-        &self,
-        capsules: &Capsules,
-        key: &str,
-        next: &Tokens,
-    ) -> Result<Change> {
-        Ok(sealed::seal(capsules, key, next).await?.expect(key, Some(self.revision)))
     }
 }
 

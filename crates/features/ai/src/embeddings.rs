@@ -1,6 +1,6 @@
 //! Embeddings: from the cache, from a worker of this node, or from a member that runs models.
 
-use crate::{Queue, limits::CACHE_BYTES_MAX, outliving};
+use crate::{Queue, limits::CACHE_BYTES_MAX};
 use althing_models_wire::Meaning;
 use althing_ocr::{
     Cache, Keeper, Runner,
@@ -10,10 +10,9 @@ use althing_ocr::{
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, PeerService};
 use bytes::Bytes;
-use futures::future::BoxFuture;
+use futures::{FutureExt, future::BoxFuture};
 use serde::{Deserialize, Serialize};
 use std::{sync::Arc, time::Duration};
-use tokio::sync::Mutex;
 
 const RUNNERS: Others = Others {
     topic: "embeddings",
@@ -28,7 +27,7 @@ pub(crate) struct Embeddings {
     runner: Arc<Runner>,
     queue: Queue,
     /// An executable pins one model, so the text alone names a result.
-    cache: Mutex<Cache<Hash>>,
+    cache: Cache<Hash>,
     /// Calls take turns text by text.
     keeper: Keeper,
 }
@@ -44,7 +43,7 @@ impl Embeddings {
         let this = Arc::new(Self {
             runner: Arc::clone(runner),
             queue: Queue::new(),
-            cache: Mutex::new(Cache::new(althing_operations::memory::share(CACHE_BYTES_MAX))),
+            cache: Cache::new("AI", CACHE_BYTES_MAX),
             keeper: Keeper::new(runner, &EMBEDDINGS),
         });
         runner.capsules.realm().offer_service(RUNNERS.topic, Arc::<Self>::downgrade(&this));
@@ -52,11 +51,7 @@ impl Embeddings {
     }
 
     /// The member that ran the model, and the meaning of each text.
-    pub(crate) async fn of(
-        self: &Arc<Self>,
-        texts: &[&str],
-        read: Freshness,
-    ) -> Result<(u64, Vec<Meaning>)> {
+    pub(crate) async fn of(&self, texts: &[&str], read: Freshness) -> Result<(u64, Vec<Meaning>)> {
         let _place = self.queue.enter(EMBEDDINGS.title)?;
         let (texts, cuts): (_, Vec<_>) = texts.iter().map(|text| beginning(text)).unzip();
         let (question, member) = (Question { texts, read }, self.runner.choose(&RUNNERS).await?);
@@ -70,39 +65,22 @@ impl Embeddings {
     }
 
     /// Like [`of`](Self::of), for one text.
-    pub(crate) async fn of_one(
-        self: &Arc<Self>,
-        text: &str,
-        read: Freshness,
-    ) -> Result<(u64, Meaning)> {
+    pub(crate) async fn of_one(&self, text: &str, read: Freshness) -> Result<(u64, Meaning)> {
         let (member, mut meanings) = self.of(&[text], read).await?;
         Ok((member, meanings.pop().ok_or_else(|| Error::internal("embedding: is missing"))?))
     }
 
-    async fn here(self: &Arc<Self>, question: Question) -> Result<Vec<Meaning>> {
+    async fn here(&self, question: Question) -> Result<Vec<Meaning>> {
         if !EMBEDDINGS.is_installed(&self.runner.capsules, question.read).await? {
             return Err(EMBEDDINGS.missing().at("text"));
         }
         let mut meanings = Vec::new();
         for text in question.texts {
-            let key = Hash::of(text.as_bytes());
-            let cached = self.cache.lock().await.get(&key);
-            meanings.push(decode(&match cached {
-                Some(bytes) => bytes,
-                None => self.compute(key, text).await?,
-            })?);
+            let (key, turn) = (Hash::of(text.as_bytes()), self.keeper.turn().map(Ok));
+            let meaning = self.cache.get_or_make(key, turn, |turn| turn.embed(text.into()).boxed());
+            meanings.push(decode(&meaning.await?)?);
         }
         Ok(meanings)
-    }
-
-    async fn compute(self: &Arc<Self>, key: Hash, text: String) -> Result<Bytes> {
-        let (this, mut turn) = (Arc::clone(self), self.keeper.turn().await);
-        outliving(async move {
-            let meaning = turn.embed(text.into()).await?;
-            this.cache.lock().await.insert(key, meaning.clone());
-            Ok(meaning)
-        })
-        .await
     }
 }
 

@@ -7,7 +7,7 @@ use crate::{
 use althing_protocol::{Error, Result};
 use althing_realm::Freshness;
 use serde::{Deserialize, Serialize};
-use std::{iter, sync::Arc};
+use std::iter;
 
 /// The `result` of a classification by labels.
 #[derive(Debug, Serialize, Deserialize)]
@@ -31,7 +31,7 @@ pub struct LabelScore {
 
 /// The member that ran the model, and the result.
 pub(crate) async fn classify(
-    embeddings: &Arc<Embeddings>,
+    embeddings: &Embeddings,
     text: &str,
     labels: &[String],
     read: Freshness,

@@ -23,13 +23,12 @@ mod settings;
 
 pub use index::{Indexed, Unread};
 pub use labels::{LabelScore, Labelled};
-pub use operations::{Classified, Embedded, Embedding, Providers};
+pub use operations::{Classified, Embedded, Embedding, Providers, operations};
 pub use prompts::PromptProvider;
 pub use settings::Settings;
 
 use althing_capsules::Capsules;
 use althing_ocr::{Ocr, Program, Runner};
-use althing_operations::{Operation, task::spawn};
 use althing_outbound::Outbound;
 use althing_protocol::{Error, Result};
 use althing_vdfs::Tree;
@@ -71,11 +70,6 @@ impl Ai {
     }
 }
 
-/// All operations of this crate and of OCR.
-pub fn operations(ai: &Arc<Ai>) -> Vec<Operation> {
-    althing_ocr::operations(&ai.ocr).into_iter().chain(operations::all(ai)).collect()
-}
-
 /// Bounds the calls that wait for one model.
 struct Queue(Arc<Semaphore>);
 
@@ -91,14 +85,6 @@ impl Queue {
                 .retry_after_ms(1_000)
         })
     }
-}
-
-/// Runs `work` to its end even if the caller gives up. The caller's next try then finds the result in a cache.
-async fn outliving<T: Send + 'static>(
-    work: impl Future<Output = Result<T>> + Send + 'static,
-) -> Result<T> {
-    let ended = spawn(work).await;
-    ended.map_err(|error| Error::unavailable(format!("AI was interrupted ({error}); try again")))?
 }
 
 #[cfg(test)]

@@ -1,35 +1,77 @@
 //! Recent results. They stay in memory, because the text of a private file must not reach the disk.
 
+use althing_operations::{memory, task::spawn};
+use althing_protocol::{Error, Result};
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use std::{
     collections::{HashMap, VecDeque},
     hash::Hash,
+    sync::Arc,
 };
+use tokio::sync::Mutex;
 
 /// Each result counts this much more, for its key and its places in the collections.
 const OVERHEAD_BYTES: usize = 256;
 
-/// If the cache is full, the oldest result goes.
+/// The results of one kind of work.
 pub struct Cache<K> {
+    work: &'static str,
+    kept: Arc<Mutex<Kept<K>>>,
+}
+
+impl<K: Copy + Eq + Hash + Send + 'static> Cache<K> {
+    /// Errors name the `work`. On a small machine, the cache has a share of `bytes_max`.
+    pub fn new(work: &'static str, bytes_max: usize) -> Self {
+        Self { work, kept: Arc::new(Mutex::new(Kept::new(memory::share(bytes_max)))) }
+    }
+
+    /// The result for `key`. If the cache lacks it, `make` runs after `turn` has come.
+    pub async fn get_or_make<T: Send + 'static>(
+        &self,
+        key: K,
+        turn: impl Future<Output = Result<T>>,
+        make: impl FnOnce(&mut T) -> BoxFuture<'_, Result<Bytes>> + Send + 'static,
+    ) -> Result<Bytes> {
+        if let Some(result) = self.kept.lock().await.get(&key) {
+            return Ok(result);
+        }
+        let (kept, mut turn) = (Arc::clone(&self.kept), turn.await?);
+        // A call further ahead in the queue may have had the same key.
+        if let Some(result) = kept.lock().await.get(&key) {
+            return Ok(result);
+        }
+        // The task outlives a caller that gives up. So each new try gets further than the last.
+        let task = spawn(async move {
+            let result = make(&mut turn).await?;
+            kept.lock().await.insert(key, result.clone());
+            Ok(result)
+        });
+        task.await.map_err(|error| {
+            Error::unavailable(format!("{} was interrupted ({error}); try again", self.work))
+        })?
+    }
+}
+
+/// If there is no room, the oldest result goes.
+struct Kept<K> {
     results: HashMap<K, Bytes>,
     order: VecDeque<K>,
     bytes: usize,
     bytes_max: usize,
 }
 
-impl<K: Copy + Eq + Hash> Cache<K> {
-    /// An empty cache.
-    pub fn new(bytes_max: usize) -> Self {
+impl<K: Copy + Eq + Hash> Kept<K> {
+    fn new(bytes_max: usize) -> Self {
         Self { results: HashMap::new(), order: VecDeque::new(), bytes: 0, bytes_max }
     }
 
-    /// The result for `key`, if the cache still has it.
-    pub fn get(&self, key: &K) -> Option<Bytes> {
+    fn get(&self, key: &K) -> Option<Bytes> {
         self.results.get(key).cloned()
     }
 
     /// Adds a result, unless `key` has one.
-    pub fn insert(&mut self, key: K, result: Bytes) {
+    fn insert(&mut self, key: K, result: Bytes) {
         if self.results.contains_key(&key) {
             return;
         }
@@ -50,7 +92,7 @@ mod tests {
 
     #[test]
     fn a_full_cache_drops_the_oldest_results() {
-        let mut cache = Cache::new(3 * (100 + OVERHEAD_BYTES));
+        let mut cache = Kept::new(3 * (100 + OVERHEAD_BYTES));
         for (key, size) in [(1, 100), (2, 100), (3, 100), (3, 100), (4, 101)] {
             cache.insert(key, vec![0; size].into());
         }

@@ -3,7 +3,7 @@
 //! The node never parses a file. A worker does, which is a process of the program `althing-models`.
 //!
 //! ```text
-//!   operations/ ─> service ─> reader: queue, cache ─> worker/ ─> althing-models
+//!   operations/ ─> service ─> reader, queue, cache ─> worker/ ─> althing-models
 //!                     └─> runner: this node, or a member that `elsewhere` finds
 //!
 //!   model: the pinned files    fetch: gets them for the command line    installed: in the realm

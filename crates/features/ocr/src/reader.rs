@@ -1,22 +1,22 @@
 //! Reads a file page by page. Each page comes from the cache or from the worker.
 
 use crate::{
-    Runner,
-    cache::Cache,
-    limits::{CACHE_BYTES_MAX, CALL_PAGES_MAX, OUTPUT_BYTES_MAX},
+    Ocr,
+    limits::{CALL_PAGES_MAX, OUTPUT_BYTES_MAX},
     model::OCR,
     output::OcrOutput,
-    queue::Queue,
-    worker::{File, Keeper},
+    queue::Place,
+    service::Question,
+    worker::File,
 };
 use althing_models_wire::Request;
-use althing_operations::task::spawn;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, Result};
 use bytes::Bytes;
+use futures::FutureExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{fmt::Display, ops::RangeInclusive, sync::Arc};
-use tokio::sync::Mutex;
 
 /// A range of pages. Pages count from 1.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -46,29 +46,18 @@ impl OcrPages {
     }
 }
 
-/// The OCR of one node.
-pub(crate) struct Reader {
-    pub(crate) queue: Queue,
-    /// An executable pins one model. So the request, which says whether the model is used, names it.
-    cache: Mutex<Cache<(Hash, Request)>>,
-    keeper: Keeper,
-}
-
-impl Reader {
-    pub(crate) fn new(runner: &Arc<Runner>) -> Self {
-        let cache = Mutex::new(Cache::new(althing_operations::memory::share(CACHE_BYTES_MAX)));
-        Self { queue: Queue::new(), cache, keeper: Keeper::new(runner, &OCR) }
-    }
-
-    /// Reads all of `pages`, or fails. Errors begin with `name`.
-    pub(crate) async fn read(
-        self: &Arc<Self>,
-        name: &str,
-        file: File,
-        pages: OcrPages,
-        with_model: bool,
+impl Ocr {
+    /// Reads all pages of the `question`, or fails.
+    pub(crate) async fn read_here(
+        &self,
+        question: &Question,
+        place: Place,
+        bytes: Bytes,
     ) -> Result<OcrOutput> {
-        let file = Arc::new(file);
+        let Question { name, pages, read } = question;
+        let with_model = OCR.is_installed(&self.runner.capsules, *read).await?;
+        let file = spawn_blocking(|| File { hash: Hash::of(&bytes), bytes, _place: place });
+        let file = Arc::new(file.await.map_err(interrupted)?);
         let outline = self.ask(&file, Request::Open).await.map_err(|error| error.at(name))?;
         let (mut output, mut size) = (OcrOutput::new(parse(&outline)?), outline.len());
         for number in pages.among(output.page_count).map_err(|error| error.at(name))? {
@@ -90,24 +79,10 @@ impl Reader {
         Ok(output)
     }
 
-    async fn ask(self: &Arc<Self>, file: &Arc<File>, request: Request) -> Result<Bytes> {
-        let key = (file.hash, request);
-        if let Some(result) = self.cache.lock().await.get(&key) {
-            return Ok(result);
-        }
-        let mut turn = self.keeper.turn().await;
-        // A call further ahead in the queue may have had the same file.
-        if let Some(result) = self.cache.lock().await.get(&key) {
-            return Ok(result);
-        }
-        // The task outlives a caller that gives up. So each new try gets further than the last.
-        let (this, file) = (self.clone(), file.clone());
-        let task = spawn(async move {
-            let result = turn.read(&file, request).await?;
-            this.cache.lock().await.insert(key, result.clone());
-            Ok(result)
-        });
-        task.await.map_err(interrupted)?
+    async fn ask(&self, file: &Arc<File>, request: Request) -> Result<Bytes> {
+        let (key, file) = ((file.hash, request), Arc::clone(file));
+        let turn = self.keeper.turn().map(Ok);
+        self.cache.get_or_make(key, turn, move |turn| turn.read(file, request).boxed()).await
     }
 }
 

@@ -3,16 +3,15 @@
 //! A question between members is a [`Question`] as JSON, a zero, and the file.
 
 use crate::{
-    OcrOutput, OcrPages, Runner,
+    Cache, Keeper, OcrOutput, OcrPages, Runner,
     elsewhere::{Others, decode, encode},
-    limits::{FILE_BYTES_MAX, PAGE_WAIT_MAX, SENT_BYTES_MAX},
+    limits::{CACHE_BYTES_MAX, FILE_BYTES_MAX, PAGE_WAIT_MAX, SENT_BYTES_MAX},
     model::OCR,
-    queue::Place,
-    reader::{Reader, interrupted},
-    worker::File,
+    queue::{Place, Queue},
 };
 use althing_capsules::{WHOLE, collect};
-use althing_operations::{Context, Need, task::spawn_blocking};
+use althing_models_wire::Request;
+use althing_operations::{Context, Need};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, PeerService};
 use bytes::Bytes;
@@ -27,7 +26,10 @@ pub(crate) const READERS: Others = Others {
 
 /// Reads pictures and PDFs.
 pub struct Ocr {
-    pub(crate) reader: Arc<Reader>,
+    pub(crate) queue: Queue,
+    /// An executable pins one model. So the request, which says whether the model is used, names it.
+    pub(crate) cache: Cache<(Hash, Request)>,
+    pub(crate) keeper: Keeper,
     pub(crate) runner: Arc<Runner>,
 }
 
@@ -47,7 +49,8 @@ pub(crate) fn need() -> Need {
 impl Ocr {
     /// A node calls this once, so that it has one queue and one worker.
     pub fn start(runner: &Arc<Runner>) -> Arc<Self> {
-        let ocr = Arc::new(Self { reader: Arc::new(Reader::new(runner)), runner: runner.clone() });
+        let (cache, keeper) = (Cache::new("OCR", CACHE_BYTES_MAX), Keeper::new(runner, &OCR));
+        let ocr = Arc::new(Self { queue: Queue::new(), cache, keeper, runner: runner.clone() });
         runner.capsules.realm().offer_service(READERS.topic, Arc::<Self>::downgrade(&ocr));
         ocr
     }
@@ -65,7 +68,7 @@ impl Ocr {
     }
 
     pub(crate) async fn load(&self, context: &Context, path: &str) -> Result<(Place, Vec<u8>)> {
-        let (capsules, queue) = (&self.runner.capsules, &self.reader.queue);
+        let (capsules, queue) = (&self.runner.capsules, &self.queue);
         let found = capsules.open(context, path, false).await?;
         let place = queue.enter(path, found.size().unwrap_or(FILE_BYTES_MAX as u64))?;
         let body = capsules.read(context, &found, WHOLE).await?;
@@ -94,18 +97,6 @@ impl Ocr {
         let message = [&encode(question)?[..], &[0], &bytes].concat();
         READERS.ask(realm, member, message.into(), PAGE_WAIT_MAX).await
     }
-
-    async fn read_here(
-        &self,
-        question: &Question,
-        place: Place,
-        bytes: Bytes,
-    ) -> Result<OcrOutput> {
-        let with_model = OCR.is_installed(&self.runner.capsules, question.read).await?;
-        let file = spawn_blocking(|| File { hash: Hash::of(&bytes), bytes, _place: place });
-        let file = file.await.map_err(interrupted)?;
-        self.reader.read(&question.name, file, question.pages, with_model).await
-    }
 }
 
 impl PeerService for Ocr {
@@ -116,7 +107,7 @@ impl PeerService for Ocr {
             self.runner.check_offered()?;
             let (question, bytes): (Question, _) =
                 (decode(&message[..end])?, message.slice(end + 1..));
-            let place = self.reader.queue.enter(&question.name, bytes.len() as u64)?;
+            let place = self.queue.enter(&question.name, bytes.len() as u64)?;
             encode(&self.read_here(&question, place, bytes).await?)
         })
     }

@@ -14,8 +14,10 @@ use std::sync::Arc;
 /// The provider of all that runs on the realm's own nodes.
 const LOCAL: &str = "local";
 
-pub(crate) fn all(ai: &Arc<Ai>) -> Vec<Operation> {
-    text::operations(ai).into_iter().chain(search::operations(ai)).collect()
+/// All operations of this crate and of OCR.
+pub fn operations(ai: &Arc<Ai>) -> Vec<Operation> {
+    let of_ocr = althing_ocr::operations(&ai.ocr).into_iter();
+    of_ocr.chain(text::operations(ai)).chain(search::operations(ai)).collect()
 }
 
 fn check_text(text: &str) -> Result<()> {

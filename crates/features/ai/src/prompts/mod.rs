@@ -9,7 +9,6 @@ pub(crate) use endpoint::Endpoint;
 use crate::{
     Classified, Queue,
     limits::{ANSWER_BYTES_MAX, CACHE_BYTES_MAX, PROMPT_BYTES_MAX, REQUESTS_MAX},
-    outliving,
 };
 use althing_ocr::{
     Cache,
@@ -66,7 +65,7 @@ pub(crate) struct Prompts {
     endpoint: Option<Endpoint>,
     queue: Queue,
     /// The endpoint is fixed while the node runs, so the question alone names an answer.
-    cache: Mutex<Cache<Hash>>,
+    cache: Cache<Hash>,
     /// Equal questions share a lane. So the second one waits for the first, and then finds its answer in the cache.
     lanes: [Arc<Mutex<()>>; REQUESTS_MAX],
 }
@@ -85,7 +84,7 @@ impl Prompts {
             outbound: Arc::clone(outbound),
             endpoint,
             queue: Queue::new(),
-            cache: Mutex::new(Cache::new(althing_operations::memory::share(CACHE_BYTES_MAX))),
+            cache: Cache::new("AI", CACHE_BYTES_MAX),
             lanes: Default::default(),
         });
         realm.offer_service(PROVIDERS.topic, Arc::<Self>::downgrade(&this));
@@ -132,28 +131,12 @@ impl Prompts {
                 "text: would leave the machine for {provider}; to allow that, set may_leave"
             )));
         }
-        let result = decode(&self.cached(&model, question).await?)?;
-        Ok(Classified { result, provider, model, member })
-    }
-
-    async fn cached(self: &Arc<Self>, model: &str, question: Question) -> Result<Bytes> {
         let key = Hash::of(&encode(&(&question.text, &question.prompt, &question.schema))?);
-        if let Some(answer) = self.cache.lock().await.get(&key) {
-            return Ok(answer);
-        }
-        let place = self.queue.enter(model)?;
-        let lane = Arc::clone(&self.lanes[usize::from(key.0[0]) % REQUESTS_MAX]).lock_owned().await;
-        if let Some(answer) = self.cache.lock().await.get(&key) {
-            return Ok(answer);
-        }
-        let this = Arc::clone(self);
-        outliving(async move {
-            let _held = (place, lane);
-            let answer = encode(&this.converse(question).await?)?;
-            this.cache.lock().await.insert(key, answer.clone());
-            Ok(answer)
-        })
-        .await
+        let (this, lane) = (Arc::clone(self), &self.lanes[usize::from(key.0[0]) % REQUESTS_MAX]);
+        let turn = async { Ok((self.queue.enter(&model)?, Arc::clone(lane).lock_owned().await)) };
+        let answer = async move { encode(&this.converse(question).await?) };
+        let result = decode(&self.cache.get_or_make(key, turn, |_| Box::pin(answer)).await?)?;
+        Ok(Classified { result, provider, model, member })
     }
 
     /// Asks, and asks once more if the answer has a fault.

@@ -42,7 +42,7 @@ async fn read(ocr: Arc<Ocr>, context: Context, input: OcrInput) -> Result<OcrOut
     let name = input.path.clone().unwrap_or_else(|| "file".into());
     let question = Question { name, pages: input.pages.unwrap_or_default(), read: context.read };
     let (ocr, question) = (&ocr, &question);
-    let (capsules, queue, name) = (&ocr.runner.capsules, &ocr.reader.queue, &question.name);
+    let (capsules, queue, name) = (&ocr.runner.capsules, &ocr.queue, &question.name);
     let (place, bytes) = match (input.path, input.data_base64, input.upload) {
         (Some(path), None, None) => ocr.load(&context, &path).await?,
         (None, Some(data), None) => {

@@ -67,11 +67,11 @@ impl Turn {
         .await
     }
 
-    pub(crate) async fn read(&mut self, file: &File, request: Request) -> Result<Bytes> {
+    pub(crate) async fn read(&mut self, file: Arc<File>, request: Request) -> Result<Bytes> {
         self.with_worker(async |kept, Keeper { runner, model, .. }| {
-            let Request::Page { with_model, .. } = request else { return kept.open(file).await };
+            let Request::Page { with_model, .. } = request else { return kept.open(&file).await };
             if kept.open != Some(file.hash) {
-                kept.open(file).await?;
+                kept.open(&file).await?;
             }
             if with_model {
                 kept.load(&runner.capsules, model).await?;

@@ -28,6 +28,8 @@ const FETCH_TIME_MAX: Duration = Duration::from_secs(600);
 const WAITING_POLL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Once {
+    pub(crate) mail: Arc<Mail>,
+    pub(crate) context: Context,
     pub(crate) account: String,
     pub(crate) source: Source,
     pub(crate) limit: usize,
@@ -36,17 +38,17 @@ pub(crate) struct Once {
 
 impl Once {
     /// The caller has the grant for the account.
-    pub(crate) async fn run(self, mail: Arc<Mail>, context: Context) -> Result<Fetched> {
-        let checked = self.allow(&mail, &context).await?;
+    pub(crate) async fn run(self) -> Result<Fetched> {
+        let checked = self.allow().await?;
         // A task, because the lease must be released also if the client hangs up.
-        let task = mail.node.tracker().clone().spawn(async move {
-            let name = &self.account;
+        let task = self.mail.node.tracker().clone().spawn(async move {
+            let (mail, name) = (&self.mail, &self.account);
             let _turn = mail.turn(name)?;
             let terms = LeaseTerms { name: lease_name(name), note: "fetches mail", ttl: LEASE };
             let lease = mail.node.take_lease(&terms).await;
             let lease =
                 lease.map_err(|e| if e.kind == Kind::Conflict { occupied(name) } else { e })?;
-            let fetch = self.report(&mail, &context, checked.as_deref()).boxed();
+            let fetch = self.report(checked.as_deref()).boxed();
             let held = lease.hold(mail.node.stopping().run_until_cancelled(fetch)).await;
             let fetched = held.map_err(|lost| Error::unavailable(lost.message))?;
             fetched.unwrap_or_else(|| Err(Error::unavailable("node: stops; fetch again later")))
@@ -55,8 +57,8 @@ impl Once {
     }
 
     /// Checks everything that needs no connection. If an extension chose the server, gives its checked addresses.
-    async fn allow(&self, mail: &Mail, context: &Context) -> Result<Option<Vec<SocketAddr>>> {
-        let Self { account, source, .. } = self;
+    async fn allow(&self) -> Result<Option<Vec<SocketAddr>>> {
+        let Self { mail, context, account, source, .. } = self;
         let is_own = credentials::is_own(&source.credential);
         context.allow(&credentials::use_need(&source.credential)?).await?;
         source.allow_writing(context).await?;
@@ -90,13 +92,8 @@ impl Once {
     }
 
     /// Fetches, and tells the realm how it went.
-    async fn report(
-        &self,
-        mail: &Arc<Mail>,
-        context: &Context,
-        checked: Option<&[SocketAddr]>,
-    ) -> Result<Fetched> {
-        let fetched = timeout(FETCH_TIME_MAX + self.wait, self.fetch(mail, context, checked)).await;
+    async fn report(&self, checked: Option<&[SocketAddr]>) -> Result<Fetched> {
+        let fetched = timeout(FETCH_TIME_MAX + self.wait, self.fetch(checked)).await;
         let fetched = fetched.unwrap_or_else(|_| {
             let seconds = FETCH_TIME_MAX.as_secs();
             Err(Error::unavailable(format!(
@@ -110,7 +107,7 @@ impl Once {
             Err(fault) => account.failing(fault),
         };
         // The caller must learn of the stored messages in any case.
-        if let Err(error) = (Report { fence: 0, revision: 0, account }).write(mail).await {
+        if let Err(error) = (Report { fence: 0, revision: 0, account }).write(&self.mail).await {
             tracing::warn!(%error, "the state of the mail account {} is not written", self.account);
         }
         fetched.map_err(|Fault { error, .. }| {
@@ -118,14 +115,9 @@ impl Once {
         })
     }
 
-    async fn fetch(
-        &self,
-        mail: &Arc<Mail>,
-        context: &Context,
-        checked: Option<&[SocketAddr]>,
-    ) -> Result<Fetched, Fault> {
-        let mut fetcher =
-            Fetcher::open(mail, context, &self.account, &self.source, checked).await?;
+    async fn fetch(&self, checked: Option<&[SocketAddr]>) -> Result<Fetched, Fault> {
+        let Self { mail, context, account, source, .. } = self;
+        let mut fetcher = Fetcher::open(mail, context, account, source, checked).await?;
         let (mut fetched, until) = (fetcher.pass(self.limit).await?, Instant::now() + self.wait);
         while fetched.stored.is_empty() && !fetched.more && Instant::now() < until {
             fetcher.wait((until - Instant::now()).min(WAITING_POLL)).await?;

@@ -119,7 +119,7 @@ async fn fetch(mail: Arc<Mail>, context: Context, input: FetchInput) -> Result<F
     check_range("limit", limit, 1..=FETCH_MESSAGES_MAX)?;
     check_range("wait_s", wait_s, 0..=WAIT_S_MAX)?;
     let wait = Duration::from_secs(wait_s.into());
-    Once { account, source, limit: limit as usize, wait }.run(mail, context).await
+    Once { mail, context, account, source, limit: limit as usize, wait }.run().await
 }
 
 async fn connect(mail: Arc<Mail>, context: Context, input: ConnectInput) -> Result<Concluded> {
@@ -151,5 +151,5 @@ async fn disconnect(
 }
 
 async fn accounts(mail: Arc<Mail>, context: Context, _: Nothing) -> Result<AccountList> {
-    mail.accounts(context.read).await
+    status::read(&mail, context.read).await
 }

@@ -97,7 +97,8 @@ async fn hold(mail: &Arc<Mail>, order: &Order, fence: u64) -> Infallible {
         let Err(fault) = talk(mail, order, fence).await;
         althing_context::note_error(&fault.error);
         let pause = backoff.pause_after(begun.elapsed());
-        let is_told = tell(mail, order, fence, |account| account.failing(&fault)).await.is_ok();
+        let account = Account::of(&order.name, &order.followed.source).failing(&fault);
+        let is_told = tell(mail, order, fence, account).await.is_ok();
         sleep(if fault.needs_login && is_told { LOGIN_PAUSE } else { pause }).await;
     }
 }
@@ -111,21 +112,15 @@ async fn talk(mail: &Arc<Mail>, order: &Order, fence: u64) -> Result<Infallible,
     let mut fetcher = Fetcher::open(mail, &context, &order.name, source, None).await?;
     loop {
         let more = fetcher.pass(PASS_MESSAGES_MAX).await?.more;
-        let is_pushed = fetcher.session.can_idle;
-        tell(mail, order, fence, |it| Account { state: State::Connected, is_pushed, ..it }).await?;
+        let (account, is_pushed) = (Account::of(&order.name, source), fetcher.session.can_idle);
+        tell(mail, order, fence, Account { state: State::Connected, is_pushed, ..account }).await?;
         if !more {
             fetcher.wait(Duration::from_secs((*poll_s).into())).await?;
         }
     }
 }
 
-async fn tell(
-    mail: &Mail,
-    order: &Order,
-    fence: u64,
-    news: impl FnOnce(Account) -> Account,
-) -> Result<()> {
-    let account = news(Account::of(&order.name, &order.followed.source));
+async fn tell(mail: &Mail, order: &Order, fence: u64, account: Account) -> Result<()> {
     Report { fence, revision: order.revision, account }.write(mail).await
 }
 

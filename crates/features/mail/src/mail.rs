@@ -1,6 +1,6 @@
 //! The handle of mail on one node.
 
-use crate::{AccountList, follow, needs, operations, status};
+use crate::{follow, needs, operations, status};
 use althing_capsules::Capsules;
 use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode};
 use althing_operations::Operation;
@@ -36,14 +36,6 @@ impl Mail {
         Arc::new(Self { node, capsules, outbound, busy: Mutex::default() })
     }
 
-    /// The accounts and their states, whichever nodes follow them.
-    ///
-    /// # Errors
-    /// `unavailable` when the state cannot be as fresh as `read`.
-    pub async fn accounts(&self, read: Freshness) -> Result<AccountList> {
-        status::read(self, read).await
-    }
-
     pub(crate) fn turn(self: &Arc<Self>, name: &str) -> Result<Turn> {
         match self.busy.lock().insert(name.to_owned()) {
             true => Ok(Turn { mail: Arc::clone(self), name: name.to_owned() }),
@@ -72,7 +64,9 @@ impl Feature for Mail {
     }
 
     fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
-        Box::pin(async move { Ok(needs::all(&self.accounts(Freshness::Local).await?, now_us)) })
+        Box::pin(
+            async move { Ok(needs::all(&status::read(self, Freshness::Local).await?, now_us)) },
+        )
     }
 }
 

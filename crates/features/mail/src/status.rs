@@ -212,6 +212,7 @@ fn account(view: &View, name: &str) -> Result<Option<Account>> {
     Ok(Some(account))
 }
 
+/// The accounts and their states, whichever nodes follow them.
 pub(crate) async fn read(mail: &Mail, read: Freshness) -> Result<AccountList> {
     let view = mail.node.realm.view(read).await?;
     let at = view.clone();

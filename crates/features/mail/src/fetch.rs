@@ -2,7 +2,7 @@
 
 use crate::{
     Mail,
-    imap::{self, DOWNLOAD_BYTES_MAX, Download, LISTED_MAX, Listed, MESSAGE_BYTES_MAX, Session},
+    imap::{self, DOWNLOAD_BYTES_MAX, LISTED_MAX, Listed, MESSAGE_BYTES_MAX, Session},
     source::Source,
     status::Fault,
     writer::{BATCH_MESSAGES_MAX, Batch, Cursor, MessageWriter},
@@ -114,16 +114,11 @@ impl<'a> Fetcher<'a> {
         let (small, large): (Vec<_>, Vec<_>) =
             wanted.partition(|one| one.bytes <= MESSAGE_BYTES_MAX);
         let uids = Vec::from_iter(small.iter().map(|one| one.uid));
-        let (mut whole, mut messages, mut too_large) = (Vec::new(), Vec::new(), large.len() as u64);
-        for (uid, download) in self.session.download(&uids).await? {
-            match download {
-                Download::Whole(message) => {
-                    whole.push(uid);
-                    messages.push(message);
-                }
-                Download::TooLarge => too_large += 1,
-            }
-        }
+        let sent = self.session.download(&uids).await?;
+        let too_large =
+            (large.len() + sent.values().filter(|bytes| bytes.is_none()).count()) as u64;
+        let (whole, messages): (Vec<_>, Vec<_>) =
+            sent.into_iter().filter_map(|(uid, bytes)| Some((uid, bytes?))).unzip();
         let stored = self.writer.put(Batch { folder, cursor, messages, too_large }).await?;
         fetched.known += (whole.len() - stored.len()) as u64;
         fetched.too_large += too_large;

@@ -44,12 +44,6 @@ pub(crate) struct Listed {
     pub(crate) day: Option<String>,
 }
 
-/// A message that the server has sent.
-pub(crate) enum Download {
-    Whole(Vec<u8>),
-    TooLarge,
-}
-
 impl Session {
     /// Opens a folder. Without `may_change`, the server itself refuses each change, also of the flag `\Recent`.
     pub(crate) async fn select(&mut self, name: &str, may_change: bool) -> Result<Folder> {
@@ -120,8 +114,12 @@ impl Session {
         fetched.await.map(|()| all.into_values().collect())
     }
 
-    /// The messages with these UIDs, without those that were deleted meanwhile. Their flags stay.
-    pub(crate) async fn download(&mut self, uids: &[u32]) -> Result<BTreeMap<u32, Download>> {
+    /// The messages with these UIDs, without those that were deleted meanwhile. Their flags stay. A message
+    /// that is too large has no bytes.
+    pub(crate) async fn download(
+        &mut self,
+        uids: &[u32],
+    ) -> Result<BTreeMap<u32, Option<Vec<u8>>>> {
         let (mut all, mut bytes_left) = (BTreeMap::new(), MESSAGE_BYTES_MAX + DOWNLOAD_BYTES_MAX);
         if uids.is_empty() {
             return Ok(all);
@@ -133,9 +131,7 @@ impl Session {
                 bytes_left = bytes_left.checked_sub(data.len()).ok_or_else(|| {
                     Error::unavailable("the server sends far more than it announced; read its log")
                 })?;
-                let download =
-                    if frame.is_cut { Download::TooLarge } else { Download::Whole(data.into()) };
-                all.insert(uid, download);
+                all.insert(uid, (!frame.is_cut).then(|| data.into()));
             }
             Ok(())
         });

@@ -8,7 +8,6 @@ use super::{
 };
 use althing_protocol::{Error, Hash, PublicKey, Result};
 use ring::aead::LessSafeKey;
-use std::ops::Range;
 use zeroize::Zeroizing;
 
 pub(super) const NAME_BYTES_MAX: usize = 4 << 10;
@@ -62,32 +61,27 @@ pub(super) fn key(secret: &[u8; 32], recipient: Option<&PublicKey>, run: Run) ->
     Key::new(blake3::derive_key("althing backup catalog v1", &material))
 }
 
-/// The packs of one backup, for reading.
-#[derive(Clone, Copy)]
-pub(super) struct Source<'a> {
-    pub(super) medium: &'a dyn Medium,
-    pub(super) manifest: &'a Manifest,
-}
-
-impl Source<'_> {
-    pub(super) fn block(self, cipher: &LessSafeKey, block: &Piece) -> Result<Vec<Record>> {
-        let stored = self.fetch(block, block.range())?;
-        let plain = block.open(cipher, stored).ok_or_else(|| self.fault(block, "is altered"))?;
+/// Reads the packs of one backup.
+impl Manifest {
+    pub(super) fn block(
+        &self,
+        medium: &dyn Medium,
+        cipher: &LessSafeKey,
+        block: &Piece,
+    ) -> Result<Vec<Record>> {
+        let fault = |fault| self.fault(medium, block, fault);
+        let stored = pack::fetch(medium, block.pack, block.range())?.map_err(fault)?;
+        let plain = block.open(cipher, stored).ok_or_else(|| fault("is altered"))?;
         let (mut records, mut rest) = (Vec::new(), &plain[..]);
         while !rest.is_empty() {
             let record;
-            (record, rest) = Record::split(rest).ok_or_else(|| self.fault(block, "is altered"))?;
+            (record, rest) = Record::split(rest).ok_or_else(|| fault("is altered"))?;
             records.push(record);
         }
         Ok(records)
     }
 
-    /// All bytes in `range` of the pack of `piece`.
-    pub(super) fn fetch(self, piece: &Piece, range: Range<u64>) -> Result<Vec<u8>> {
-        pack::fetch(self.medium, piece.pack, range)?.map_err(|fault| self.fault(piece, fault))
-    }
-
-    pub(super) fn fault(self, piece: &Piece, fault: &str) -> Error {
-        damaged(self.medium, &self.manifest.backup.id, &[format!("packs/{} {fault}", piece.pack)])
+    pub(super) fn fault(&self, medium: &dyn Medium, piece: &Piece, fault: &str) -> Error {
+        damaged(medium, &self.backup.id, &[format!("packs/{} {fault}", piece.pack)])
     }
 }

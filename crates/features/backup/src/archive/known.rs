@@ -2,7 +2,7 @@
 
 use super::{
     Plan,
-    catalog::{self, Record, Source},
+    catalog::{self, Record},
     manifest::{Manifest, Pack},
     medium::{Medium, failed},
     pack::{self, PackId, Piece, Run},
@@ -60,7 +60,7 @@ impl Known {
         // The version of the stream whose pieces follow, and the start of its list.
         let mut stream = None;
         for block in &base.catalog {
-            let records = match (Source { medium, manifest: base }).block(&cipher, block) {
+            let records = match base.block(medium, &cipher, block) {
                 Err(error) if error.kind == Kind::Invalid => return Ok(()),
                 records => records?,
             };

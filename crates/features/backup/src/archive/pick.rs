@@ -1,7 +1,7 @@
 //! Opens a backup with its key, and reads single streams.
 
 use super::{
-    catalog::{Record, Source},
+    catalog::Record,
     damaged,
     manifest::{self, Manifest},
     medium::Medium,
@@ -18,7 +18,8 @@ use std::{
 pub struct Picker {
     medium: Arc<dyn Medium>,
     manifest: Manifest,
-    ciphers: Ciphers,
+    catalog_cipher: Arc<LessSafeKey>,
+    data_ciphers: BTreeMap<Run, Arc<LessSafeKey>>,
     /// The size of each pack on the medium.
     stored: BTreeMap<PackId, u64>,
 }
@@ -32,8 +33,32 @@ impl Picker {
         manifest: Manifest,
         key: Option<&SecretKey>,
     ) -> Result<Self> {
-        let (ciphers, stored) = (Ciphers::open(&*medium, &manifest, key)?, pack::sizes(&*medium)?);
-        Ok(Self { medium, manifest, ciphers, stored })
+        let id = &manifest.backup.id;
+        let refused =
+            |why: String| Error::denied(format!("backup {id} in {}: {why}", medium.place()));
+        let key = match (&manifest.backup.recipient, key) {
+            (None, _) => None,
+            (Some(wanted), Some(key)) if *wanted == key.public().to_string() => Some(key),
+            (Some(wanted), Some(key)) => {
+                return Err(refused(format!(
+                    "is encrypted to the recovery key {wanted}, but these words are the key {}; give the words \
+                     that the realm had at the time of the backup",
+                    key.public()
+                )));
+            }
+            (Some(_), None) => {
+                return Err(refused("is encrypted; give the words of the recovery key".into()));
+            }
+        };
+        let open = |context: &[u8], wrap: &str| match manifest::unwrap(key, context, wrap) {
+            Some(key) => pack::cipher(&key),
+            None => Err(damaged(&*medium, id, &[format!("backups/{id} is altered")])),
+        };
+        let catalog_cipher = open(&manifest.context(), &manifest.catalog_key)?;
+        let runs =
+            manifest.keys.iter().map(|(run, wrap)| Ok((*run, open(&run.0.to_le_bytes(), wrap)?)));
+        let (data_ciphers, stored) = (runs.collect::<Result<_>>()?, pack::sizes(&*medium)?);
+        Ok(Self { medium, manifest, catalog_cipher, data_ciphers, stored })
     }
 
     /// The wanted streams, by their names. Reads the catalog alone, and leaves out the streams of its damaged blocks.
@@ -89,29 +114,27 @@ impl Picker {
 
     /// The records of each block of the catalog.
     pub(super) fn blocks(&self) -> impl Iterator<Item = Result<Vec<Record>>> {
-        self.manifest.catalog.iter().map(|block| self.source().block(&self.ciphers.catalog, block))
+        let Self { medium, manifest, catalog_cipher, .. } = self;
+        manifest.catalog.iter().map(|block| manifest.block(&**medium, catalog_cipher, block))
     }
 
     /// The stored bytes from the start of `first` to `end`.
     pub(super) fn fetch(&self, first: &Piece, end: u64) -> Result<Vec<u8>> {
         // A bucket would answer a range behind the end with an error of its own.
-        match self.stored.get(&first.pack) {
-            Some(bytes) if *bytes < end => Err(self.source().fault(first, "is cut")),
-            _ => self.source().fetch(first, first.range().start..end),
-        }
+        let fetched = match self.stored.get(&first.pack) {
+            Some(bytes) if *bytes < end => Err("is cut"),
+            _ => pack::fetch(&*self.medium, first.pack, first.range().start..end)?,
+        };
+        fetched.map_err(|fault| self.manifest.fault(&*self.medium, first, fault))
     }
 
     pub(super) fn decrypt(&self, piece: &Piece, stored: Vec<u8>) -> Result<Vec<u8>> {
-        let cipher = self.ciphers.runs.get(&piece.pack.run);
+        let cipher = self.data_ciphers.get(&piece.pack.run);
         cipher.and_then(|it| piece.open(it, stored)).ok_or_else(|| {
             // A restore must also work from a place that it cannot write to.
             drop(pack::mark(&*self.medium, piece.pack));
-            self.source().fault(piece, "is altered")
+            self.manifest.fault(&*self.medium, piece, "is altered")
         })
-    }
-
-    fn source(&self) -> Source<'_> {
-        Source { medium: &*self.medium, manifest: &self.manifest }
     }
 }
 
@@ -122,41 +145,4 @@ pub(super) fn check_size(bytes: usize, bytes_max: usize) -> Result<()> {
     Err(Error::invalid(format!(
         "backup: a part has more than {bytes_max} bytes; use another backup, or a newer althing"
     )))
-}
-
-struct Ciphers {
-    catalog: Arc<LessSafeKey>,
-    runs: BTreeMap<Run, Arc<LessSafeKey>>,
-}
-
-impl Ciphers {
-    fn open(medium: &dyn Medium, manifest: &Manifest, key: Option<&SecretKey>) -> Result<Self> {
-        let id = &manifest.backup.id;
-        let refused =
-            |why: String| Error::denied(format!("backup {id} in {}: {why}", medium.place()));
-        let key = match (&manifest.backup.recipient, key) {
-            (None, _) => None,
-            (Some(wanted), Some(key)) if *wanted == key.public().to_string() => Some(key),
-            (Some(wanted), Some(key)) => {
-                return Err(refused(format!(
-                    "is encrypted to the recovery key {wanted}, but these words are the key {}; give the words \
-                     that the realm had at the time of the backup",
-                    key.public()
-                )));
-            }
-            (Some(_), None) => {
-                return Err(refused("is encrypted; give the words of the recovery key".into()));
-            }
-        };
-        let open = |context: &[u8], wrap: &str| match manifest::unwrap(key, context, wrap) {
-            Some(key) => pack::cipher(&key),
-            None => Err(damaged(medium, id, &[format!("backups/{id} is altered")])),
-        };
-        let runs =
-            manifest.keys.iter().map(|(run, wrap)| Ok((*run, open(&run.0.to_le_bytes(), wrap)?)));
-        Ok(Self {
-            catalog: open(&manifest.context(), &manifest.catalog_key)?,
-            runs: runs.collect::<Result<_>>()?,
-        })
-    }
 }

@@ -104,14 +104,11 @@ impl Member<'_> {
             state.member != self.schedule.backups.node.realm.me()
                 || *state == self.as_own(state.clone())
         };
-        if let Some(state) = self.schedule.status(read).await?.schedule.filter(is_valid) {
-            return Ok(state);
-        }
         // The local state may be old, and must not overwrite the news of another member.
-        if let Some(state) =
-            self.schedule.status(Freshness::Linearizable).await?.schedule.filter(is_valid)
-        {
-            return Ok(state);
+        for read in [read, Freshness::Linearizable] {
+            if let Some(state) = self.schedule.status(read).await?.schedule.filter(is_valid) {
+                return Ok(state);
+            }
         }
         let state = self.as_own(Scheduled { since_us: now_us(), ..Scheduled::default() });
         self.tell(state.clone()).await;

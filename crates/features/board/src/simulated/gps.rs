@@ -2,7 +2,9 @@
 //! 0183.
 
 use std::collections::VecDeque;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
+
+use chrono::{DateTime, Utc};
 
 /// The only speed that the receiver knows, in bits a second.
 const BAUD: u32 = 9600;
@@ -28,6 +30,7 @@ pub(super) struct Trouble {
     pub(super) jump: Option<f64>,
 }
 
+#[derive(Default)]
 pub(super) struct Gps {
     /// The speed that the host listens at.
     pub(super) baud: u32,
@@ -43,14 +46,7 @@ pub(super) struct Gps {
 
 impl Gps {
     pub(super) fn new() -> Gps {
-        Gps {
-            baud: BAUD,
-            buffer: VecDeque::new(),
-            second: 0,
-            text: String::new(),
-            sent: 0,
-            found: 0,
-        }
+        Gps { baud: BAUD, ..Gps::default() }
     }
 
     pub(super) fn power_on(&mut self, now: Duration) {
@@ -97,11 +93,8 @@ fn heard(byte: u8, baud: u32) -> u8 {
 }
 
 fn sentences(date: Duration, found: bool, trouble: Trouble) -> String {
-    let seconds = date.as_secs();
-    let (hour, minute, second) = (seconds / 3600 % 24, seconds / 60 % 60, seconds % 60);
-    let time = format!("{hour:02}{minute:02}{second:02}.00");
-    let (year, month, day) = calendar(seconds / 86_400);
-    let day = format!("{day:02}{month:02}{:02}", year % 100);
+    let date = DateTime::<Utc>::from(UNIX_EPOCH + date);
+    let (time, day) = (date.format("%H%M%S.00"), date.format("%d%m%y"));
     let (fix, place) = if found {
         let latitude = trouble
             .jump
@@ -119,22 +112,6 @@ fn sentences(date: Duration, found: bool, trouble: Trouble) -> String {
 fn sentence(text: &str, wrong: u8) -> String {
     let checksum = text.bytes().fold(wrong, |sum, byte| sum ^ byte);
     format!("${text}*{checksum:02X}\r\n")
-}
-
-/// Year, month and day, from the days since the Unix epoch.
-fn calendar(days: u64) -> (u64, u64, u64) {
-    // Years that begin in March have their leap day at the end. 719,468 days lie between such a
-    // year 0 and 1970.
-    let days = days + 719_468;
-    let (era, day_of_era) = (days / 146_097, days % 146_097);
-    let leap_days = day_of_era / 1460 - day_of_era / 36_524 + day_of_era / 146_096;
-    let year_of_era = (day_of_era - leap_days) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    // From March on, five months always have 153 days.
-    let month = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * month + 2) / 5 + 1;
-    let (month, next) = if month < 10 { (month + 3, 0) } else { (month - 9, 1) };
-    (400 * era + year_of_era + next, month, day)
 }
 
 #[cfg(test)]
@@ -157,10 +134,12 @@ mod tests {
 
     #[test]
     fn the_calendar_knows_leap_years() {
-        assert_eq!(calendar(0), (1970, 1, 1));
-        assert_eq!(calendar(11_016), (2000, 2, 29));
-        assert_eq!(calendar(11_017), (2000, 3, 1));
-        assert_eq!(calendar(20_717), (2026, 9, 21));
+        for (days, day) in
+            [(0, "010170"), (11_016, "290200"), (11_017, "010300"), (20_717, "210926")]
+        {
+            let text = sentences(Duration::from_secs(days * 86_400), true, Trouble::default());
+            assert!(text.contains(&format!(",{day},,*")), "{text}");
+        }
     }
 
     #[test]

@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use super::bosch::{
-    Chip, Converter, Factory, REGISTER_ID, SKIPPED, STARTUP, Settings, Trim, samples,
+    Chip, Converter, Factory, NO_DATA, REGISTER_ID, STARTUP, Settings, Trim, samples,
 };
 use super::climate::Air;
 use super::model::{Moment, raw_for};
@@ -70,7 +70,7 @@ impl Bme680 {
             factory: factory(),
             converter: Converter::new(trim()),
             settings: [0; 0x26],
-            air: no_air(),
+            air: NO_DATA,
             gas: [0; 2],
             status: 0,
             count: 0,
@@ -184,10 +184,6 @@ impl Chip for Bme680 {
     fn reset(&mut self, now: Duration) {
         *self = Bme680 { ready: now + STARTUP, ..Bme680::new() };
     }
-}
-
-fn no_air() -> [u8; 8] {
-    [SKIPPED[0], 0, 0, SKIPPED[0], 0, 0, SKIPPED[0], 0]
 }
 
 /// The chip stores some values in one byte that have two in the BMP280. They count in larger steps.

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use super::bosch::{
-    Chip, Converter, Factory, REGISTER_ID, SKIPPED, STARTUP, Settings, Trim, samples,
+    Chip, Converter, Factory, NO_DATA, REGISTER_ID, SKIPPED, STARTUP, Settings, Trim, samples,
 };
 use super::climate::Air;
 use super::model::{Moment, raw_for};
@@ -23,10 +23,11 @@ const STATUS_COPYING: u8 = 1;
 const SLOWNESS: f64 = 1.08;
 
 /// Trimming values as the chip stores them.
+#[derive(Clone, Copy)]
 pub(super) struct Words {
     /// T1 to T3, P1 to P9.
     air: [i32; 12],
-    /// H1 to H6, with the BME280.
+    /// H1 to H6. None makes the chip a BMP280.
     humidity: Option<[i32; 6]>,
 }
 
@@ -53,8 +54,7 @@ struct Run {
 }
 
 pub(super) struct Bmx280 {
-    /// H1 to H6. None makes it a BMP280.
-    humidity_words: Option<[i32; 6]>,
+    words: Words,
     factory: Factory,
     converter: Converter,
     humidity: u8,
@@ -73,14 +73,14 @@ impl Bmx280 {
         let [p1, p2, p3, p4, p5, p6, p7, p8, p9] = p;
         let trim = Trim { t: [t1, t2, t3], p: [p1, p2, p3, p4, p5, p6, p7, p8, p9, 0.0] };
         Bmx280 {
-            humidity_words: words.humidity,
+            words,
             factory: factory(&words),
             converter: Converter::new(trim),
             humidity: 0,
             humidity_active: 0,
             measure: 0,
             config: 0,
-            data: no_data(),
+            data: NO_DATA,
             run: None,
             ready: Duration::ZERO,
         }
@@ -92,7 +92,7 @@ impl Bmx280 {
             temperature: self.measure >> 5,
             pressure: self.measure >> 2 & 7,
             smoothing,
-            smooth_is_fine: self.humidity_words.is_some(),
+            smooth_is_fine: self.words.humidity.is_some(),
         }
     }
 
@@ -108,7 +108,7 @@ impl Bmx280 {
     }
 
     fn pause(&self) -> Duration {
-        let with_humidity = self.humidity_words.is_some();
+        let with_humidity = self.words.humidity.is_some();
         Duration::from_micros(match self.config >> 5 {
             0 => 500,
             6 if with_humidity => 10_000,
@@ -131,7 +131,7 @@ impl Bmx280 {
 
     /// The two data registers of humidity.
     fn raw_humidity(&self, air: &Air) -> [u8; 2] {
-        match self.humidity_words {
+        match self.words.humidity {
             Some(words) if self.humidity_active > 0 => {
                 let warmth = air.temperature * 5120.0;
                 let raw = raw_for(0xFFFF, air.humidity, |raw| humidity(&words, raw, warmth));
@@ -176,7 +176,7 @@ impl Chip for Bmx280 {
     fn register(&self, address: u8, now: Duration) -> u8 {
         let copying = now < self.ready;
         match address {
-            REGISTER_ID if self.humidity_words.is_some() => 0x60,
+            REGISTER_ID if self.words.humidity.is_some() => 0x60,
             REGISTER_ID => 0x58,
             REGISTER_HUMIDITY => self.humidity,
             REGISTER_STATUS if copying => STATUS_COPYING,
@@ -184,7 +184,7 @@ impl Chip for Bmx280 {
             REGISTER_MEASURE => self.measure,
             REGISTER_CONFIG => self.config,
             REGISTER_DATA..=0xFC => self.data[usize::from(address - REGISTER_DATA)],
-            0xFD | 0xFE if self.humidity_words.is_some() => {
+            0xFD | 0xFE if self.words.humidity.is_some() => {
                 self.data[usize::from(address - REGISTER_DATA)]
             }
             _ if copying => 0,
@@ -194,7 +194,7 @@ impl Chip for Bmx280 {
 
     fn set_register(&mut self, address: u8, value: u8, moment: &Moment) {
         match address {
-            REGISTER_HUMIDITY if self.humidity_words.is_some() => self.humidity = value & 7,
+            REGISTER_HUMIDITY if self.words.humidity.is_some() => self.humidity = value & 7,
             REGISTER_MEASURE => {
                 self.measure = value;
                 self.humidity_active = self.humidity;
@@ -210,14 +210,7 @@ impl Chip for Bmx280 {
     }
 
     fn reset(&mut self, now: Duration) {
-        self.humidity = 0;
-        self.humidity_active = 0;
-        self.measure = 0;
-        self.config = 0;
-        self.data = no_data();
-        self.run = None;
-        self.converter.forget();
-        self.ready = now + STARTUP;
+        *self = Bmx280 { ready: now + STARTUP, ..Bmx280::new(self.words) };
     }
 }
 
@@ -230,10 +223,6 @@ fn factory(words: &Words) -> Factory {
     let shared = h4 & 0xF | (h5 & 0xF) << 4;
     let factory = factory.byte(0xA1, h1).word(0xE1, h2).byte(0xE3, h3);
     factory.byte(0xE4, h4 >> 4).byte(0xE5, shared).byte(0xE6, h5 >> 4).byte(0xE7, h6)
-}
-
-fn no_data() -> [u8; 8] {
-    [SKIPPED[0], 0, 0, SKIPPED[0], 0, 0, SKIPPED[0], 0]
 }
 
 /// The relative humidity behind a raw value, in percent.

@@ -19,6 +19,8 @@ pub(super) const STARTUP: Duration = Duration::from_millis(2);
 /// What a measurement that is switched off leaves: 0x80000.
 pub(super) const SKIPPED: [u8; 3] = [0x80, 0, 0];
 
+/// The data registers before the first measurement: pressure, temperature, humidity.
+pub(super) const NO_DATA: [u8; 8] = [SKIPPED[0], 0, 0, SKIPPED[0], 0, 0, SKIPPED[0], 0];
 const RAW_MAX: u32 = (1 << 20) - 1;
 
 /// A chip that is all registers.

@@ -40,8 +40,7 @@ impl Machine {
 
     /// Processes that ran or waited to run, on average over the last minute.
     pub(crate) fn load(&self) -> Result<f64, Fault> {
-        let file = self.read("proc/loadavg")?;
-        first_number(&file).ok_or_else(|| unreadable("/proc/loadavg"))
+        self.first_number("proc/loadavg")
     }
 
     pub(crate) fn memory(&self) -> Result<Memory, Fault> {
@@ -52,14 +51,18 @@ impl Machine {
                 line.and_then(|line| line.trim().strip_suffix("kB")?.trim().parse::<u64>().ok());
             kibibytes
                 .and_then(|number| number.checked_mul(1024))
-                .ok_or_else(|| unreadable("/proc/meminfo"))
+                .ok_or_else(|| unreadable("proc/meminfo"))
         };
         Ok(Memory { total_bytes: bytes("MemTotal")?, available_bytes: bytes("MemAvailable")? })
     }
 
     pub(crate) fn uptime(&self) -> Result<u64, Fault> {
-        let file = self.read("proc/uptime")?;
-        first_number(&file).map(|seconds| seconds as u64).ok_or_else(|| unreadable("/proc/uptime"))
+        self.first_number("proc/uptime").map(|seconds| seconds as u64)
+    }
+
+    fn first_number(&self, path: &str) -> Result<f64, Fault> {
+        let first = self.read(path)?.split_whitespace().next().and_then(|word| word.parse().ok());
+        first.filter(|it: &f64| it.is_finite() && *it >= 0.0).ok_or_else(|| unreadable(path))
     }
 
     fn read(&self, path: &str) -> Result<String, Fault> {
@@ -93,16 +96,8 @@ fn temperatures(sensor: &Path) -> Vec<f64> {
         .collect()
 }
 
-fn first_number(file: &str) -> Option<f64> {
-    file.split_whitespace()
-        .next()?
-        .parse()
-        .ok()
-        .filter(|number: &f64| number.is_finite() && *number >= 0.0)
-}
-
 fn unreadable(path: &str) -> Fault {
-    Fault::Broken(format!("{path} does not have the form that is known of it"))
+    Fault::Broken(format!("/{path} does not have the form that is known of it"))
 }
 
 #[cfg(test)]

@@ -14,21 +14,14 @@ pub trait Clock: Send + Sync {
 }
 
 /// The time of this machine.
-#[derive(Debug)]
-pub struct SystemClock {
+pub(super) struct SystemClock {
     start: Instant,
 }
 
 impl SystemClock {
     /// A clock whose steady time begins now.
-    pub fn new() -> SystemClock {
+    pub(super) fn new() -> SystemClock {
         SystemClock { start: Instant::now() }
-    }
-}
-
-impl Default for SystemClock {
-    fn default() -> SystemClock {
-        SystemClock::new()
     }
 }
 

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use crate::Fault;
+
 /// A way to fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeviceFault {
@@ -52,19 +54,15 @@ impl fmt::Display for DeviceFault {
     }
 }
 
-/// A text that names no fault.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`{text}` is no fault of a device. The faults are: {}", list(&DeviceFault::ALL))]
-pub struct UnknownFault {
-    text: String,
-}
-
 impl FromStr for DeviceFault {
-    type Err = UnknownFault;
+    type Err = Fault;
 
-    fn from_str(text: &str) -> Result<DeviceFault, UnknownFault> {
+    fn from_str(text: &str) -> Result<DeviceFault, Fault> {
         let named = DeviceFault::ALL.into_iter().find(|fault| fault.to_string() == text);
-        named.ok_or_else(|| UnknownFault { text: text.chars().take(40).collect() })
+        named.ok_or_else(|| {
+            let all = list(&DeviceFault::ALL);
+            Fault::Invalid(format!("`{text:.40}` is no fault of a device. The faults are: {all}"))
+        })
     }
 }
 

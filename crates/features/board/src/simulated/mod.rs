@@ -33,12 +33,13 @@ mod tests;
 use parking_lot::{Mutex, MutexGuard};
 use std::sync::Arc;
 
-pub use clock::{Clock, SystemClock};
-pub use fault::{DeviceFault, UnknownFault};
+pub use clock::Clock;
+pub use fault::DeviceFault;
 
 use crate::{Colour, Fault};
 use climate::Climate;
-use parts::{DHT22_PIN, Part, State};
+use clock::SystemClock;
+use parts::{DHT22_PIN, PARTS, Part, State};
 
 const LED_COUNT: usize = 8;
 const USUAL_SEED: u64 = 0;
@@ -78,7 +79,7 @@ pub struct Beep {
 impl Simulated {
     /// A board with all devices, in a room whose day follows this machine's clock.
     pub fn new() -> Simulated {
-        Simulated::build(parts::usual(), USUAL_SEED, Arc::new(SystemClock::new()))
+        Simulated::build(PARTS.iter().collect(), USUAL_SEED, Arc::new(SystemClock::new()))
     }
 
     /// A board with these devices only. Boards with one `seed` stand in one room.
@@ -135,18 +136,12 @@ impl Simulated {
 
     /// Whether a display is plugged in.
     pub fn has_screen(&self) -> bool {
-        let state = self.state();
-        let mut plugged =
-            state.devices.iter().filter(|device| device.fault != Some(DeviceFault::Unplugged));
-        plugged.any(|device| device.model.as_ref().is_some_and(|model| model.has_screen()))
+        self.state().plugged().any(|model| model.has_screen())
     }
 
     /// The picture on the small display, in PNG. None if no display is plugged in.
     pub fn screen_png(&self) -> Option<Vec<u8>> {
-        let state = self.state();
-        let mut plugged =
-            state.devices.iter().filter(|device| device.fault != Some(DeviceFault::Unplugged));
-        plugged.find_map(|device| device.model.as_ref()?.screen())
+        self.state().plugged().find_map(|model| model.screen())
     }
 
     /// From 0, off, to 1.

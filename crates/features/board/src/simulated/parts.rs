@@ -55,7 +55,8 @@ pub(super) const DHT22_PIN: u8 = 4;
 
 const WITHOUT_CHECKSUM: &[DeviceFault] = &[Unplugged, NoAnswer, Stuck, Noise];
 
-static PARTS: [Part; 9] = [
+/// All devices. Each has a place of its own.
+pub(super) static PARTS: [Part; 9] = [
     part("bme680", Bus::I2c(0x77), WITHOUT_CHECKSUM, || Some(Box::new(OnBus::new(Bme680::new())))),
     part("bmp280", Bus::I2c(0x76), WITHOUT_CHECKSUM, || {
         Some(Box::new(OnBus::new(Bmx280::new(BMP280))))
@@ -81,11 +82,6 @@ const fn part(
     model: fn() -> Option<Box<dyn Model>>,
 ) -> Part {
     Part { name, bus, faults, model }
-}
-
-/// All devices. Each has a place of its own.
-pub(super) fn usual() -> Vec<&'static Part> {
-    PARTS.iter().collect()
 }
 
 /// The devices with these names, each once.
@@ -117,6 +113,7 @@ pub(super) struct Device {
 /// Pins are counted as on a Raspberry Pi.
 pub(super) const PIN_COUNT: usize = 28;
 
+#[derive(Default)]
 pub(super) struct State {
     pub(super) devices: Vec<Device>,
     pub(super) dht22: Dht22,
@@ -132,17 +129,14 @@ pub(super) struct State {
 impl State {
     pub(super) fn new(parts: Vec<&'static Part>) -> State {
         let device = |part: &'static Part| Device { part, fault: None, model: (part.model)() };
-        State {
-            devices: parts.into_iter().map(device).collect(),
-            dht22: Dht22::default(),
-            gps: Gps::new(),
-            strip: Strip::default(),
-            leds: Default::default(),
-            lines: Default::default(),
-            watches: Default::default(),
-            fan_speed: 0.0,
-            beep: None,
-        }
+        let devices = parts.into_iter().map(device).collect();
+        State { devices, gps: Gps::new(), ..State::default() }
+    }
+
+    /// The models that have power.
+    pub(super) fn plugged(&self) -> impl Iterator<Item = &dyn Model> {
+        let plugged = self.devices.iter().filter(|device| device.fault != Some(Unplugged));
+        plugged.filter_map(|device| device.model.as_deref().map(|model| model as &dyn Model))
     }
 
     /// What is wrong at this place. A device that the board does not have is not plugged in.

@@ -98,32 +98,22 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
             self.tick(now);
         }
         let gathered = Instant::now() + self.shared.gather();
-        for running_plugin in self
-            .roster
-            .running_plugins
-            .values_mut()
-            .filter(|running_plugin| !running_plugin.is_leaving)
-        {
-            if running_plugin.poll.begin(&running_plugin.card, Order::Poll) {
+        for plugin in self.roster.staying() {
+            if plugin.poll.begin(&plugin.card, Order::Poll) {
                 self.readings_until.get_or_insert(gathered);
             }
         }
-        if self.is_over(self.readings_until, now, |running_plugin| &mut running_plugin.poll) {
+        if self.is_over(self.readings_until, now, |plugin| &mut plugin.poll) {
             self.hand_on();
-            for running_plugin in self
-                .roster
-                .running_plugins
-                .values_mut()
-                .filter(|running_plugin| !running_plugin.is_leaving)
-            {
-                running_plugin.update.begin(&running_plugin.card, Order::Update);
+            for plugin in self.roster.staying() {
+                plugin.update.begin(&plugin.card, Order::Update);
             }
             if std::mem::take(&mut self.is_in_cycle) {
                 self.leds_until.get_or_insert(gathered);
             }
         }
         if self.leds_until.is_some()
-            && self.is_over(self.leds_until, now, |running_plugin| &mut running_plugin.update)
+            && self.is_over(self.leds_until, now, |plugin| &mut plugin.update)
         {
             self.leds_until = None;
             // If the thread still writes, it takes the newest colours next.
@@ -137,13 +127,12 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         let common = self.shared.options.interval;
         self.is_in_cycle |= end_of(common, epoch, ticked) <= now;
         self.next_tick = end_of(common, epoch, now);
-        for running_plugin in self.roster.running_plugins.values_mut() {
-            let status = running_plugin.card.status.lock();
+        for plugin in self.roster.plugins.values_mut() {
+            let status = plugin.card.status.lock();
             self.next_tick = self.next_tick.min(end_of(status.interval, epoch, now));
             if end_of(status.interval, epoch, ticked) <= now {
-                running_plugin.poll.is_due |=
-                    !running_plugin.poll.is_under_way && running_plugin.rests_until <= now;
-                running_plugin.update.is_due |= status.is_display;
+                plugin.poll.is_due |= !plugin.poll.is_under_way && plugin.rests_until <= now;
+                plugin.update.is_due |= status.is_display;
             }
         }
     }
@@ -155,7 +144,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         now: Instant,
         call: fn(&mut RunningPlugin) -> &mut Call,
     ) -> bool {
-        let mut calls = self.roster.running_plugins.values_mut().map(call);
+        let mut calls = self.roster.plugins.values_mut().map(call);
         if until.is_some_and(|until| now < until) {
             return calls.all(|call| !call.is_awaited);
         }
@@ -179,41 +168,41 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
     }
 
     fn take(&mut self, rank: &Rank, news: News) {
-        let Some(running_plugin) = self.roster.running_plugins.get_mut(rank) else { return };
+        let Some(plugin) = self.roster.plugins.get_mut(rank) else { return };
         match news {
             News::Started => {
-                let status = running_plugin.card.status.lock();
-                running_plugin.poll.is_due = true;
-                running_plugin.update.is_due = status.is_display;
-                running_plugin.rests_until = Instant::now() + status.interval / 2;
+                let status = plugin.card.status.lock();
+                plugin.poll.is_due = true;
+                plugin.update.is_due = status.is_display;
+                plugin.rests_until = Instant::now() + status.interval / 2;
             }
-            News::Due => running_plugin.poll.is_due = true,
+            News::Due => plugin.poll.is_due = true,
             News::Polled(readings) => {
-                running_plugin.poll.end();
+                plugin.poll.end();
                 // The recorder takes one reading of a series at a time.
                 self.hand_on_those_of(&rank.1);
                 self.readings.extend(readings);
             }
-            News::Updated => running_plugin.update.end(),
+            News::Updated => plugin.update.end(),
             News::Ended => {
                 // `althing plugins remove` deletes the readings once the plugin has left the list.
                 self.hand_on_those_of(&rank.1);
-                self.roster.running_plugins.remove(rank);
+                self.roster.plugins.remove(rank);
             }
         }
     }
 
     /// Lets all plugins save their state and end.
     fn end(mut self, events: &Receiver<Event>) {
-        self.roster.running_plugins.values_mut().for_each(RunningPlugin::leave);
+        self.roster.plugins.values_mut().for_each(RunningPlugin::leave);
         let until = Instant::now() + limits::STOP_MAX;
-        while !self.roster.running_plugins.is_empty()
+        while !self.roster.plugins.is_empty()
             && let Ok(event) = events.recv_timeout(until.saturating_duration_since(Instant::now()))
         {
             let Event::Of(rank, news) = event else { continue };
             self.take(&rank, news);
         }
-        for (_, plugin) in self.roster.running_plugins.keys() {
+        for (_, plugin) in self.roster.plugins.keys() {
             tracing::warn!(plugin, "a plugin does not end in time; its newest state is not saved");
         }
         self.hand_on();

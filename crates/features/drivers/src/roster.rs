@@ -36,7 +36,7 @@ pub(crate) struct Call {
 
 #[derive(Default)]
 pub(crate) struct Roster {
-    pub(crate) running_plugins: BTreeMap<Rank, RunningPlugin>,
+    pub(crate) plugins: BTreeMap<Rank, RunningPlugin>,
     /// What the last look found, and what the plugins were told.
     seen: Option<BTreeMap<Rank, Wanted>>,
     taken: BTreeMap<Rank, Wanted>,
@@ -50,9 +50,7 @@ impl Roster {
     /// Looks for plugins and permissions that came, changed or went.
     pub(crate) fn look(&mut self, shared: &Arc<Shared>) {
         if shared.permissions.look() {
-            self.running_plugins
-                .values()
-                .for_each(|running_plugin| running_plugin.card.order(Order::Permit));
+            self.plugins.values().for_each(|plugin| plugin.card.order(Order::Permit));
         }
         let options = &shared.options;
         let mut notices = match plan::look(&options.dir, &options.settings) {
@@ -62,17 +60,17 @@ impl Roster {
         let names: Vec<_> = self.taken.keys().map(|(_, name)| name.as_str()).collect();
         notices.splice(..0, shared.permissions.notices(&names));
         notices.splice(..0, shared.lights.notices());
-        notices.splice(
-            ..0,
-            self.running_plugins.values().filter_map(|running_plugin| running_plugin.card.notice()),
-        );
+        notices.splice(..0, self.plugins.values().filter_map(|plugin| plugin.card.notice()));
         self.notice(notices);
-        let cards = self
-            .running_plugins
-            .iter()
-            .map(|(rank, running_plugin)| (rank.clone(), Arc::clone(&running_plugin.card)));
+        let cards =
+            self.plugins.iter().map(|(rank, plugin)| (rank.clone(), Arc::clone(&plugin.card)));
         *shared.told.lock() =
             Told { cards: cards.collect(), off: self.off.clone(), notices: self.notices.clone() };
+    }
+
+    /// The plugins that still take calls.
+    pub(crate) fn staying(&mut self) -> impl Iterator<Item = &mut RunningPlugin> {
+        self.plugins.values_mut().filter(|plugin| !plugin.is_leaving)
     }
 
     /// Acts on each change that two looks in a row agree on: a file that is being written is left alone.
@@ -97,20 +95,20 @@ impl Roster {
         wanted: Option<&Wanted>,
     ) -> Result<(), String> {
         let name = &rank.1;
-        match (wanted, self.running_plugins.get_mut(rank)) {
-            (_, Some(running_plugin)) if running_plugin.is_leaving => return Ok(()),
-            (Some(Wanted::On(plan)), Some(running_plugin)) => {
-                running_plugin.card.order(Order::Change(plan.clone()))
+        match (wanted, self.plugins.get_mut(rank)) {
+            (_, Some(plugin)) if plugin.is_leaving => return Ok(()),
+            (Some(Wanted::On(plan)), Some(plugin)) => {
+                plugin.card.order(Order::Change(plan.clone()))
             }
             (Some(Wanted::On(plan)), None) => {
                 let card = Plugin::spawn(name, shared)
                     .map_err(|error| format!("{name} waits for a thread: {error}"))?;
                 card.order(Order::Change(plan.clone()));
-                self.running_plugins.insert(rank.clone(), RunningPlugin::new(card));
+                self.plugins.insert(rank.clone(), RunningPlugin::new(card));
             }
-            (Some(Wanted::Off) | None, Some(running_plugin)) => {
+            (Some(Wanted::Off) | None, Some(plugin)) => {
                 tracing::info!(plugin = name, "a plugin is unloaded");
-                running_plugin.leave();
+                plugin.leave();
             }
             (Some(Wanted::Off) | None, None) => {}
         }

@@ -15,16 +15,16 @@ use althing_protocol::{Error, PublicKey, Result, v1};
 use althing_realm::Realm;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{fmt, sync::Arc};
+use std::{fmt, ops::RangeInclusive, sync::Arc};
 
 /// Commands and their records lie below this path.
 const ROOT: &str = "/commands";
 /// The longest time that a command may wait: an hour.
 pub(crate) const WITHIN_MS_MAX: u64 = 3_600_000;
 /// People hear these frequencies.
-const FREQUENCY_HZ: std::ops::RangeInclusive<u32> = 20..=20_000;
+const FREQUENCY_HZ: RangeInclusive<u64> = 20..=20_000;
 /// The same limit as for plugins.
-const DURATION_MS: std::ops::RangeInclusive<u32> = 1..=10_000;
+const DURATION_MS: RangeInclusive<u64> = 1..=10_000;
 /// The reason of a failure is a sentence.
 const REASON_CHARS_MAX: usize = 200;
 
@@ -67,14 +67,10 @@ impl Command {
     }
 
     fn check(&self) -> Result<()> {
-        let within = |name: &str, value: u32, range: std::ops::RangeInclusive<u32>| {
-            let refused = || format!("{name} {value}: wants {} to {}", range.start(), range.end());
-            range.contains(&value).then_some(()).ok_or_else(|| Error::invalid(refused()))
-        };
         match *self {
             Self::Beep { frequency_hz, duration_ms } => {
-                within("frequency_hz", frequency_hz, FREQUENCY_HZ)?;
-                within("duration_ms", duration_ms, DURATION_MS)
+                within("frequency_hz", frequency_hz.into(), FREQUENCY_HZ)?;
+                within("duration_ms", duration_ms.into(), DURATION_MS)
             }
             Self::Fan { speed: Some(speed) } if !(0.0..=1.0).contains(&speed) => {
                 Err(Error::invalid(format!("speed {speed}: wants 0 to 1")))
@@ -82,6 +78,11 @@ impl Command {
             Self::Fan { .. } | Self::Led { .. } => Ok(()),
         }
     }
+}
+
+fn within(name: &str, value: u64, range: RangeInclusive<u64>) -> Result<()> {
+    let refused = || format!("{name} {value}: wants {} to {}", range.start(), range.end());
+    range.contains(&value).then_some(()).ok_or_else(|| Error::invalid(refused()))
 }
 
 impl fmt::Display for Command {

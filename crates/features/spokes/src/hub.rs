@@ -275,11 +275,7 @@ impl Hub {
         let view = self.store.realm.view(Freshness::Local).await?;
         let mut all = Ok(());
         for name in blocking(move || transfer::spoke_names(&view)).await? {
-            let session = self
-                .spoke_states
-                .lock()
-                .get(&name)
-                .map(|spoke_state| Arc::clone(&spoke_state.session));
+            let session = self.spoke_states.lock().get(&name).map(|it| Arc::clone(&it.session));
             let tidied = match session {
                 Some(session) => session.lock().await.inbox.tidy(now_us).await,
                 None => {

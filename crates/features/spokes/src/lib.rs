@@ -137,7 +137,9 @@ impl Feature for Spokes {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
-        let mut all = commands::operations(&self.node.realm, self.node.key.public());
+        let store =
+            CommandStore { realm: Arc::clone(&self.node.realm), secret: self.node.key.clone() };
+        let mut all = commands::operations(&Arc::new(store));
         all.push(
             Operation::query(
                 api::SPOKE_LIST,

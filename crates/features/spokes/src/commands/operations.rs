@@ -1,14 +1,13 @@
 //! Sends commands, and tells their results.
 
 use super::obey::{RECORD_AGE_US_MAX, RECORDS_MAX};
-use super::store::{self, Asked, Record, Waiting};
+use super::store::{self, Asked, CommandStore, Record, Waiting};
 use super::{Command, CommandState, ROOT, missing_grants};
 use crate::{api, time_of_entry};
 use althing_operations::{Context, GrantNeeded, Need, Operation, text::on_one_line, with};
-use althing_protocol::{Error, PublicKey, Result, SYS, sys, v1};
+use althing_protocol::{Error, Result, SYS, sys, v1};
 use althing_readings::transfer::{self, is_name};
 use althing_realm::{
-    Realm,
     access::{ReadCheck, Visible},
     blocking, now_us,
 };
@@ -127,14 +126,7 @@ pub struct Commands {
     pub commands: Visible<CommandShown>,
 }
 
-struct Reader {
-    realm: Arc<Realm>,
-    /// The key of this node.
-    key: PublicKey,
-}
-
-pub(crate) fn operations(realm: &Arc<Realm>, key: PublicKey) -> Vec<Operation> {
-    let reader = Arc::new(Reader { realm: Arc::clone(realm), key });
+pub(crate) fn operations(store: &Arc<CommandStore>) -> Vec<Operation> {
     let put = || GrantNeeded::new(SYS, "put");
     let sent =
         |outcomes: &[v1::Outcome]| Ok(Sent { id: outcomes.first().map_or(0, |it| it.index) });
@@ -152,7 +144,7 @@ pub(crate) fn operations(realm: &Arc<Realm>, key: PublicKey) -> Vec<Operation> {
             |input: &ShowInput| {
                 Ok(Need::new(SYS, "put").at(store::key(name(&input.node)?, &input.device)))
             },
-            with(&reader, Reader::show),
+            with(store, CommandStore::show),
         )
         .example(json!({"node": "kitchen", "device": "buzzer", "id": 17})),
         Operation::query(
@@ -163,7 +155,7 @@ pub(crate) fn operations(realm: &Arc<Realm>, key: PublicKey) -> Vec<Operation> {
                 Some(node) => Ok(Need::new(SYS, "list").at(format!("{ROOT}/{}", name(node)?))),
                 None => Ok(Need::new(SYS, "list").at(ROOT)),
             },
-            with(&reader, Reader::list),
+            with(store, CommandStore::list),
         )
         .example(json!({})),
     ]
@@ -213,7 +205,7 @@ fn colour(text: &str) -> Result<[u8; 3]> {
     }
 }
 
-impl Reader {
+impl CommandStore {
     async fn show(self: Arc<Self>, context: Context, input: ShowInput) -> Result<CommandShown> {
         let ShowInput { node, device, id } = input;
         let mut all = self.commands(&context, Some(node.clone())).await?;
@@ -262,7 +254,7 @@ impl Reader {
             Ok((store::waiting(&view, node.as_deref())?, store::records(&view, node.as_deref())?))
         });
         let (waiting, mut records) = read.await?;
-        let reason = missing_grants(&self.realm, &self.key)
+        let reason = missing_grants(&self.realm, &self.secret.public())
             .map(|command| format!("the realm lacks the grant for commands; run once: {command}"));
         for Waiting { node, id, asked } in waiting.into_iter().rev().take(LISTED_MAX) {
             let (sent_us, reason) = (time_of_entry(&self.realm, id).await, reason.clone());

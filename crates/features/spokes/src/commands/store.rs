@@ -8,10 +8,10 @@
 //! One transaction deletes the command and writes its record, before any board hears of it. So a command is
 //! carried out once at most. Values that do not read as commands or records are somebody's data, and stay.
 
-use super::{Command, CommandState, REASON_CHARS_MAX, ROOT, Report, WITHIN_MS_MAX};
+use super::{Command, CommandState, REASON_CHARS_MAX, ROOT, Report, WITHIN_MS_MAX, within};
 use crate::time_of_entry;
 use althing_operations::{Freshness, text::on_one_line};
-use althing_protocol::{Error, Result, SecretKey, decode, sys, v1};
+use althing_protocol::{Result, SecretKey, decode, sys, v1};
 use althing_readings::transfer::is_name;
 use althing_realm::{Realm, View, blocking, kv};
 use serde::{Deserialize, Serialize};
@@ -35,9 +35,7 @@ pub(super) struct Asked {
 impl Asked {
     pub(super) fn check(&self) -> Result<()> {
         self.command.check()?;
-        let refused = || format!("within_ms {}: wants 1 to {WITHIN_MS_MAX}", self.within_ms);
-        let fits = (1..=WITHIN_MS_MAX).contains(&self.within_ms);
-        fits.then_some(()).ok_or_else(|| Error::invalid(refused()))
+        within("within_ms", self.within_ms, 1..=WITHIN_MS_MAX)
     }
 
     /// The end of the time for a command that was sent at `sent_us`. Without that time, the command is late.

@@ -1,6 +1,6 @@
 //! Capsules: holds, readers and writers. The host keeps all of them, and counts its effort for them.
 
-use super::{Bytes, Entered, Function, error::Tried};
+use super::{Bytes, Entered, Function, entered::offer, error::Tried};
 use crate::{
     CapsuleInfo, Effort, Host, HostError, fuel, limits::CAPSULE_BLOCK_BYTES_MAX, state::State,
 };
@@ -28,87 +28,44 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 pub(super) fn define(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
-    define_holds(capsules)?;
-    define_readers(capsules)?;
-    define_writers(capsules)
-}
-
-fn define_holds(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
-    capsules.func_wrap("stat", |store, (capsule,): (WasmStr,)| {
-        let mut on = Entered::new(store, "capsules.stat", fuel::CAPSULE_FIND)?;
-        let info = named(&mut on, "capsule", &capsule, |host, name, effort| {
-            host.capsule_stat(name, effort)
-        });
-        on.answer(info, shown)
+    let nothing = |_: &()| String::new();
+    let reader = |handle: &u32| format!("reader {handle}");
+    let writer = |handle: &u32| format!("writer {handle}");
+    // Only the length: the reader of an explanation may lack the grant for the capsule.
+    let length = |bytes: &Vec<u8>| format!("{} bytes", bytes.len());
+    offer(capsules, "capsules.stat", fuel::CAPSULE_FIND, shown, |on, (capsule,): (WasmStr,)| {
+        named(on, "capsule", &capsule, |host, name, effort| host.capsule_stat(name, effort))
     })?;
-    capsules.func_wrap("hold", |store, (capsule,): (WasmStr,)| {
-        let mut on = Entered::new(store, "capsules.hold", fuel::CAPSULE_HOLD)?;
-        let info = on.writes().and_then(|()| {
-            named(&mut on, "capsule", &capsule, |host, name, effort| {
-                host.capsule_hold(name, effort)
-            })
-        });
-        on.answer(info, shown)
+    offer(capsules, "capsules.hold", fuel::CAPSULE_HOLD, shown, |on, (capsule,): (WasmStr,)| {
+        on.writes()?;
+        named(on, "capsule", &capsule, |host, name, effort| host.capsule_hold(name, effort))
     })?;
-    capsules.func_wrap("release", |store, (id,): (WasmStr,)| {
-        let mut on = Entered::new(store, "capsules.release", fuel::CAPSULE_HOLD)?;
-        let released = on.writes().and_then(|()| {
-            named(&mut on, "id", &id, |host, id, effort| host.capsule_release(id, effort))
-        });
-        on.answer(released, |()| String::new())
-    })
-}
-
-fn define_readers(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
-    capsules.func_wrap("open", |store, (capsule,): (WasmStr,)| {
-        let mut on = Entered::new(store, "capsules.open", fuel::CAPSULE_FIND)?;
-        let reader = named(&mut on, "capsule", &capsule, |host, name, effort| {
-            host.capsule_open(name, effort)
-        });
-        on.answer(reader, |reader| format!("reader {reader}"))
+    offer(capsules, "capsules.release", fuel::CAPSULE_HOLD, nothing, |on, (id,): (WasmStr,)| {
+        on.writes()?;
+        named(on, "id", &id, |host, id, effort| host.capsule_release(id, effort))
     })?;
-    capsules.func_wrap("read", |store, (reader, length): (u32, u32)| {
-        let mut on = Entered::new(store, "capsules.read", fuel::CAPSULE_STEP)?;
-        let bytes = read(&mut on, reader, length);
-        // Only the length: the reader of an explanation may lack the grant for the capsule.
-        on.answer(bytes, |bytes| format!("{} bytes", bytes.len()))
+    offer(capsules, "capsules.open", fuel::CAPSULE_FIND, reader, |on, (capsule,): (WasmStr,)| {
+        named(on, "capsule", &capsule, |host, name, effort| host.capsule_open(name, effort))
     })?;
-    capsules.func_wrap("seek", |store, (reader, offset): (u32, u64)| {
-        let mut on = Entered::new(store, "capsules.seek", fuel::CAPSULE_STEP)?;
-        on.tell("reader", reader);
-        on.tell("offset", offset);
-        let moved = ask(&mut on, |host, _| host.capsule_seek(reader, offset));
-        on.answer(moved, |()| String::new())
-    })?;
-    capsules.func_wrap("close", |store, (handle,): (u32,)| {
-        let mut on = Entered::new(store, "capsules.close", fuel::CAPSULE_STEP)?;
+    offer(capsules, "capsules.read", fuel::CAPSULE_STEP, length, read)?;
+    offer(capsules, "capsules.seek", fuel::CAPSULE_STEP, nothing, seek)?;
+    offer(capsules, "capsules.close", fuel::CAPSULE_STEP, nothing, |on, (handle,): (u32,)| {
         on.tell("handle", handle);
-        let closed = ask(&mut on, |host, _| host.capsule_close(handle));
-        on.answer(closed, |()| String::new())
-    })
-}
-
-fn define_writers(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
-    capsules.func_wrap("create", |store, (): ()| {
-        let mut on = Entered::new(store, "capsules.create", fuel::CAPSULE_FIND)?;
-        let writer = on.writes().and_then(|()| ask(&mut on, |host, _| host.capsule_create()));
-        on.answer(writer, |writer| format!("writer {writer}"))
+        ask(on, |host, _| host.capsule_close(handle))
     })?;
-    capsules.func_wrap("write", |store, (writer, bytes): (u32, Bytes)| {
-        let mut on = Entered::new(store, "capsules.write", fuel::CAPSULE_STEP)?;
-        let written = write(&mut on, writer, &bytes);
-        on.answer(written, |()| String::new())
+    offer(capsules, "capsules.create", fuel::CAPSULE_FIND, writer, |on, (): ()| {
+        on.writes()?;
+        ask(on, |host, _| host.capsule_create())
     })?;
-    capsules.func_wrap("finish", |store, (writer,): (u32,)| {
-        let mut on = Entered::new(store, "capsules.finish", fuel::CAPSULE_FINISH)?;
+    offer(capsules, "capsules.write", fuel::CAPSULE_STEP, nothing, write)?;
+    offer(capsules, "capsules.finish", fuel::CAPSULE_FINISH, shown, |on, (writer,): (u32,)| {
         on.tell("writer", writer);
-        let finish = |host: &mut dyn Host, effort: &mut Effort| host.capsule_finish(writer, effort);
-        let info = on.writes().and_then(|()| ask(&mut on, finish));
-        on.answer(info, shown)
+        on.writes()?;
+        ask(on, |host, effort| host.capsule_finish(writer, effort))
     })
 }
 
-fn read(on: &mut Entered<'_>, reader: u32, length: u32) -> Tried<Vec<u8>> {
+fn read(on: &mut Entered<'_>, (reader, length): (u32, u32)) -> Tried<Vec<u8>> {
     on.tell("reader", reader);
     on.tell("length", length);
     let length = (length as usize).min(CAPSULE_BLOCK_BYTES_MAX);
@@ -118,10 +75,16 @@ fn read(on: &mut Entered<'_>, reader: u32, length: u32) -> Tried<Vec<u8>> {
     Ok(bytes)
 }
 
-fn write(on: &mut Entered<'_>, writer: u32, bytes: &Bytes) -> Tried<()> {
+fn seek(on: &mut Entered<'_>, (reader, offset): (u32, u64)) -> Tried<()> {
+    on.tell("reader", reader);
+    on.tell("offset", offset);
+    ask(on, |host, _| host.capsule_seek(reader, offset))
+}
+
+fn write(on: &mut Entered<'_>, (writer, bytes): (u32, Bytes)) -> Tried<()> {
     on.writes()?;
     on.tell("writer", writer);
-    // Only the length: see `read`.
+    // Only the length: see `define`.
     on.tell("bytes", bytes.len());
     on.check("bytes", bytes.len(), CAPSULE_BLOCK_BYTES_MAX)?;
     on.charge_bytes(bytes.len(), fuel::CHUNK_STORE_PER_BYTE)?;

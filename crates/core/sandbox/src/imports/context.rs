@@ -1,13 +1,13 @@
 //! The context of a call: caller, author, index, time, seed and program.
 
-use super::{Entered, Function};
+use super::{Entered, Function, entered::function_of};
 use crate::{
     fuel,
     host::{CallContext, Caller},
     state::State,
 };
 use wasmtime::{
-    Result, StoreContextMut,
+    Result,
     component::{ComponentType, LinkerInstance, Lower},
 };
 
@@ -41,33 +41,22 @@ impl From<&Caller> for WitSubject {
     }
 }
 
-type Store<'a> = StoreContextMut<'a, State>;
-
 pub(super) fn define(context: &mut LinkerInstance<'_, State>) -> Result<()> {
-    fn read<T>(
-        store: Store<'_>,
-        name: &'static str,
-        read: impl FnOnce(&CallContext) -> T,
-    ) -> Result<(T,)> {
+    offer_field(context, "context.caller", |call| WitSubject::from(&call.caller))?;
+    offer_field(context, "context.author", |call| call.author.to_vec())?;
+    offer_field(context, "context.index", |call| call.index)?;
+    offer_field(context, "context.timestamp-us", |call| call.timestamp_us)?;
+    offer_field(context, "context.seed", |call| call.seed.to_vec())?;
+    offer_field(context, "context.program", |call| call.program.clone())
+}
+
+fn offer_field<T: Lower + 'static>(
+    context: &mut LinkerInstance<'_, State>,
+    name: &'static str,
+    read: impl Fn(&CallContext) -> T + Send + Sync + 'static,
+) -> Result<()> {
+    context.func_wrap(function_of(name), move |store, (): ()| {
         let on = Entered::new(store, name, fuel::CONTEXT)?;
         Ok((read(on.store.data().host.context()),))
-    }
-    context.func_wrap("caller", |store: Store<'_>, (): ()| {
-        read(store, "context.caller", |context| WitSubject::from(&context.caller))
-    })?;
-    context.func_wrap("author", |store: Store<'_>, (): ()| {
-        read(store, "context.author", |context| context.author.to_vec())
-    })?;
-    context.func_wrap("index", |store: Store<'_>, (): ()| {
-        read(store, "context.index", |context| context.index)
-    })?;
-    context.func_wrap("timestamp-us", |store: Store<'_>, (): ()| {
-        read(store, "context.timestamp-us", |context| context.timestamp_us)
-    })?;
-    context.func_wrap("seed", |store: Store<'_>, (): ()| {
-        read(store, "context.seed", |context| context.seed.to_vec())
-    })?;
-    context.func_wrap("program", |store: Store<'_>, (): ()| {
-        read(store, "context.program", |context| context.program.clone())
     })
 }

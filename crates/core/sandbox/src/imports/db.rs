@@ -2,7 +2,7 @@
 
 use super::{
     Bytes, Entered, Function,
-    entered::Shown,
+    entered::{Shown, offer},
     error::{Failed, Tried},
 };
 use crate::{
@@ -50,63 +50,46 @@ struct WitDeleted {
 }
 
 pub(super) fn define(db: &mut LinkerInstance<'_, State>) -> Result<()> {
-    db.func_wrap("get", |store, (key,): (Bytes,)| {
-        let mut on = Entered::new(store, "db.get", fuel::DB_READ)?;
-        let got = get(&mut on, &key);
-        on.answer(got, |value| match value {
-            Some(value) => Shown(value).to_string(),
-            None => "none".to_owned(),
-        })
-    })?;
-    db.func_wrap("put", |store, (key, value): (Bytes, Bytes)| {
-        let mut on = Entered::new(store, "db.put", fuel::DB_WRITE)?;
-        let put = put(&mut on, &key, &value);
-        on.answer(put, |()| String::new())
-    })?;
-    db.func_wrap("delete", |store, (key,): (Bytes,)| {
-        let mut on = Entered::new(store, "db.delete", fuel::DB_WRITE)?;
-        let deleted = delete(&mut on, &key);
-        on.answer(deleted, bool::to_string)
-    })?;
-    db.func_wrap("scan", |store, (range, order, limit): (WitRange, Order, u32)| {
-        let mut on = Entered::new(store, "db.scan", fuel::DB_READ)?;
-        let page = scan(&mut on, &range, order, limit);
-        on.answer(page, |page| {
-            format!("{} pairs{}", page.pairs.len(), if page.more { ", more" } else { "" })
-        })
-    })?;
-    db.func_wrap("delete-prefix", |store, (prefix, limit): (Bytes, u32)| {
-        let mut on = Entered::new(store, "db.delete-prefix", fuel::DB_READ)?;
-        let deleted = delete_prefix(&mut on, &prefix, limit);
-        on.answer(deleted, |deleted| {
-            format!("{} keys{}", deleted.keys, if deleted.more { ", more" } else { "" })
-        })
-    })
+    let value = |value: &Option<Arc<[u8]>>| match value {
+        Some(value) => Shown(value).to_string(),
+        None => "none".to_owned(),
+    };
+    let pairs = |page: &Page| format!("{} pairs{}", page.pairs.len(), and_more(page.more));
+    let keys = |deleted: &WitDeleted| format!("{} keys{}", deleted.keys, and_more(deleted.more));
+    offer(db, "db.get", fuel::DB_READ, value, get)?;
+    offer(db, "db.put", fuel::DB_WRITE, |()| String::new(), put)?;
+    offer(db, "db.delete", fuel::DB_WRITE, bool::to_string, delete)?;
+    offer(db, "db.scan", fuel::DB_READ, pairs, scan)?;
+    offer(db, "db.delete-prefix", fuel::DB_READ, keys, delete_prefix)
 }
 
-fn get(on: &mut Entered<'_>, key: &Bytes) -> Tried<Option<Arc<[u8]>>> {
-    let key = on.key(key)?;
+fn and_more(more: bool) -> &'static str {
+    if more { ", more" } else { "" }
+}
+
+fn get(on: &mut Entered<'_>, (key,): (Bytes,)) -> Tried<Option<Arc<[u8]>>> {
+    let key = on.key(&key)?;
     let value = on.store.data_mut().host.db_get(&key)?;
     on.charge_bytes(value.as_ref().map_or(0, |value| value.len()), fuel::COPY_PER_BYTE)?;
     Ok(value)
 }
 
-fn put(on: &mut Entered<'_>, key: &Bytes, value: &Bytes) -> Tried<()> {
+fn put(on: &mut Entered<'_>, (key, value): (Bytes, Bytes)) -> Tried<()> {
     on.writes()?;
-    let key = on.key(key)?;
-    let value = on.bytes("value", value, limits::VALUE_BYTES_MAX, fuel::WRITE_PER_BYTE)?.into();
+    let key = on.key(&key)?;
+    let value = on.bytes("value", &value, limits::VALUE_BYTES_MAX, fuel::WRITE_PER_BYTE)?.into();
     Ok(on.store.data_mut().host.db_put(&key, value)?)
 }
 
-fn delete(on: &mut Entered<'_>, key: &Bytes) -> Tried<bool> {
+fn delete(on: &mut Entered<'_>, (key,): (Bytes,)) -> Tried<bool> {
     on.writes()?;
-    let key = on.key(key)?;
+    let key = on.key(&key)?;
     let value_bytes = on.store.data_mut().host.db_delete(&key)?;
     on.charge_bytes(value_bytes.unwrap_or(0), fuel::COPY_PER_BYTE)?;
     Ok(value_bytes.is_some())
 }
 
-fn scan(on: &mut Entered<'_>, range: &WitRange, order: Order, limit: u32) -> Tried<Page> {
+fn scan(on: &mut Entered<'_>, (range, order, limit): (WitRange, Order, u32)) -> Tried<Page> {
     let prefix = end(on, "prefix", Some(&range.prefix))?.unwrap_or_default();
     let after = end(on, "after", range.after.as_ref())?;
     let before = end(on, "before", range.before.as_ref())?;
@@ -129,9 +112,9 @@ fn end(on: &mut Entered<'_>, what: &'static str, end: Option<&Bytes>) -> Tried<O
 }
 
 /// Deletes in batches and charges after each, so that at most one batch goes unpaid.
-fn delete_prefix(on: &mut Entered<'_>, prefix: &Bytes, limit: u32) -> Tried<WitDeleted> {
+fn delete_prefix(on: &mut Entered<'_>, (prefix, limit): (Bytes, u32)) -> Tried<WitDeleted> {
     on.writes()?;
-    let prefix = end(on, "prefix", Some(prefix))?.unwrap_or_default();
+    let prefix = end(on, "prefix", Some(&prefix))?.unwrap_or_default();
     on.tell("limit", limit);
     let limit = at_most(limit, limits::DELETE_PREFIX_KEYS_MAX);
     let mut keys = 0;

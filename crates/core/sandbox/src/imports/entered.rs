@@ -2,7 +2,7 @@
 
 use super::{
     Bytes,
-    error::{Answer, Failed, Tried, answer},
+    error::{Failed, Tried, WitError},
 };
 use crate::{
     fault::Broken,
@@ -12,10 +12,45 @@ use crate::{
 };
 use althing_protocol::{Error, limits};
 use std::fmt::{self, Write};
-use wasmtime::{Result, StoreContextMut, Trap, component::WasmStr};
+use wasmtime::{
+    Result, StoreContextMut, Trap,
+    component::{ComponentNamedList, Lift, LinkerInstance, Lower, WasmStr},
+};
 
 /// Bytes of an argument or a result that a trace shows.
 const SHOWN_BYTES_MAX: usize = 64;
+
+/// Defines a function that may fail. `base` is its base price, and `shown` formats its result for the trace.
+pub(super) fn offer<P: ComponentNamedList + Lift + 'static, T: Lower + 'static>(
+    interface: &mut LinkerInstance<'_, State>,
+    name: &'static str,
+    base: u64,
+    shown: impl Fn(&T) -> String + Send + Sync + 'static,
+    run: impl Fn(&mut Entered<'_>, P) -> Tried<T> + Send + Sync + 'static,
+) -> Result<()> {
+    interface.func_wrap(function_of(name), move |store, params: P| {
+        let mut on = Entered::new(store, name, base)?;
+        match run(&mut on, params) {
+            Ok(value) => {
+                on.tell_result(|| shown(&value));
+                Ok((Ok(value),))
+            }
+            Err(Failed::Refused(error)) => {
+                on.tell_result(|| error.to_string());
+                Ok((Err(WitError::from(error)),))
+            }
+            Err(Failed::Stopped(error)) => {
+                on.tell_result(|| "ends the call".to_owned());
+                Err(error)
+            }
+        }
+    })
+}
+
+/// `get`, for the name `db.get`.
+pub(super) fn function_of(name: &str) -> &str {
+    name.split_once('.').map_or(name, |(_, function)| function)
+}
 
 /// A running host function.
 pub(crate) struct Entered<'a> {
@@ -152,19 +187,6 @@ impl<'a> Entered<'a> {
         if let Some(observed) = &mut self.observed {
             observed.result = result();
         }
-    }
-
-    /// Ends a function that may fail. `shown` formats its result for the trace.
-    pub(super) fn answer<T>(
-        mut self,
-        tried: Tried<T>,
-        shown: impl FnOnce(&T) -> String,
-    ) -> Answer<T> {
-        self.tell_result(|| match &tried {
-            Ok(value) => shown(value),
-            Err(failed) => failed.shown().into_owned(),
-        });
-        answer(tried)
     }
 }
 

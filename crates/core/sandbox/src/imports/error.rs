@@ -2,9 +2,8 @@
 
 use crate::host::{Halt, HostError};
 use althing_protocol::{Error, Kind};
-use std::borrow::Cow;
 use wasmtime::{
-    Result, Trap,
+    Trap,
     component::{ComponentType, Lower},
 };
 
@@ -76,16 +75,6 @@ pub(super) enum Failed {
     Stopped(wasmtime::Error),
 }
 
-impl Failed {
-    /// The text of this failure in a trace.
-    pub(super) fn shown(&self) -> Cow<'static, str> {
-        match self {
-            Self::Refused(error) => error.to_string().into(),
-            Self::Stopped(_) => "ends the call".into(),
-        }
-    }
-}
-
 impl From<HostError> for Failed {
     fn from(error: HostError) -> Self {
         match error {
@@ -114,14 +103,4 @@ impl From<Trap> for Failed {
 }
 
 /// The result of a host function that can return an `error` to the guest.
-pub(super) type Tried<T> = std::result::Result<T, Failed>;
-/// A `Tried` in the form that the engine expects.
-pub(super) type Answer<T> = Result<(std::result::Result<T, WitError>,)>;
-
-pub(super) fn answer<T>(tried: Tried<T>) -> Answer<T> {
-    match tried {
-        Ok(value) => Ok((Ok(value),)),
-        Err(Failed::Refused(error)) => Ok((Err(error.into()),)),
-        Err(Failed::Stopped(error)) => Err(error),
-    }
-}
+pub(super) type Tried<T> = Result<T, Failed>;

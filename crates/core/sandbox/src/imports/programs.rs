@@ -1,6 +1,10 @@
 //! Other programs.
 
-use super::{Bytes, Entered, Function, entered::Shown, error::Tried};
+use super::{
+    Bytes, Entered, Function,
+    entered::{Shown, offer},
+    error::Tried,
+};
 use crate::{fuel, host::Callee, state::State};
 use althing_protocol::limits;
 use wasmtime::{
@@ -18,16 +22,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
 type Args = (WasmStr, WasmStr, Bytes);
 
 pub(super) fn define(programs: &mut LinkerInstance<'_, State>) -> Result<()> {
-    programs.func_wrap("call", |store, args: Args| {
-        let mut on = Entered::new(store, "programs.call", fuel::PROGRAM)?;
-        let called = on.writes().and_then(|()| call(&mut on, &args, false));
-        on.answer(called, |output| Shown(output).to_string())
+    let shown = |output: &Vec<u8>| Shown(output).to_string();
+    offer(programs, "programs.call", fuel::PROGRAM, shown, |on, args: Args| {
+        on.writes()?;
+        call(on, &args, false)
     })?;
-    programs.func_wrap("query", |store, args: Args| {
-        let mut on = Entered::new(store, "programs.query", fuel::PROGRAM)?;
-        let called = call(&mut on, &args, true);
-        on.answer(called, |output| Shown(output).to_string())
-    })
+    offer(programs, "programs.query", fuel::PROGRAM, shown, |on, args: Args| call(on, &args, true))
 }
 
 /// The caller pays for the callee's fuel, even if the callee fails.

@@ -328,7 +328,8 @@ pub enum HostError {
 }
 
 /// The node cannot go on with this call, through no fault of the guest. Never an outcome.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct Halt(String);
 
 impl Halt {
@@ -337,14 +338,6 @@ impl Halt {
         Self(reason.into())
     }
 }
-
-impl fmt::Display for Halt {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for Halt {}
 
 /// The default for host functions that this kind of guest cannot import.
 fn not_offered<T>() -> Result<T, HostError> {

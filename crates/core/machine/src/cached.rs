@@ -70,8 +70,7 @@ pub(crate) fn touch(scope: &mut Scope, key: Key, change: &[u8]) -> Result<Versio
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use crate::grants::Pairs;
-    use althing_state::StateError;
+    use althing_state::{Page, Range, StateError};
     use std::cell::Cell;
 
     /// A state that has nothing but a version.
@@ -82,8 +81,8 @@ mod tests {
             Ok(Some(version(self.0)))
         }
 
-        fn pairs(&self, _: &str, _: &[u8], _: usize) -> Result<Pairs, StateError> {
-            Ok(Vec::new())
+        fn page(&self, _: &str, _: Range<'_>, _: usize) -> Result<Page, StateError> {
+            Ok(Page::default())
         }
     }
 

@@ -13,12 +13,11 @@ use crate::{
     keyspace,
 };
 use althing_protocol::{Error, Need, ProgramId, PublicKey, Result, limits, v1};
-use althing_state::{Key, Scope, StateError, Value, View, decode_semantics};
+use althing_state::{Key, Page, Range, Scope, StateError, Value, View, decode_semantics};
 use prost::Message;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
-    ops::Bound,
     sync::Arc,
 };
 
@@ -31,11 +30,15 @@ const PATH_BYTES_SHOWN: usize = limits::ACTOR_ID_BYTES_MAX;
 /// A reader of views and scopes alike.
 pub(crate) trait Read {
     fn read(&self, key: &Key) -> Result<Option<Value>, StateError>;
-    fn pairs(&self, keyspace: &str, prefix: &[u8], limit: usize) -> Result<Pairs, StateError>;
+    fn page(&self, keyspace: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError>;
 
     /// See [`View::get_often`].
     fn read_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
         self.read(key)
+    }
+
+    fn pairs(&self, keyspace: &str, prefix: &[u8], limit: usize) -> Result<Pairs, StateError> {
+        Ok(self.page(keyspace, Range::of_prefix(prefix), limit)?.pairs)
     }
 }
 
@@ -50,8 +53,8 @@ impl Read for View {
         self.get_often(key)
     }
 
-    fn pairs(&self, keyspace: &str, prefix: &[u8], limit: usize) -> Result<Pairs, StateError> {
-        Ok(self.scan(keyspace, Bound::Unbounded, prefix, limit, usize::MAX)?.pairs)
+    fn page(&self, keyspace: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError> {
+        self.range(keyspace, range, limit, usize::MAX)
     }
 }
 
@@ -64,8 +67,8 @@ impl Read for Scope {
         self.get_often(key)
     }
 
-    fn pairs(&self, keyspace: &str, prefix: &[u8], limit: usize) -> Result<Pairs, StateError> {
-        Ok(self.scan(keyspace, Bound::Unbounded, prefix, limit, usize::MAX)?.pairs)
+    fn page(&self, keyspace: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError> {
+        self.range(keyspace, range, limit, usize::MAX)
     }
 }
 

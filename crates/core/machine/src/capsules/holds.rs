@@ -6,8 +6,8 @@
 use super::{Capsule, dropped, size_of_record};
 use crate::{
     Fault, Halt,
-    family::rows::{self, Rows},
-    grants::decode_stored,
+    family::rows,
+    grants::{Read, decode_stored},
 };
 use althing_protocol::{Hash, capsules, limits, v1};
 use althing_state::{Key, Range, Scope, View};
@@ -89,7 +89,7 @@ pub fn holdings(view: &View, program: &str) -> Result<v1::Holdings, Halt> {
     Ok(rows::get(view, PROGRAM, program.as_bytes())?.unwrap_or_default())
 }
 
-pub(crate) fn capsule(rows: &dyn Rows, id: &Hash) -> Result<Option<Capsule>, Halt> {
+pub(crate) fn capsule(rows: &dyn Read, id: &Hash) -> Result<Option<Capsule>, Halt> {
     let Some(v1::HeldPlace { number, size, .. }) = rows::get(rows, PLACE, &id.0)? else {
         return Ok(None);
     };
@@ -99,7 +99,7 @@ pub(crate) fn capsule(rows: &dyn Rows, id: &Hash) -> Result<Option<Capsule>, Hal
 }
 
 /// How often `program` holds the capsule `id`.
-pub(crate) fn count(rows: &dyn Rows, program: &str, id: &Hash) -> Result<u64, Halt> {
+pub(crate) fn count(rows: &dyn Read, program: &str, id: &Hash) -> Result<u64, Halt> {
     Ok(rows::get(rows, HOLD, &hold_key(program, &id.0))?.unwrap_or(0))
 }
 

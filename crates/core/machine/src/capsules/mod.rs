@@ -19,7 +19,8 @@ pub use mounts::{Mount, mount_of, mounts};
 
 use crate::{
     Call, Fault, Halt, Handling, Native, Prerequisite, contract,
-    family::{check_size, rows::Rows},
+    family::check_size,
+    grants::Read,
     keyspace, natives, programs,
     sys::{decode_pair, txn},
 };
@@ -105,11 +106,11 @@ pub fn named(view: &View, name: &str) -> Result<Option<Capsule>, Fault> {
 
 /// Looks at the value of a key of `sys`, without its revisions.
 pub(crate) fn with_value<T>(
-    rows: &dyn Rows,
+    rows: &dyn Read,
     key: &str,
     look: impl FnOnce(&[u8]) -> T,
 ) -> Result<Option<T>, Halt> {
-    let Some(stored) = rows.row(&keyspace::kv(key.as_bytes()))? else { return Ok(None) };
+    let Some(stored) = rows.read(&keyspace::kv(key.as_bytes()))? else { return Ok(None) };
     Ok(Some(look(decode_pair(&stored)?.value)))
 }
 

@@ -6,7 +6,7 @@
 use super::{Brought, size_of_record, with_value};
 use crate::{
     Call, Fault, Halt, Subject, contract,
-    family::rows::Rows,
+    grants::Read,
     sys::{decode_pair, txn},
 };
 use althing_protocol::{
@@ -64,7 +64,7 @@ pub fn mounts(view: &View) -> Result<Vec<Mount>, Halt> {
 }
 
 /// The mount above `key`, and the key as a path.
-pub(crate) fn above<'a>(rows: &dyn Rows, key: &'a [u8]) -> Result<Option<(Mount, &'a str)>, Halt> {
+pub(crate) fn above<'a>(rows: &dyn Read, key: &'a [u8]) -> Result<Option<(Mount, &'a str)>, Halt> {
     let path = str::from_utf8(key).ok().filter(|path| attached(path).is_none());
     let parts = path.and_then(|path| Some((path, path.strip_prefix('/')?.split_once('/')?.0)));
     let Some((path, name)) = parts else { return Ok(None) };
@@ -98,7 +98,7 @@ struct Inside {
 
 impl Inside {
     /// The path of `key`, if the key lies in a mount.
-    fn path(&mut self, rows: &dyn Rows, key: &[u8]) -> Result<Option<String>, Fault> {
+    fn path(&mut self, rows: &dyn Read, key: &[u8]) -> Result<Option<String>, Fault> {
         let Some((mount, path)) = above(rows, key)? else { return Ok(None) };
         // With one mount, the instruction has the fuel of one call.
         if *self.mount.get_or_insert_with(|| mount.clone()) != mount {
@@ -129,7 +129,7 @@ impl Inside {
     }
 
     /// Takes the operations in a mount. An empty operation stays in the place of each.
-    fn take_ops(&mut self, rows: &dyn Rows, ops: &mut [v1::Op]) -> Result<(), Fault> {
+    fn take_ops(&mut self, rows: &dyn Read, ops: &mut [v1::Op]) -> Result<(), Fault> {
         for op in ops {
             let Some(path) = self.path(rows, key_of(op))? else { continue };
             let record = match op.op.take() {

@@ -1,7 +1,7 @@
 //! The one thing that the core reads of a policy: whether readers get something else than the original.
 
 use super::with_value;
-use crate::{Halt, family::rows::Rows};
+use crate::{Halt, grants::Read};
 use althing_protocol::capsules::{POLICIES, has_policy, prefixes};
 use serde_json::Value;
 
@@ -16,7 +16,7 @@ pub(crate) struct Found {
     pub(crate) bytes: u64,
 }
 
-pub(crate) fn find(rows: &dyn Rows, path: &str) -> Result<Found, Halt> {
+pub(crate) fn find(rows: &dyn Read, path: &str) -> Result<Found, Halt> {
     if !has_policy(path) {
         return Ok(Found::default());
     }

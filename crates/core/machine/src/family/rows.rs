@@ -1,47 +1,24 @@
 //! Rows of the state whose values are messages.
 
-use crate::{Halt, grants::decode_stored};
-use althing_state::{Key, Page, Range, Scope, StateError, Value, View};
+use crate::{
+    Halt,
+    grants::{Read, decode_stored},
+};
+use althing_state::{Key, Range};
 use prost::Message;
 use std::ops::Bound;
 
-/// A view or a scope.
-pub(crate) trait Rows {
-    fn row(&self, key: &Key) -> Result<Option<Value>, StateError>;
-    fn page(&self, space: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError>;
-}
-
-impl Rows for View {
-    fn row(&self, key: &Key) -> Result<Option<Value>, StateError> {
-        self.get(key)
-    }
-
-    fn page(&self, space: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError> {
-        self.range(space, range, limit, usize::MAX)
-    }
-}
-
-impl Rows for Scope {
-    fn row(&self, key: &Key) -> Result<Option<Value>, StateError> {
-        self.get(key)
-    }
-
-    fn page(&self, space: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError> {
-        self.range(space, range, limit, usize::MAX)
-    }
-}
-
 pub(crate) fn get<M: Message + Default>(
-    rows: &dyn Rows,
+    rows: &dyn Read,
     space: &str,
     key: &[u8],
 ) -> Result<Option<M>, Halt> {
-    rows.row(&Key::new(space, key))?.map(|row| decode_stored(space, &row)).transpose()
+    rows.read(&Key::new(space, key))?.map(|row| decode_stored(space, &row)).transpose()
 }
 
 /// Rows with their keys.
 pub(crate) fn list<M: Message + Default>(
-    rows: &dyn Rows,
+    rows: &dyn Read,
     space: &str,
     range: Range<'_>,
     limit: usize,
@@ -55,7 +32,7 @@ pub(crate) fn list<M: Message + Default>(
 /// Until the next flush, a scan steps over each deleted row. A queue deletes at its front, so each queue here
 /// keeps a *floor* below which it has no row, and starts there.
 pub(crate) fn first(
-    rows: &dyn Rows,
+    rows: &dyn Read,
     space: &str,
     prefix: &[u8],
     start: Bound<&[u8]>,

@@ -155,7 +155,7 @@ impl JobTables<'_> {
         let is_command = offer.types.iter().any(|one| one.name == spec.job_type);
         let package = (!is_command).then(|| jobs::package_path(&spec.job_type));
         if let Some(path) = &package
-            && (!offer.runs_tasks || self.0.row(&keyspace::kv(path.as_bytes()))?.is_none())
+            && (!offer.runs_tasks || self.0.read(&keyspace::kv(path.as_bytes()))?.is_none())
         {
             return Ok(Some(Misfit::Type));
         }

@@ -2,10 +2,8 @@
 
 use crate::{
     Halt,
-    family::{
-        Deadlines, Editor,
-        rows::{self, Rows},
-    },
+    family::{Deadlines, Editor, rows},
+    grants::Read,
 };
 use althing_protocol::{PublicKey, v1};
 use althing_state::{Order, Range, View};
@@ -51,7 +49,7 @@ const QUEUE_JOBS_DEFAULT: u64 = 250_000;
 
 /// Reads the jobs of one state. Each method fails only when this node's disk fails.
 #[derive(Clone, Copy)]
-pub struct JobTables<'a>(pub(super) &'a dyn Rows);
+pub struct JobTables<'a>(pub(super) &'a dyn Read);
 
 /// The jobs of a list.
 #[derive(Clone, Copy, Debug)]

@@ -24,6 +24,13 @@ pub(crate) struct Happened {
     pub(crate) sends: Vec<v1::ActorOut>,
 }
 
+impl Happened {
+    /// A step that led to `state`, and sent nothing.
+    pub(super) fn new(kind: Kind, state: Value, fuel: u64) -> Self {
+        Self { kind, state: Some(state), fuel, failure: None, sends: Vec::new() }
+    }
+}
+
 /// Appends a step that `image` ran to the actor's history. The caller stores `info`.
 pub(super) fn append(
     scope: &mut Scope,
@@ -122,9 +129,7 @@ impl Actors<'_> {
         let fuel = self.used(&info, &turn);
         turn.result?;
         let back = v1::ActorBack { to: args.to, author: author.0.to_vec() };
-        let (kind, state) = (Kind::Back(back), Some(state));
-        let happened = Happened { kind, state, fuel, failure: None, sends: Vec::new() };
-        self.append(&mut info, &running, happened)?;
+        self.append(&mut info, &running, Happened::new(Kind::Back(back), state, fuel))?;
         self.put_info(&info)?;
         Ok(v1::ActorDone { info: Some(info) })
     }

@@ -53,13 +53,8 @@ impl Actors<'_> {
         info.chain = actor_chain_start(&info.actor).0.to_vec();
         let turn = running.compiled.actor_init(&info.actor, &running.limits)?;
         let fuel = self.used(&info, &turn);
-        let happened = Happened {
-            kind: Kind::Begun(v1::ActorBegun {}),
-            state: Some(turn.result?.state.into()),
-            fuel,
-            failure: None,
-            sends: Vec::new(),
-        };
+        let happened =
+            Happened::new(Kind::Begun(v1::ActorBegun {}), turn.result?.state.into(), fuel);
         self.append(&mut info, &running, happened)?;
         of.actors += 1;
         queue.actors += 1;

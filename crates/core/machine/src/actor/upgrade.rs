@@ -47,13 +47,8 @@ pub(super) fn adopt(scope: &mut Scope, mut info: v1::ActorInfo) -> Result<v1::Ac
         let flip = of.last.unwrap_or_default();
         let at = At { index: flip.index, timestamp_us: flip.timestamp_us };
         let image = program_info(scope, &info.program)?.active.unwrap_or_default();
-        let happened = Happened {
-            kind: Kind::Migrated(shadow.migrated.unwrap_or_default()),
-            state: Some(shadow.state.into()),
-            fuel: shadow.fuel,
-            failure: None,
-            sends: Vec::new(),
-        };
+        let kind = Kind::Migrated(shadow.migrated.unwrap_or_default());
+        let happened = Happened::new(kind, shadow.state.into(), shadow.fuel);
         append(scope, &mut info, at, &image, happened)?;
     }
     info.generation = of.generation;

@@ -44,10 +44,6 @@ impl ContractHost {
         Self { contracts, work, context, call, export, waiting, deadline, brought, streams }
     }
 
-    pub(super) fn into_work(self) -> Work {
-        self.work
-    }
-
     fn key(&self, key: &[u8]) -> Result<Key, HostError> {
         if key.is_empty() || key.len() > limits::KEY_BYTES_MAX {
             return Err(HostError::Refused(Error::invalid(format!(

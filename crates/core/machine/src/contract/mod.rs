@@ -72,19 +72,22 @@ struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    fn of(
-        instruction: &'a v1::Instruction,
+    /// The `apply` of `program`, for the author of `context`.
+    fn new(
+        program: &'a str,
+        method: &'a str,
+        args: &'a [u8],
         context: &Context,
         image: &'a v1::ImageInfo,
         compiled: &'a sandbox::Image,
     ) -> Self {
         Self {
-            program: &instruction.program_id,
+            program,
             image,
             compiled,
             export: Export::Apply,
-            method: &instruction.method,
-            args: &instruction.args,
+            method,
+            args,
             caller: Caller::Key(context.author.0),
             waiting: Vec::new(),
             fuel_max: u64::MAX,
@@ -109,7 +112,8 @@ impl Contracts {
         image: &v1::ImageInfo,
     ) -> Result<(Work, Finished), Halt> {
         let compiled = self.compiled(image)?;
-        let run = Run::of(instruction, context, image, &compiled);
+        let v1::Instruction { program_id, method, args, .. } = instruction;
+        let run = Run::new(program_id, method, args, context, image, &compiled);
         self.run(work, context.clone(), run)
     }
 
@@ -131,19 +135,9 @@ impl Contracts {
             .into());
         }
         let image = programs::contract(&view, program)??;
-        let run = Run {
-            program,
-            image: &image,
-            compiled: &*self.compiled(&image)?,
-            export: Export::Query,
-            method,
-            args,
-            caller: Caller::Key(context.author.0),
-            waiting: Vec::new(),
-            fuel_max: u64::MAX,
-            deadline: Some(deadline),
-            brought: None,
-        };
+        let compiled = self.compiled(&image)?;
+        let run = Run::new(program, method, args, &context, &image, &compiled);
+        let run = Run { export: Export::Query, deadline: Some(deadline), ..run };
         Ok(self.run(Work::new(Scope::new(view)), context, run)?)
     }
 
@@ -173,7 +167,7 @@ impl Contracts {
         let host = ContractHost::new(Arc::clone(self), work, context, run);
         let (host, finished) = compiled.call(host, call);
         let finished = finished?;
-        let mut work = host.into_work();
+        let mut work = host.work;
         work.logs.dropped = work.logs.dropped.saturating_add(finished.logs_dropped);
         Ok((work, finished))
     }
@@ -194,20 +188,8 @@ pub(crate) fn migrate(
     if !compiled.has_migration() {
         return Ok(());
     }
-    let run = Run {
-        program,
-        image,
-        compiled: &compiled,
-        export: Export::Migrate,
-        method: from_version,
-        args: &[],
-        caller: Caller::Key(call.context.author.0),
-        waiting: Vec::new(),
-        fuel_max: u64::MAX,
-        deadline: None,
-        brought: None,
-    };
-    run_within(call, run).map(drop)
+    let run = Run::new(program, from_version, &[], call.context, image, &compiled);
+    run_within(call, Run { export: Export::Migrate, ..run }).map(drop)
 }
 
 /// Runs `instruction` for a native program, as if the author had sent it. Asks for no grant.
@@ -218,7 +200,8 @@ pub(crate) fn call(
 ) -> Result<Vec<u8>, Fault> {
     let image = programs::contract(&*call.scope, &instruction.program_id)??;
     let compiled = call.guests.contracts.compiled(&image)?;
-    let run = Run::of(instruction, call.context, &image, &compiled);
+    let v1::Instruction { program_id, method, args, .. } = instruction;
+    let run = Run::new(program_id, method, args, call.context, &image, &compiled);
     run_within(call, Run { brought: Some(Arc::new(brought)), ..run })
 }
 

@@ -1,6 +1,7 @@
 //! The encoding of memberships: voters, learners and their addresses.
 
-use crate::types::{LeaderId, LogId, Membership, StoredMembership};
+use crate::store::{Id, id_of, log_id};
+use crate::types::{LogId, Membership, StoredMembership};
 use openraft::impls::BasicNode;
 use prost::Message;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,23 +11,13 @@ use std::io;
 struct StoredMessage {
     /// The entry that set the membership. Absent before the first entry, and in the body of an entry.
     #[prost(message, optional, tag = "1")]
-    at: Option<AtMessage>,
+    at: Option<Id>,
     /// One set of voters, or two while they change.
     #[prost(message, repeated, tag = "2")]
     configs: Vec<ConfigMessage>,
     /// Address by id, of voters and learners.
     #[prost(btree_map = "uint64, string", tag = "3")]
     nodes: BTreeMap<u64, String>,
-}
-
-#[derive(Clone, Copy, PartialEq, Message)]
-pub(crate) struct AtMessage {
-    #[prost(uint64, tag = "1")]
-    pub(crate) term: u64,
-    #[prost(uint64, tag = "2")]
-    pub(crate) node: u64,
-    #[prost(uint64, tag = "3")]
-    pub(crate) index: u64,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -71,11 +62,7 @@ pub(crate) fn decode_stored(bytes: &[u8]) -> io::Result<StoredMembership> {
 
 fn message(membership: &Membership, at: Option<&LogId>) -> StoredMessage {
     StoredMessage {
-        at: at.map(|id| AtMessage {
-            term: id.leader_id.term,
-            node: id.leader_id.node_id,
-            index: id.index,
-        }),
+        at: at.map(id_of),
         configs: membership
             .get_joint_config()
             .iter()
@@ -92,9 +79,7 @@ fn parse(bytes: &[u8]) -> io::Result<(Membership, Option<LogId>)> {
     let nodes: BTreeMap<u64, BasicNode> =
         message.nodes.into_iter().map(|(id, addr)| (id, BasicNode { addr })).collect();
     let membership = Membership::new(configs, nodes).map_err(|error| invalid(error.to_string()))?;
-    let at =
-        message.at.map(|at| LogId::new(LeaderId { term: at.term, node_id: at.node }, at.index));
-    Ok((membership, at))
+    Ok((membership, message.at.map(log_id)))
 }
 
 fn invalid(error: String) -> io::Error {
@@ -106,6 +91,7 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
+    use crate::types::LeaderId;
 
     #[test]
     fn a_membership_survives() {

@@ -6,9 +6,9 @@
 
 use crate::NODE_MAX;
 use crate::config::APPEND_ENTRIES_MAX;
-use crate::membership::{self, AtMessage};
+use crate::membership;
 use crate::replica::Position;
-use crate::store::{INDEX_MAX, TERM_MAX};
+use crate::store::{INDEX_MAX, Id, TERM_MAX, Vote, id_of, vote_of};
 use crate::types::{Command, Entry, LeaderId, LogId, Payload, RaftVote, Types};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
@@ -24,16 +24,6 @@ use prost::{DecodeError, Message, Oneof};
 const ASK_BYTES_MAX: usize = 64 << 10;
 /// The field number of the entries in an [`AppendMessage`].
 const ENTRIES_TAG: u32 = 4;
-
-#[derive(Clone, Copy, PartialEq, Message)]
-struct VoteMessage {
-    #[prost(uint64, tag = "1")]
-    term: u64,
-    #[prost(uint64, tag = "2")]
-    node: u64,
-    #[prost(bool, tag = "3")]
-    committed: bool,
-}
 
 #[derive(Clone, PartialEq, Message)]
 struct AskMessage {
@@ -59,9 +49,9 @@ enum AskBody {
 #[derive(Clone, Copy, PartialEq, Message)]
 struct VoteRequestMessage {
     #[prost(message, required, tag = "1")]
-    vote: VoteMessage,
+    vote: Vote,
     #[prost(message, optional, tag = "2")]
-    last: Option<AtMessage>,
+    last: Option<Id>,
     /// The leader asked for this election, so voters ignore its lease.
     #[prost(bool, tag = "3")]
     transfer: bool,
@@ -70,9 +60,9 @@ struct VoteRequestMessage {
 #[derive(Clone, Copy, PartialEq, Message)]
 struct VoteAnswer {
     #[prost(message, required, tag = "1")]
-    vote: VoteMessage,
+    vote: Vote,
     #[prost(message, optional, tag = "2")]
-    last: Option<AtMessage>,
+    last: Option<Id>,
     #[prost(bool, tag = "3")]
     granted: bool,
 }
@@ -80,12 +70,12 @@ struct VoteAnswer {
 #[derive(Clone, PartialEq, Message)]
 struct AppendMessage {
     #[prost(message, required, tag = "1")]
-    vote: VoteMessage,
+    vote: Vote,
     /// The entry before the first; none before entry 0.
     #[prost(message, optional, tag = "2")]
-    prev: Option<AtMessage>,
+    prev: Option<Id>,
     #[prost(message, optional, tag = "3")]
-    commit: Option<AtMessage>,
+    commit: Option<Id>,
     /// Their indexes count on from `prev`.
     #[prost(message, repeated, tag = "4")]
     entries: Vec<EntryMessage>,
@@ -113,11 +103,11 @@ enum EntryBody {
 #[derive(Clone, Copy, PartialEq, Message)]
 struct TransferMessage {
     #[prost(message, required, tag = "1")]
-    vote: VoteMessage,
+    vote: Vote,
     #[prost(uint64, tag = "2")]
     to: u64,
     #[prost(message, optional, tag = "3")]
-    last: Option<AtMessage>,
+    last: Option<Id>,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
@@ -130,23 +120,23 @@ struct AppendAnswer {
 enum AnswerBody {
     /// All entries up to this one are durable on the follower.
     #[prost(message, tag = "1")]
-    Matched(AtMessage),
+    Matched(Id),
     /// The request had no entries and no previous entry.
     #[prost(message, tag = "2")]
     Nothing(()),
     /// The follower lacks this entry, the request's `prev`.
     #[prost(message, tag = "3")]
-    Conflict(AtMessage),
+    Conflict(Id),
     #[prost(message, tag = "4")]
-    HigherVote(VoteMessage),
+    HigherVote(Vote),
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct OfferMessage {
     #[prost(message, required, tag = "1")]
-    vote: VoteMessage,
+    vote: Vote,
     #[prost(message, required, tag = "2")]
-    at: AtMessage,
+    at: Id,
     #[prost(bytes = "vec", tag = "3")]
     membership: Vec<u8>,
 }
@@ -174,9 +164,9 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> Ask<A, T> {
             Self::PreVote(request) => AskBody::PreVote(vote_request(&request)),
             Self::Append(request) => AskBody::Append(append(request)),
             Self::Transfer(request) => AskBody::Transfer(TransferMessage {
-                vote: vote(request.from_leader()),
+                vote: vote_of(request.from_leader()),
                 to: *request.to_node_id(),
-                last: request.last_log_id().map(at),
+                last: request.last_log_id().map(id_of),
             }),
             Self::Willing => AskBody::Willing(()),
         };
@@ -235,10 +225,10 @@ pub(crate) fn encode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     result: &AppendResult<Types<A, T>>,
 ) -> Bytes {
     let result = match result {
-        Ok(Some(id)) => AnswerBody::Matched(at(id)),
+        Ok(Some(id)) => AnswerBody::Matched(id_of(id)),
         Ok(None) => AnswerBody::Nothing(()),
-        Err(AppendError::Conflict { log_id: id, .. }) => AnswerBody::Conflict(at(id)),
-        Err(AppendError::HigherVote(higher)) => AnswerBody::HigherVote(vote(higher)),
+        Err(AppendError::Conflict { log_id: id, .. }) => AnswerBody::Conflict(id_of(id)),
+        Err(AppendError::HigherVote(higher)) => AnswerBody::HigherVote(vote_of(higher)),
     };
     encode(&AppendAnswer { result: Some(result) })
 }
@@ -291,8 +281,8 @@ pub(crate) fn encode_vote_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     answer: &VoteResponse<Types<A, T>>,
 ) -> Bytes {
     encode(&VoteAnswer {
-        vote: vote(&answer.vote),
-        last: answer.last_log_id.as_ref().map(at),
+        vote: vote_of(&answer.vote),
+        last: answer.last_log_id.as_ref().map(id_of),
         granted: answer.vote_granted,
     })
 }
@@ -308,8 +298,8 @@ impl Offer {
     pub(crate) fn encode(self) -> Bytes {
         let Position { index, term, node, membership } = self.position;
         encode(&OfferMessage {
-            vote: vote(&self.vote),
-            at: AtMessage { term, node, index },
+            vote: vote_of(&self.vote),
+            at: Id { term, node, index },
             membership,
         })
     }
@@ -330,13 +320,13 @@ impl Offer {
         if !is_ours || !is_behind || stored.voter_ids().next().is_none() {
             return Err(malformed(WHAT, "its membership is not one of its entries"));
         }
-        let AtMessage { term, node, index } = at;
+        let Id { term, node, index } = at;
         Ok(Self { vote, position: Position { index, term, node, membership } })
     }
 }
 
 pub(crate) fn encode_snapshot_answer(answer: &RaftVote) -> Bytes {
-    encode(&vote(answer))
+    encode(&vote_of(answer))
 }
 
 pub(crate) fn decode_snapshot_answer(bytes: Bytes) -> Result<RaftVote> {
@@ -363,15 +353,11 @@ fn malformed(what: &str, why: &str) -> Error {
     ))
 }
 
-fn at(id: &LogId) -> AtMessage {
-    AtMessage { term: id.leader_id.term, node: id.leader_id.node_id, index: id.index }
-}
-
-fn parse_at(message: Option<AtMessage>) -> Result<Option<LogId>> {
+fn parse_at(message: Option<Id>) -> Result<Option<LogId>> {
     message.as_ref().map(checked_at).transpose()
 }
 
-fn checked_at(message: &AtMessage) -> Result<LogId> {
+fn checked_at(message: &Id) -> Result<LogId> {
     if message.index > INDEX_MAX {
         return Err(malformed("the name of an entry", "its index is beyond any log"));
     }
@@ -385,18 +371,13 @@ fn leader(term: u64, node_id: u64) -> Result<LeaderId> {
     Ok(LeaderId { term, node_id })
 }
 
-fn vote(vote: &RaftVote) -> VoteMessage {
-    let LeaderId { term, node_id: node } = vote.leader_id;
-    VoteMessage { term, node, committed: vote.committed }
-}
-
-fn parse_vote(message: &VoteMessage) -> Result<RaftVote> {
+fn parse_vote(message: &Vote) -> Result<RaftVote> {
     let leader_id = leader(message.term, message.node)?;
     Ok(RaftVote { leader_id, committed: message.committed })
 }
 
 /// Decodes a vote, and checks that it names `from` as the elected leader.
-fn leaders_vote(from: u64, message: &VoteMessage) -> Result<RaftVote> {
+fn leaders_vote(from: u64, message: &Vote) -> Result<RaftVote> {
     let vote = parse_vote(message)?;
     if !vote.committed || vote.leader_id.node_id != from {
         return Err(malformed("a leader's message", "the sender is not the leader it names"));
@@ -408,8 +389,8 @@ fn vote_request<A: Send + Sync + 'static, T: AsyncRuntime>(
     request: &VoteRequest<Types<A, T>>,
 ) -> VoteRequestMessage {
     VoteRequestMessage {
-        vote: vote(&request.vote),
-        last: request.last_log_id.as_ref().map(at),
+        vote: vote_of(&request.vote),
+        last: request.last_log_id.as_ref().map(id_of),
         transfer: request.leadership_transfer_from.is_some(),
     }
 }
@@ -443,9 +424,9 @@ fn append<A: Send + Sync + 'static, T: AsyncRuntime>(
         },
     };
     AppendMessage {
-        vote: vote(&request.vote),
-        prev: request.prev_log_id.as_ref().map(at),
-        commit: request.leader_commit.as_ref().map(at),
+        vote: vote_of(&request.vote),
+        prev: request.prev_log_id.as_ref().map(id_of),
+        commit: request.leader_commit.as_ref().map(id_of),
         entries: request.entries.into_iter().map(entry).collect(),
     }
 }
@@ -462,7 +443,7 @@ fn parse_append<A: Send + Sync + 'static, T: AsyncRuntime>(
     let mut entries = Vec::with_capacity(message.entries.len());
     for EntryMessage { term, node, body } in message.entries {
         let index = last.map_or(0, |last| last.index + 1);
-        let log_id = checked_at(&AtMessage { term, node, index })?;
+        let log_id = checked_at(&Id { term, node, index })?;
         if last.is_some_and(|last| last.leader_id > log_id.leader_id) {
             return Err(malformed(WHAT, "a later entry is of an earlier leader"));
         }

@@ -166,7 +166,7 @@ fn answers_fit_what_was_sent() {
 #[test]
 fn entries_are_counted_before_they_are_read() {
     let message = |count: u64| AppendMessage {
-        vote: VoteMessage { term: 5, node: 1, committed: true },
+        vote: Vote { term: 5, node: 1, committed: true },
         prev: None,
         commit: None,
         entries: vec![EntryMessage { term: 1, node: 1, body: None }; count as usize],
@@ -192,8 +192,8 @@ fn what_no_log_can_hold_is_refused() {
     let check = |change: fn(&mut AppendMessage)| {
         let entry = |term| EntryMessage { term, node: 1, body: None };
         let mut message = AppendMessage {
-            vote: VoteMessage { term: 5, node: 1, committed: true },
-            prev: Some(AtMessage { term: 1, node: 1, index: 7 }),
+            vote: Vote { term: 5, node: 1, committed: true },
+            prev: Some(Id { term: 1, node: 1, index: 7 }),
             commit: None,
             entries: vec![entry(2), entry(3)],
         };
@@ -208,8 +208,8 @@ fn what_no_log_can_hold_is_refused() {
         |m| m.vote.term = 2,
         |m| m.entries[1].term = 1,
         |m| m.entries[0].term = 0,
-        |m| m.prev = Some(AtMessage { term: 1, node: 1, index: u64::MAX }),
-        |m| m.commit = Some(AtMessage { term: 6, node: 1, index: 1 }),
+        |m| m.prev = Some(Id { term: 1, node: 1, index: u64::MAX }),
+        |m| m.commit = Some(Id { term: 6, node: 1, index: 1 }),
         |m| m.entries[0].body = Some(EntryBody::Membership(Bytes::from_static(&[0xff]))),
     ];
     for (case, change) in changes.into_iter().enumerate() {

@@ -196,8 +196,12 @@ pub(crate) fn log_id(id: Id) -> LogId {
     LogId::new(LeaderId { term: id.term, node_id: id.node }, id.index)
 }
 
-fn id(log_id: &LogId) -> Id {
+pub(crate) fn id_of(log_id: &LogId) -> Id {
     Id { term: log_id.leader_id.term, node: log_id.leader_id.node_id, index: log_id.index }
+}
+
+pub(crate) fn vote_of(vote: &RaftVote) -> Vote {
+    Vote { term: vote.leader_id.term, node: vote.leader_id.node_id, committed: vote.committed }
 }
 
 fn record(entry: Entry) -> Record {
@@ -206,7 +210,7 @@ fn record(entry: Entry) -> Record {
         Payload::Normal(Command(bytes)) => Body::Command(bytes),
         Payload::Membership(members) => Body::Membership(Bytes::from(membership::encode(&members))),
     };
-    Record { id: id(&entry.log_id), body }
+    Record { id: id_of(&entry.log_id), body }
 }
 
 pub(crate) fn entry(record: Record) -> io::Result<Entry> {
@@ -289,18 +293,14 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
     }
 
     async fn save_vote(&mut self, raft_vote: &RaftVote) -> io::Result<()> {
-        let vote = Vote {
-            term: raft_vote.leader_id.term,
-            node: raft_vote.leader_id.node_id,
-            committed: raft_vote.committed,
-        };
+        let vote = vote_of(raft_vote);
         self.durably(|storage| storage.save_vote(vote)).await
     }
 
     /// Does not flush. The commit index is written with the next append, and only shortens a restart.
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         match committed {
-            Some(committed) => self.with_mut(|storage| storage.save_committed(id(&committed))),
+            Some(committed) => self.with_mut(|storage| storage.save_committed(id_of(&committed))),
             None => Ok(()),
         }
     }
@@ -335,13 +335,13 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
     }
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
-        self.with_mut(|storage| storage.truncate_after(last.as_ref().map(id)))
+        self.with_mut(|storage| storage.truncate_after(last.as_ref().map(id_of)))
     }
 
     /// A snapshot may reach past the last entry. The log may then end with undecided entries of a later, deposed
     /// leader. These are truncated first, or their higher id would stay the last id of the log.
     async fn purge(&mut self, upto: LogId) -> io::Result<()> {
-        let upto = id(&upto);
+        let upto = id_of(&upto);
         let purge = |storage: &mut dyn Storage| {
             let State { last, committed, purged, .. } = storage.state();
             if last.is_some_and(|last| last.index <= upto.index && last > upto) {

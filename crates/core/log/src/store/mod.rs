@@ -16,7 +16,7 @@ mod segments;
 mod tail;
 mod writer;
 
-pub(crate) use adapter::{Store, entry, log_id};
+pub(crate) use adapter::{Store, entry, id_of, log_id, vote_of};
 pub(crate) use behind::go_on_behind;
 pub(crate) use codec::{INDEX_MAX, TERM_MAX};
 pub(crate) use dir::Dir;
@@ -28,24 +28,31 @@ use std::io;
 use std::ops::Range;
 
 /// Names an entry. Ordered as the engine orders: by leader, then by index.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+/// Its protobuf encoding is stored in memberships and backups, and sent to other nodes.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, prost::Message)]
 pub struct Id {
     /// Term of the leader.
+    #[prost(uint64, tag = "1")]
     pub term: u64,
     /// The leader.
+    #[prost(uint64, tag = "2")]
     pub node: u64,
     /// Place in the log.
+    #[prost(uint64, tag = "3")]
     pub index: u64,
 }
 
-/// This node's vote in elections.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// This node's vote in elections. Its protobuf encoding is sent to other nodes.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, prost::Message)]
 pub struct Vote {
     /// Term voted in.
+    #[prost(uint64, tag = "1")]
     pub term: u64,
     /// Node voted for.
+    #[prost(uint64, tag = "2")]
     pub node: u64,
     /// Whether a quorum granted this vote.
+    #[prost(bool, tag = "3")]
     pub committed: bool,
 }
 

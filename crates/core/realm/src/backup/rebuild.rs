@@ -61,7 +61,7 @@ impl Rebuild {
         let (applied, state_hash) = self.store.durable_values();
         let (from, chains, mut next) = self.pick_up(&start)?;
         let mut walk = Walk::new(self.realm(), (from, chains, next), &applied);
-        let mut log = LogCopy::begin(&self.dir.join("log"), start.member, start.purged())?;
+        let mut log = LogCopy::begin(&self.dir.join("log"), start.member, start.purged)?;
         while let page @ [_, ..] = &read_page(&mut input)?[..] {
             let past = past(walk.chains, page);
             walk.page(next, page.iter().map(entry).collect()).map_err(|e| damaged(&e.message))?;
@@ -87,7 +87,7 @@ impl Rebuild {
         for values in &checkpoints {
             self.store.checkpoint_put(values).map_err(|error| self.failed(&error))?;
         }
-        let Some(purged) = start.purged() else {
+        let Some(purged) = start.purged else {
             return Ok((VerifyRange::Genesis, [Hash(self.realm().0); 2], 0));
         };
         let index = purged.index;

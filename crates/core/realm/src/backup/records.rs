@@ -17,19 +17,9 @@ pub(super) struct Start {
     pub(super) member: u64,
     /// The entry behind which the log begins.
     #[prost(message, optional, tag = "2")]
-    purged: Option<Name>,
+    pub(super) purged: Option<Id>,
     #[prost(message, repeated, tag = "3")]
     checkpoints: Vec<Checkpoint>,
-}
-
-#[derive(Clone, Copy, PartialEq, Message)]
-struct Name {
-    #[prost(uint64, tag = "1")]
-    term: u64,
-    #[prost(uint64, tag = "2")]
-    node: u64,
-    #[prost(uint64, tag = "3")]
-    index: u64,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -45,7 +35,7 @@ struct Checkpoint {
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Stored {
     #[prost(message, required, tag = "1")]
-    name: Name,
+    id: Id,
     #[prost(bytes = "bytes", optional, tag = "2")]
     pub(super) command: Option<Bytes>,
     #[prost(bytes = "bytes", optional, tag = "3")]
@@ -56,16 +46,6 @@ pub(super) struct Stored {
     pub(super) note: Option<Vec<u8>>,
 }
 
-impl Name {
-    fn of(Id { term, node, index }: Id) -> Self {
-        Self { term, node, index }
-    }
-
-    fn id(self) -> Id {
-        Id { term: self.term, node: self.node, index: self.index }
-    }
-}
-
 impl Start {
     pub(super) fn new(member: u64, purged: Option<Id>, checkpoints: &[CheckpointValues]) -> Self {
         let stored = |values: &CheckpointValues| Checkpoint {
@@ -73,11 +53,7 @@ impl Start {
             hashes: [values.entry_chain.0, values.result_chain.0, values.state_hash.0].concat(),
         };
         let checkpoints = checkpoints.iter().map(stored).collect();
-        Self { member, purged: purged.map(Name::of), checkpoints }
-    }
-
-    pub(super) fn purged(&self) -> Option<Id> {
-        self.purged.map(Name::id)
+        Self { member, purged, checkpoints }
     }
 
     pub(super) fn checkpoints(&self) -> Result<Vec<CheckpointValues>> {
@@ -101,7 +77,7 @@ impl Stored {
             Body::Command(bytes) => (Some(bytes), None),
             Body::Membership(bytes) => (None, Some(bytes)),
         };
-        Self { name: Name::of(record.id), command, membership, result, note }
+        Self { id: record.id, command, membership, result, note }
     }
 
     pub(super) fn record(&self) -> Record {
@@ -110,7 +86,7 @@ impl Stored {
             (None, Some(bytes)) => Body::Membership(bytes),
             (None, None) => Body::Blank,
         };
-        Record { id: self.name.id(), body }
+        Record { id: self.id, body }
     }
 }
 

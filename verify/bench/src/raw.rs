@@ -6,7 +6,7 @@ use crate::{
     say,
     table::{Limit, Row, rate, time},
 };
-use althing_log::{Alone, Committed, Halt, Log, LogConfig, Position, Replica, SnapshotFile};
+use althing_log::{Alone, Committed, Halt, Log, LogConfig, Position, Replica, SnapshotFile, Start};
 use althing_protocol::{Batch, PublicKey, RealmId, SecretKey, sign, sys, v1, verify, verify_all};
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
@@ -167,7 +167,8 @@ fn appends(path: &Path, bytes: usize, rounds: u64) -> Result<Histogram<u64>> {
 /// The same records through consensus and the log of a realm, with a state that does nothing.
 async fn log(dir: &Path, rounds: u64) -> Result<Vec<Histogram<u64>>> {
     let replica = Arc::new(Nothing::default());
-    let log: Log<Nothing> = Log::create(LogConfig::new(dir, 1), replica, Alone).await?;
+    let log: Log<Nothing> =
+        Log::start_in_dir(LogConfig::new(dir, 1), replica, Alone, Start::Create).await?;
     let mut all = Vec::new();
     for records in RECORDS {
         let entries = vec![Bytes::from(vec![0x5a; RECORD_BYTES]); records];

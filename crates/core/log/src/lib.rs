@@ -72,7 +72,7 @@ pub use offline::{Kept, fit};
 pub use recover::{Rest, go_on_alone, owner};
 pub use refusal::Refusal;
 pub use replica::{Committed, Halt, Position, Replica, SnapshotFile};
-pub use start::Begin;
+pub use start::{Begin, Start};
 pub use store::{Body, Done, FlushStats, Id, Later, Record, State, Storage, Vote};
 pub use transport::{Alone, Transport};
 pub use types::{Command, Types};

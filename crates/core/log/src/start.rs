@@ -28,58 +28,22 @@ pub enum Begin {
     Join,
 }
 
-/// The expected contents of the storage.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Start {
-    /// Nothing is there, or a log whose creation was cut short.
+/// The expected contents of the storage, and how the log starts with them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Start {
+    /// Nothing is there, or a log whose creation was cut short. The log begins with this node as its only voter.
     Create,
-    /// Nothing is there, or a log that other nodes have begun.
+    /// Nothing is there, or a log that other nodes have begun. A new log waits until a leader adds it to a realm.
     Join,
-    /// A log is there.
+    /// A log is there. If there are other voters, it waits for no leader, and replays only the entries that this node
+    /// knew to be committed. After a crash, the replica may then be ahead of the log.
     Open,
-    /// Nothing is there, and the replica was restored from a snapshot.
+    /// Nothing is there, and the replica was restored from a snapshot. The log begins behind the position of the
+    /// replica. The membership of that position must have this node as its only voter.
     Restore,
 }
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
-    /// Begins the log of a realm, with this node as its only voter, and opens it.
-    pub async fn create<X: Transport>(
-        config: LogConfig,
-        replica: Arc<R>,
-        transport: X,
-    ) -> Result<Self> {
-        Self::start_in_dir(config, replica, transport, Start::Create).await
-    }
-
-    /// Begins a log that waits until a leader adds it to a realm. If such a log exists already, opens it.
-    pub async fn join<X: Transport>(
-        config: LogConfig,
-        replica: Arc<R>,
-        transport: X,
-    ) -> Result<Self> {
-        Self::start_in_dir(config, replica, transport, Start::Join).await
-    }
-
-    /// Opens an existing log. If there are other voters, it waits for no leader, and replays only the entries that this
-    /// node knew to be committed. After a crash, the replica may then be ahead of the log.
-    pub async fn open<X: Transport>(
-        config: LogConfig,
-        replica: Arc<R>,
-        transport: X,
-    ) -> Result<Self> {
-        Self::start_in_dir(config, replica, transport, Start::Open).await
-    }
-
-    /// Begins a log behind the position of the replica, which was restored from a snapshot, and
-    /// opens it. The membership of that position must have this node as its only voter.
-    pub async fn restore<X: Transport>(
-        config: LogConfig,
-        replica: Arc<R>,
-        transport: X,
-    ) -> Result<Self> {
-        Self::start_in_dir(config, replica, transport, Start::Restore).await
-    }
-
     /// Starts over a storage that the caller made, for simulators and tests: a log is begun where
     /// the storage is empty. The directory of `config` is not touched.
     pub async fn start_on<X: Transport>(
@@ -97,7 +61,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Self::start(config, replica, transport, storage, start).await
     }
 
-    async fn start_in_dir<X: Transport>(
+    /// Starts in the directory of `config`.
+    pub async fn start_in_dir<X: Transport>(
         config: LogConfig,
         replica: Arc<R>,
         transport: X,

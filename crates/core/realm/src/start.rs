@@ -221,25 +221,23 @@ fn engine(options: &Options) -> Result<Engine> {
 
 /// A realm that was never started has no log; one that was must have it.
 async fn open_log(config: LogConfig, replica: Arc<LogReplica>) -> Result<RealmLog> {
-    use althing_log::Replica;
+    use althing_log::{Replica, Start};
     let begun = config.dir.join("wal").exists();
     let store = &replica.core.store;
     let restored =
         store.meta_get(snapshot::RESTORED).map_err(internal)?.is_some_and(|m| !m.is_empty());
+    let start = match replica.core.cluster.is_founder() {
+        _ if restored => Start::Restore,
+        false => Start::Join,
+        true if replica.applied().is_start() && !begun => Start::Create,
+        true => Start::Open,
+    };
     let links = replica.core.cluster.links.clone();
+    let log = RealmLog::start_in_dir(config, Arc::clone(&replica), links, start).await?;
     if restored {
-        let core = Arc::clone(&replica.core);
-        let log = RealmLog::restore(config, replica, links).await?;
-        core.store.meta_put(snapshot::RESTORED, b"").map_err(internal)?;
-        return Ok(log);
+        store.meta_put(snapshot::RESTORED, b"").map_err(internal)?;
     }
-    if !replica.core.cluster.is_founder() {
-        return RealmLog::join(config, replica, links).await;
-    }
-    match replica.applied().is_start() && !begun {
-        true => RealmLog::create(config, replica, links).await,
-        false => RealmLog::open(config, replica, links).await,
-    }
+    Ok(log)
 }
 
 pub(crate) fn open_error(path: &Path, error: &althing_state::StateError) -> Error {

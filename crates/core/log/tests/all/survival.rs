@@ -4,7 +4,7 @@
 use crate::cluster::{Cluster, eventually, propose, propose_until_refused};
 use crate::toy::{self, Toy, command, config};
 use althing_log::simulated::Disk;
-use althing_log::{Begin, Body, Id, Log, Position, Record, Refusal, Vote};
+use althing_log::{Begin, Body, Id, Log, Position, Record, Refusal, Start, Vote};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -135,7 +135,8 @@ async fn a_realm_that_was_restored_grows() {
     let toy = Toy::of(toy::State { position, entries: vec![(700, command(0))] });
     let mut cluster = Cluster::default();
     let net = cluster.net(1);
-    let log = Log::restore(config(dir.path()), toy.clone(), net).await.unwrap();
+    let log =
+        Log::start_in_dir(config(dir.path()), toy.clone(), net, Start::Restore).await.unwrap();
     cluster.adopt(1, toy, log);
     propose(&cluster.node(1), 1..10).await;
     for id in [2, 3] {

@@ -1,7 +1,7 @@
 //! A replica that records the applied commands, and loses the unsaved ones in a crash.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
-use althing_log::{Alone, Committed, Halt, Log, LogConfig, Position, Replica, SnapshotFile};
+use althing_log::{Alone, Committed, Halt, Log, LogConfig, Position, Replica, SnapshotFile, Start};
 use althing_protocol::Error;
 use bytes::Bytes;
 use std::io::Write;
@@ -149,17 +149,17 @@ impl Replica for Toy {
 
 /// Begins the log of a node that has no peers.
 pub async fn create(config: LogConfig, toy: Arc<Toy>) -> Result<Log<Toy>, Error> {
-    Log::create(config, toy, Alone).await
+    Log::start_in_dir(config, toy, Alone, Start::Create).await
 }
 
 /// Opens the log of a node that has no peers.
 pub async fn open(config: LogConfig, toy: Arc<Toy>) -> Result<Log<Toy>, Error> {
-    Log::open(config, toy, Alone).await
+    Log::start_in_dir(config, toy, Alone, Start::Open).await
 }
 
 /// Begins the log of a node that has no peers behind the state of the toy.
 pub async fn restore(config: LogConfig, toy: Arc<Toy>) -> Result<Log<Toy>, Error> {
-    Log::restore(config, toy, Alone).await
+    Log::start_in_dir(config, toy, Alone, Start::Restore).await
 }
 
 /// The membership whose only voter is `node`.

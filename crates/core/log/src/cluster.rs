@@ -86,6 +86,15 @@ impl<R: Replica, T: AsyncRuntime> Watch<R, T> {
             self.metrics.changed().await.ok()?;
         }
     }
+
+    /// Waits until the value satisfies `is_so`. Returns `None` when the log has stopped.
+    pub async fn wait_for(&mut self, is_so: impl Fn(&Leadership) -> bool) -> Option<Leadership> {
+        let mut now = self.now();
+        while !is_so(&now) {
+            now = self.changed().await?;
+        }
+        Some(now)
+    }
 }
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
@@ -171,27 +180,16 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         }
         self.check_can_lead(to).await?;
         self.engine.trigger().transfer_leader(to).await.map_err(|fatal| self.fault.error(fatal))?;
-        let mut watch = self.watch();
-        let done = async {
-            let mut now = Some(watch.now());
-            while let Some(Leadership { leader, leads, .. }) = now {
-                if !leads && leader.is_some_and(|leader| leader != self.config.node) {
-                    return leader;
-                }
-                now = watch.changed().await;
-            }
-            None
-        };
+        let (mut watch, me) = (self.watch(), self.config.node);
+        let done = watch.wait_for(|now| !now.leads && now.leader.is_some_and(|id| id != me));
         // If the message is lost, an election follows. Wait twice as long as the slowest election takes.
         let wait = self.config.lease() * 4;
-        match T::timeout(wait, done).await {
-            Ok(Some(leader)) if leader == to => Ok(()),
-            Ok(Some(leader)) => Err(Error::conflict(format!(
+        match T::timeout(wait, done).await.ok().flatten().and_then(|now| now.leader) { Some(leader) if leader == to => Ok(()),
+            Some(leader) => Err(Error::conflict(format!(
                 "transfer to node {to}: node {leader} was elected instead; send further requests to it"
             ))
             .into()),
-            _ => Err(Error::unavailable(format!(
-                "transfer to node {to}: no answer in time; check `althing members`, then try again"
+            None => Err(Error::unavailable(format!( "transfer to node {to}: no answer in time; check `althing members`, then try again"
             ))
             .into()),
         }

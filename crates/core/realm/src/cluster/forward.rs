@@ -246,15 +246,10 @@ impl Cluster {
         asking: impl Future<Output = Result<T>>,
     ) -> Result<T> {
         let mut watch = self.log()?.watch();
-        let deposed = async {
-            let mut now = Some(watch.now());
-            while now.is_some_and(|Leadership { leader, .. }| leader.is_none_or(|led| led == id)) {
-                now = watch.changed().await;
-            }
-        };
+        let deposed = watch.wait_for(|now| now.leader.is_some_and(|leader| leader != id));
         tokio::select! {
             answer = asking => answer,
-            () = deposed => Err(Error::unavailable(format!(
+            _ = deposed => Err(Error::unavailable(format!(
                 "member {id}: no longer leads, and has not answered; ask again"
             ))),
         }
@@ -321,12 +316,7 @@ impl Cluster {
         sleep(PAUSE).await;
         let Ok(log) = self.log() else { return };
         let mut watch = log.watch();
-        let led = async {
-            let mut now = Some(watch.now());
-            while now.is_some_and(|standing| standing.leader.is_none()) {
-                now = watch.changed().await;
-            }
-        };
+        let led = watch.wait_for(|now| now.leader.is_some());
         // On timeout, the error of the last try gives the reason.
         let _ = timeout_at(until.min(Instant::now() + LOOK_AGAIN), led).await;
     }

@@ -133,81 +133,49 @@ impl Args {
         }))
     }
 
-    fn needs(&self, realm: &RealmId) -> Result<Vec<Need>> {
-        let at = |method: &str, path: &[u8]| vec![Need::new(SYS, method).at(path)];
+    /// Refuses arguments that are malformed or exceed a limit.
+    fn check(&self, realm: &RealmId) -> Result<()> {
+        match self {
+            Self::Put(put) => kv::check_put(put),
+            Self::Delete(delete) => kv::check_key(&delete.key),
+            Self::CompareAndSwap(args) => kv::check_swap(args),
+            Self::SessionOpen(open) => sessions::check(open),
+            Self::Grant(grant) => crate::grants::check_grant(grant),
+            Self::RoleAdd(member) | Self::RoleRemove(member) => grants::check_member(member),
+            Self::Stage(stage) => programs::check(stage),
+            Self::Rollback(args) => programs::check_rollback(args),
+            Self::ProgramRules(args) => lifecycle::check_rules(args),
+            Self::MemberInvite(args) => members::check_invite(args),
+            Self::MemberUninvite(args) => members::check_uninvite(args),
+            Self::MemberJoin(args) => members::check_join(realm, args),
+            Self::MemberSet(args) => members::check_set(args),
+            Self::MemberReport(args) => members::check_said(&args.address, &args.labels),
+            // `needs` checks the keys of a transaction, and the id of a program.
+            Self::Txn(_) | Self::Activate(_) => Ok(()),
+            Self::Disable(_) | Self::Enable(_) | Self::Remove(_) => Ok(()),
+            Self::SessionClose(_) | Self::Revoke(_) | Self::Semantics(_) => Ok(()),
+            Self::MemberRemove(_) | Self::MemberLeave => Ok(()),
+        }
+    }
+
+    /// Most methods need the grant of their own name.
+    fn needs(&self, method: &str) -> Result<Vec<Need>> {
+        let at = |method: &str, path: &[u8]| Need::new(SYS, method).at(path);
         Ok(match self {
-            Self::Put(put) => {
-                kv::check_put(put)?;
-                at("put", &put.key)
-            }
-            Self::Delete(delete) => {
-                kv::check_key(&delete.key)?;
-                at("delete", &delete.key)
-            }
-            Self::CompareAndSwap(args) => {
-                kv::check_swap(args)?;
-                let at = |method| Need::new(SYS, method).at(args.key.as_slice());
-                vec![at("get"), at("put")]
-            }
+            Self::Put(put) => vec![at(method, &put.key)],
+            Self::Delete(delete) => vec![at(method, &delete.key)],
+            Self::CompareAndSwap(args) => vec![at("get", &args.key), at("put", &args.key)],
             Self::Txn(txn) => txn::needs(txn)?,
-            Self::SessionOpen(open) => {
-                sessions::check(open)?;
-                Vec::new()
-            }
             // An author needs no grant to close its own session.
-            Self::SessionClose(_) => Vec::new(),
-            Self::Grant(grant) => {
-                crate::grants::check_grant(grant)?;
-                at("grant", b"")
+            Self::SessionOpen(_) | Self::SessionClose(_) => Vec::new(),
+            Self::Stage(args) => program_need(method, &args.program)?,
+            Self::Activate(args) => program_need(method, &args.program)?,
+            Self::Rollback(args) => program_need(method, &args.program)?,
+            Self::ProgramRules(args) => program_need(method, &args.program)?,
+            Self::Disable(args) | Self::Enable(args) | Self::Remove(args) => {
+                program_need(method, &args.program)?
             }
-            Self::Revoke(_) => at("revoke", b""),
-            Self::RoleAdd(member) => {
-                grants::check_member(member)?;
-                at("role_add", b"")
-            }
-            Self::RoleRemove(member) => {
-                grants::check_member(member)?;
-                at("role_remove", b"")
-            }
-            Self::Stage(stage) => {
-                programs::check(stage)?;
-                program_need("stage", &stage.program)?
-            }
-            Self::Activate(args) => program_need("activate", &args.program)?,
-            Self::Rollback(args) => {
-                programs::check_rollback(args)?;
-                program_need("rollback", &args.program)?
-            }
-            Self::Disable(args) => program_need("disable", &args.program)?,
-            Self::Enable(args) => program_need("enable", &args.program)?,
-            Self::Remove(args) => program_need("remove", &args.program)?,
-            Self::ProgramRules(args) => {
-                lifecycle::check_rules(args)?;
-                program_need("program_rules", &args.program)?
-            }
-            Self::MemberInvite(args) => {
-                members::check_invite(args)?;
-                at("member_invite", b"")
-            }
-            Self::MemberUninvite(args) => {
-                members::check_uninvite(args)?;
-                at("member_uninvite", b"")
-            }
-            Self::MemberJoin(args) => {
-                members::check_join(realm, args)?;
-                at("member_join", b"")
-            }
-            Self::MemberSet(args) => {
-                members::check_set(args)?;
-                at("member_set", b"")
-            }
-            Self::MemberReport(args) => {
-                members::check_said(&args.address, &args.labels)?;
-                at("member_report", b"")
-            }
-            Self::MemberRemove(_) => at("member_remove", b""),
-            Self::MemberLeave => at("member_leave", b""),
-            Self::Semantics(_) => at(SWITCH, b""),
+            _ => vec![at(method, b"")],
         })
     }
 }
@@ -228,7 +196,9 @@ impl Native for Sys {
     }
 
     fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<Need>> {
-        self.args(semantics, method, args)?.needs(&self.realm)
+        let args = self.args(semantics, method, args)?;
+        args.check(&self.realm)?;
+        args.needs(method)
     }
 
     fn apply(&self, call: &mut Call<'_>, method: &str, args: &[u8]) -> Result<Vec<u8>, Fault> {

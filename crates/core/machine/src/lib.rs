@@ -69,7 +69,7 @@ pub use halt::{Fault, Halt};
 pub use machine::{Images, Machine};
 pub use native::{Call, Native};
 pub use proposal::{Handling, IntakeDecision, Prerequisite};
-pub use query::KvPage;
+
 pub use recovery::{Recovery, SoleMember, adoption_writes};
 pub use sessions::Session;
 pub use upkeep::{Budget, Due, Tick, Upkeep};

@@ -2,27 +2,18 @@
 
 use crate::{
     Context, Fault, Halt, LogLine, Machine, actor,
-    grants::{Pairs, Read, decode_stored, split_role},
+    grants::{Read, decode_stored, split_role},
     keyspace, programs, sessions,
     sessions::Session,
 };
 use althing_protocol::{PublicKey, limits, v1};
 use althing_sandbox::Deadline;
-use althing_state::{Value, View};
+use althing_state::{Page, Value, View};
 use std::ops::Bound;
 
 /// Limits of one count of a program's keys, in keys and in bytes read. A view must not be held for long.
 const KEYS_COUNTED_MAX: usize = 100_000;
 const BYTES_COUNTED_MAX: usize = 64 << 20;
-
-/// One page of a listing of keys.
-#[derive(Debug)]
-pub struct KvPage {
-    /// Keys and stored values; [`decode_pair`] reads the latter.
-    pub pairs: Pairs,
-    /// Whether more keys follow.
-    pub more: bool,
-}
 
 impl Machine {
     /// The stored value of a key of `sys`; [`decode_pair`] reads it.
@@ -37,12 +28,10 @@ impl Machine {
         prefix: &[u8],
         after: Option<&[u8]>,
         limit: usize,
-    ) -> Result<KvPage, Halt> {
+    ) -> Result<Page, Halt> {
         let start = after.map_or(Bound::Unbounded, Bound::Excluded);
         let pairs = limit.min(limits::SCAN_PAIRS_MAX);
-        let page =
-            view.scan(althing_protocol::SYS, start, prefix, pairs, limits::SCAN_BYTES_MAX)?;
-        Ok(KvPage { pairs: page.pairs, more: page.more })
+        Ok(view.scan(althing_protocol::SYS, start, prefix, pairs, limits::SCAN_BYTES_MAX)?)
     }
 
     /// All programs, by id.

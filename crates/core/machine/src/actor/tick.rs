@@ -18,11 +18,7 @@ pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
     if queue.timers == 0 {
         return Ok(Due::Never);
     }
-    Ok(match timers::next_due(view)? {
-        Some(due_us) if due_us <= now_us => Due::Now,
-        Some(due_us) => Due::At(due_us),
-        None => Due::Never,
-    })
+    Ok(timers::next_due(view)?.map_or(Due::Never, |due_us| Due::at(due_us, now_us)))
 }
 
 impl Actors<'_> {

@@ -1,7 +1,7 @@
 //! The host functions of a contract. They reach its own keyspace and capsules, in the scope of its instruction.
 
 use super::{Contracts, Run, Work, streams::Streams};
-use crate::{Context, LogLine, capsules::Brought};
+use crate::{Context, LogLine, capsules::Brought, sys};
 use althing_protocol::{Error, Result, limits};
 use althing_sandbox::{
     self as sandbox, CallContext, Callee, CapsuleInfo, Deadline, Deleted, Effort, Export,
@@ -45,13 +45,7 @@ impl ContractHost {
     }
 
     fn key(&self, key: &[u8]) -> Result<Key, HostError> {
-        if key.is_empty() || key.len() > limits::KEY_BYTES_MAX {
-            return Err(HostError::Refused(Error::invalid(format!(
-                "key: {} bytes, wants 1 to {}",
-                key.len(),
-                limits::KEY_BYTES_MAX
-            ))));
-        }
+        sys::check_key(key)?;
         Ok(Key::new(&self.call.program, key))
     }
 

@@ -21,7 +21,7 @@ pub(super) fn request(
     if !job.idempotency_key.is_empty()
         && let Some(id) = editor.get(BY_KEY, &filing::idempotency_key(&job))?
     {
-        return repeated(&find(editor, id)?, &job);
+        return repeated(&editor.tables().find(id)?, &job);
     }
     add(editor, job)
 }
@@ -59,7 +59,7 @@ fn repeated(earlier: &v1::Job, asked: &v1::Job) -> Result<v1::JobStatus, Fault> 
 /// Leaves only open jobs in `after`, and marks them.
 fn follow(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fault> {
     for id in BTreeSet::from_iter(mem::take(&mut job.after)) {
-        let earlier = find(editor, id)?;
+        let earlier = editor.tables().find(id)?;
         match earlier.state() {
             JobState::Done => {}
             JobState::Dead | JobState::Cancelled => {
@@ -82,7 +82,7 @@ pub(super) fn cancel(
     author: &PublicKey,
     id: u64,
 ) -> Result<v1::JobStatus, Fault> {
-    let mut job = find(editor, id)?;
+    let mut job = editor.tables().find(id)?;
     check_owner(editor, author, &job.author)?;
     match job.state() {
         JobState::Done => Err(wrong_state(&job, "its result stays")),
@@ -100,7 +100,7 @@ pub(super) fn retry(
     author: &PublicKey,
     id: u64,
 ) -> Result<v1::JobStatus, Fault> {
-    let mut job = find(editor, id)?;
+    let mut job = editor.tables().find(id)?;
     check_owner(editor, author, &job.author)?;
     // A retry asks for the work anew, so it needs the grants of a request.
     check_grants(editor, author, &spec_of(&job)?.needs())?;
@@ -117,14 +117,6 @@ pub(super) fn retry(
         follow(editor, &mut job)?;
     }
     filing::into_line(editor, &mut job)
-}
-
-pub(super) fn find(editor: &Editor<'_>, id: u64) -> Result<v1::Job, Fault> {
-    Ok(editor.tables().job(id)?.ok_or_else(|| {
-        Error::not_found(format!(
-            "job {id}: does not exist, or is no longer kept; see `althing job list`"
-        ))
-    })?)
 }
 
 /// A job or a schedule of another key needs one more grant.

@@ -1,11 +1,11 @@
 //! The keyspaces of jobs, and how to read them. Numbers in keys are big-endian.
 
 use crate::{
-    Halt,
+    Fault, Halt,
     family::{Deadlines, Editor, rows},
     grants::Read,
 };
-use althing_protocol::{PublicKey, v1};
+use althing_protocol::{Error, PublicKey, v1};
 use althing_state::{Order, Range, View};
 use prost::Message;
 use std::ops::Bound;
@@ -86,6 +86,15 @@ impl<'a> JobTables<'a> {
     /// A job, while the realm keeps it.
     pub fn job(self, id: u64) -> Result<Option<v1::Job>, Halt> {
         rows::get(self.0, JOB, &id.to_be_bytes())
+    }
+
+    /// The job that a caller names. Fails with `not-found` if there is none.
+    pub fn find(self, id: u64) -> Result<v1::Job, Fault> {
+        Ok(self.job(id)?.ok_or_else(|| {
+            Error::not_found(format!(
+                "job {id}: does not exist, or is no longer kept; see `althing job list`"
+            ))
+        })?)
     }
 
     /// The job whose id ends `key`, a key of an index.

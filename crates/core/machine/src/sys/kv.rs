@@ -46,7 +46,7 @@ pub fn encode_pair(pair: &Pair<'_>) -> Vec<u8> {
     stored
 }
 
-pub(super) fn check_key(key: &[u8]) -> Result<()> {
+pub(crate) fn check_key(key: &[u8]) -> Result<()> {
     if key.is_empty() || key.len() > limits::KEY_BYTES_MAX {
         return Err(Error::invalid(format!(
             "key: {} bytes, wants 1 to {}",

@@ -134,11 +134,7 @@ impl Machine {
     /// inner error refuses the join. An invitation that expired after the last entry still passes.
     pub fn check_join(&self, view: &View, join: &v1::MemberJoin) -> Result<Result<()>, Halt> {
         let all = members::list(view)?;
-        match ask(view, &all, join, view.applied().timestamp_us) {
-            Ok(_) => Ok(Ok(())),
-            Err(Fault::Outcome(refusal)) => Ok(Err(refusal)),
-            Err(Fault::Halt(halt)) => Err(halt),
-        }
+        Fault::outcome(ask(view, &all, join, view.applied().timestamp_us).map(drop))
     }
 }
 

@@ -54,7 +54,7 @@ pub(super) fn list(queue: &Queue, input: ListInput) -> Result<JobPage, Fault> {
 }
 
 pub(super) fn show(queue: &Queue, IdInput { id }: IdInput) -> Result<ShownJob, Fault> {
-    let job = queue.job(id)?;
+    let job = queue.tables().find(id)?;
     let survey = survey_for(queue, std::slice::from_ref(&job))?;
     Ok(shown(queue, survey.as_ref(), job)?)
 }
@@ -75,7 +75,7 @@ fn shown(queue: &Queue, survey: Option<&Survey<'_>>, job: v1::Job) -> Result<Sho
 }
 
 pub(super) fn logs(queue: &Queue, LogsInput { id, from }: LogsInput) -> Result<JobLogs, Fault> {
-    let state = queue.job(id)?.state().into();
+    let state = queue.tables().find(id)?.state().into();
     let v1::JobLog { offset, text } = queue.tables().log(id)?;
     let known = usize::try_from(from.saturating_sub(offset)).unwrap_or(usize::MAX);
     Ok(JobLogs {
@@ -93,7 +93,7 @@ pub(super) fn checkpoint(
     caller: &PublicKey,
     may_read: Result<()>,
 ) -> Result<JobCheckpoint, Fault> {
-    if queue.job(id)?.lease.is_none_or(|lease| lease.holder != caller.0) {
+    if queue.tables().find(id)?.lease.is_none_or(|lease| lease.holder != caller.0) {
         may_read?;
     }
     let bytes = queue.tables().checkpoint(id)?;
@@ -101,14 +101,6 @@ pub(super) fn checkpoint(
 }
 
 impl Queue {
-    pub(super) fn job(&self, id: u64) -> Result<v1::Job, Fault> {
-        Ok(self.tables().job(id)?.ok_or_else(|| {
-            Error::not_found(format!(
-                "job {id}: does not exist, or is no longer kept; see `althing job list`"
-            ))
-        })?)
-    }
-
     /// Hands the jobs after `cursor` to `take`, newest first, while `take` asks for more. If jobs are
     /// left, gives their cursor.
     pub(super) fn walk(

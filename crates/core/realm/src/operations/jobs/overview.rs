@@ -161,6 +161,6 @@ impl Realm {
     /// `not-found` if this node knows no such job.
     pub async fn is_job_of(&self, key: PublicKey, id: u64) -> Result<bool> {
         let queue = self.queue(Freshness::Local).await?;
-        queue.read(move |queue| Ok(queue.job(id)?.author == key.0)).await
+        queue.read(move |queue| Ok(queue.tables().find(id)?.author == key.0)).await
     }
 }

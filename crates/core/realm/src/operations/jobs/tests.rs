@@ -16,7 +16,7 @@ async fn a_worker_that_died_is_first_silent_then_away_and_then_needs_a_person() 
     testing::run(&realm, jobs::request(&request)).await;
     for (seconds, reason) in [(0, "next"), (70, "silent"), (400, "away")] {
         let mut queue = realm.queue(Freshness::Local).await.unwrap();
-        queue.now_us = queue.job(1).unwrap().changed_us + seconds * 1_000_000;
+        queue.now_us = queue.tables().find(1).unwrap().changed_us + seconds * 1_000_000;
         assert_eq!(lists::show(&queue, IdInput { id: 1 }).unwrap().waits.unwrap().reason, reason);
         assert_eq!(overview::troubles(&queue).unwrap().stuck.is_some(), reason == "away");
     }

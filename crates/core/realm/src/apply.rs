@@ -159,11 +159,11 @@ impl Applier {
     fn prepare_images(&self, at: u64) -> Result<(), Halt> {
         let halt = |e: &dyn std::fmt::Display| Halt(format!("images after entry {at}: {e}"));
         let in_use = images_in_use(&self.core.machine, &self.core.store.view());
-        self.core.execution.images().kept.look(at, &in_use.map_err(|e| halt(&e))?, 0);
-        self.core.execution.images().kept.save(&self.core.store).map_err(|e| halt(&e))?;
+        self.core.execution.images.kept.look(at, &in_use.map_err(|e| halt(&e))?, 0);
+        self.core.execution.images.kept.save(&self.core.store).map_err(|e| halt(&e))?;
         let images = crate::start::images_to_run(&self.core.machine, &self.core.store);
         for image in images.map_err(|e| Halt(e.message))? {
-            if let Err(error) = self.core.execution.images().prepare_from_anywhere(&image) {
+            if let Err(error) = self.core.execution.images.prepare_from_anywhere(&image) {
                 tracing::warn!(%image, %error, "preparing an image of the snapshot failed");
             }
         }
@@ -207,7 +207,7 @@ impl Applier {
         if is_verified {
             self.checked.add(committed.index);
         }
-        self.core.execution.images().kept.applies(committed.index);
+        self.core.execution.images.kept.applies(committed.index);
         let at = EntryAt { index: committed.index, entry: &entry, is_verified };
         let ran = self.run(at, bytes).map_err(|e| halt("stopped", &e))?;
         if let Some(v1::entry::Kind::Checkpoint(checkpoint)) = &entry.kind
@@ -236,7 +236,7 @@ impl Applier {
         self.tip.record_dropped(dropped.map(|dropped| dropped.encode_to_vec()));
         self.tip.add_instructions((ran.result.outcomes.len() as u64).saturating_sub(1));
         self.tip.set_applied(applied);
-        self.core.execution.logs().extend(ran.logs);
+        self.core.execution.logs.extend(ran.logs);
         if is_signed {
             self.core.progress.count(&ran.result.outcomes);
         }
@@ -251,13 +251,13 @@ impl Applier {
             None => match core.machine.apply(self.tip.view(), at) {
                 Ok(ran) => return Ok(ran),
                 Err(halt) => {
-                    let refusal = core.execution.contents().waits.refusal();
+                    let refusal = core.execution.contents.waits.refusal();
                     let refusal = refusal.filter(|_| core.cluster.observes());
                     core.observer.go_light(&core.store, at.index, refusal.ok_or(halt)?)?
                 }
             },
         };
-        let result = core.observer.result(light, core.execution.contents(), at.index)?;
+        let result = core.observer.result(light, &core.execution.contents, at.index)?;
         let mut told = light.apply(&self.tip.view(), at, bytes, result)?;
         core.machine.follow_switch(&self.tip.view(), at.entry, &mut told)?;
         Ok(told)

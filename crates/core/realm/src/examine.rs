@@ -48,8 +48,8 @@ impl Realm {
         let core = &self.core;
         // A node that has just joined lacks images for a moment.
         let is_coming = |hash: &Hash| {
-            core.execution.images().status(hash).state == ImageState::Compiling
-                && core.execution.images().nowhere() != Some(*hash)
+            core.execution.images.status(hash).state == ImageState::Compiling
+                && core.execution.images.nowhere() != Some(*hash)
         };
         let is_there = |hash: &Hash| is_coming(hash) || is_whole(&core.blobs, hash);
         let found = examine(&core.options.dir, &core.machine, &core.store.view(), is_there)?;

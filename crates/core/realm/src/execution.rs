@@ -12,10 +12,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// A guest may wait for its image or for a capsule. This type treats both waits alike.
 pub(crate) struct Execution {
-    images: Arc<NodeImages>,
-    logs: Logs,
-    contents: Arc<NodeContents>,
-    queries: Queries,
+    pub(crate) images: Arc<NodeImages>,
+    pub(crate) logs: Logs,
+    pub(crate) contents: Arc<NodeContents>,
+    pub(crate) queries: Queries,
     replays: Arc<Semaphore>,
 }
 
@@ -27,22 +27,6 @@ impl Execution {
     ) -> Self {
         let queries = Queries::new(images.engine().query_instances_max(), deadline_ms);
         Self { images, logs: Logs::default(), contents, queries, replays: Semaphore::new(1).into() }
-    }
-
-    pub(crate) fn images(&self) -> &Arc<NodeImages> {
-        &self.images
-    }
-
-    pub(crate) fn contents(&self) -> &Arc<NodeContents> {
-        &self.contents
-    }
-
-    pub(crate) fn logs(&self) -> &Logs {
-        &self.logs
-    }
-
-    pub(crate) fn queries(&self) -> &Queries {
-        &self.queries
     }
 
     /// Marks the calling thread as the apply thread, which waits where other threads fail.

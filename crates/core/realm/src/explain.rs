@@ -243,7 +243,7 @@ impl Replay {
             }
         };
         let machine = Machine::new(core.id, Arc::new(OwnImages::new(realm)?), Vec::new())
-            .with_contents(Arc::clone(core.execution.contents()) as _);
+            .with_contents(Arc::clone(&core.execution.contents) as _);
         Ok(Self { machine, tip: store.tip(), flusher: store.flusher() })
     }
 
@@ -336,7 +336,7 @@ struct OwnImages {
 impl OwnImages {
     fn new(realm: &Realm) -> Result<Self> {
         let core = &realm.core;
-        let engine = core.execution.images().engine();
+        let engine = core.execution.images.engine();
         let options = EngineOptions {
             backend: engine.backend(),
             pooling: false,

@@ -147,7 +147,7 @@ pub(crate) fn run(core: &Core, mut flusher: Flusher) {
     let mut generations = VecDeque::new();
     while core.flusher.next() {
         // The table of kept images goes first, so it lists every image that the state on disk needs.
-        let saved = core.execution.images().kept.save(&core.store);
+        let saved = core.execution.images.kept.save(&core.store);
         let flushed = saved
             .and_then(|()| flusher.flush())
             .and_then(|flushed| flushed.map_or(Ok(()), |flushed| record(core, &flushed)));

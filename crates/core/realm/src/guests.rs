@@ -17,8 +17,8 @@ impl Realm {
     /// # Errors
     /// `not-found` if the image is not on this node. The node then fetches the image in the background.
     pub fn image(&self, hash: &Hash) -> Result<Arc<Image>> {
-        self.core.execution.images().here(hash).inspect_err(|_| {
-            self.core.execution.images().prepare_from_anywhere(hash).ok();
+        self.core.execution.images.here(hash).inspect_err(|_| {
+            self.core.execution.images.prepare_from_anywhere(hash).ok();
         })
     }
 
@@ -30,7 +30,7 @@ impl Realm {
         &self,
         work: impl FnOnce(Deadline) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        futures::executor::block_on(self.core.execution.queries().run(work))
+        futures::executor::block_on(self.core.execution.queries.run(work))
     }
 
     /// The answer of a contract to a query of this node.

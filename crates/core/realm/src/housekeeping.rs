@@ -64,8 +64,8 @@ async fn remove_files(core: Arc<Core>, first_kept: u64) -> Result<()> {
         };
         let view = core.store.view();
         let in_use = images_in_use(&core.machine, &view)?;
-        core.execution.images().kept.look(view.applied().index, &in_use, first_kept);
-        core.execution.images().kept.save(&core.store).map_err(internal)?;
+        core.execution.images.kept.look(view.applied().index, &in_use, first_kept);
+        core.execution.images.kept.save(&core.store).map_err(internal)?;
         for hash in core.blobs.remove_unheld(BLOB_AGE).map_err(Error::from)? {
             tracing::info!(%hash, "removed a blob that no owner holds");
         }

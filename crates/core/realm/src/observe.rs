@@ -228,8 +228,8 @@ impl Opening {
         core.observer.results_come_from(results);
         core.cluster.guide.set(guide).ok();
         let (blobs, runtime) = (Arc::clone(&core.blobs), tokio::runtime::Handle::current());
-        let claims = Arc::clone(&core.execution.images().claims);
-        core.execution.images().come_from(Box::new(move |hash, _| {
+        let claims = Arc::clone(&core.execution.images.claims);
+        core.execution.images.come_from(Box::new(move |hash, _| {
             let _claim = runtime.block_on(claims.claim(hash));
             if blobs.size(hash)?.is_some() {
                 return Ok(());

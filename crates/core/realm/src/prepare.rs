@@ -58,7 +58,7 @@ async fn make_ready(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     let check = move |core: &Core| {
         // Resets the blob's age, so that housekeeping keeps it until long after the entry is applied.
         core.blobs.touch(&hash).map_err(Error::from)?;
-        core.execution.images().here(&hash)
+        core.execution.images.here(&hash)
     };
     let image = blocking_with(core, check).await?;
     let view = core.store.view();

@@ -117,7 +117,7 @@ impl Opening {
 
     /// Takes images while the realm opens.
     pub fn uploads(&self) -> Uploads {
-        Uploads::new(&self.0.core.blobs, self.0.core.execution.images())
+        Uploads::new(&self.0.core.blobs, &self.0.core.execution.images)
     }
 
     /// Replays the entries that the state lacks, and waits until the realm takes writes.

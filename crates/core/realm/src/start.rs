@@ -158,7 +158,7 @@ impl Parts {
         let passed = intake::passed(Arc::clone(&core), self.arrivals);
         let proposer = task::spawn(proposer::run(log.clone(), passed, self.proposals));
         let housekeeping = task::spawn(housekeeping::run(Arc::clone(&core), log.clone()));
-        let queries = core.execution.queries().start()?;
+        let queries = core.execution.queries.start()?;
         let (joins, running) = Default::default();
         let realm = Arc::new(Realm { core, log, replica, joins, running });
         let core = &realm.core;

@@ -202,7 +202,7 @@ impl Realm {
 
     /// Images of active programs that are not ready since the realm was opened.
     pub fn images_unprepared(&self) -> usize {
-        self.core.execution.images().unprepared()
+        self.core.execution.images.unprepared()
     }
 }
 

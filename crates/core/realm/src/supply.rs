@@ -86,7 +86,7 @@ impl Opening {
 
     /// Names this node's supply. Only the first call counts.
     pub fn supplied_by(&self, supply: Arc<dyn Supply>) {
-        self.0.core.execution.contents().supply.get_or_init(|| supply);
+        self.0.core.execution.contents.supply.get_or_init(|| supply);
     }
 }
 
@@ -147,6 +147,6 @@ impl Contents for NodeContents {
 pub(crate) async fn quorum_reads(core: &Core, capsules: Vec<Capsule>) -> Result<v1::Prepared> {
     let ids = capsules.iter().map(|capsule| capsule.id.0.to_vec()).collect();
     let voters = core.cluster.standing()?.members.voters.into_iter().collect();
-    let key = core.execution.contents().supply()?.prepare(capsules, voters).await?;
+    let key = core.execution.contents.supply()?.prepare(capsules, voters).await?;
     Ok(v1::Prepared { capsules: ids, key })
 }

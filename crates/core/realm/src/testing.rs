@@ -156,7 +156,7 @@ impl Follower {
         let Self { core, replica, apply, flusher } = self;
         replica.work.close();
         apply.join().unwrap();
-        core.execution.images().close();
+        core.execution.images.close();
         core.flusher.close();
         flusher.join().unwrap();
     }

@@ -63,7 +63,7 @@ pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
         // An older node reads any other answer than a single 1 as "not ready".
         _ => Ok([&[0], images.progress(&hash).as_bytes()].concat()),
     };
-    Ok(blocking_with(core.execution.images(), answer).await?.into())
+    Ok(blocking_with(&core.execution.images, answer).await?.into())
 }
 
 /// Brings a blob here from another node, unless it is here. Such transfers take turns.
@@ -80,7 +80,7 @@ pub(crate) async fn fetch_blob(core: &Arc<Core>, hash: &Hash) -> Result<()> {
 }
 
 async fn fetch_out_of_turn(core: &Arc<Core>, hash: &Hash) -> Result<()> {
-    let _claim = core.execution.images().claims.claim(hash).await;
+    let _claim = core.execution.images.claims.claim(hash).await;
     if core.blobs.size(hash)?.is_some() {
         return Ok(());
     }
@@ -110,7 +110,7 @@ pub(crate) fn fetch_images(core: &Arc<Core>) {
     }
     // Weak, because the core owns `images`, which keeps the closure.
     let (weak, runtime) = (Arc::downgrade(core), tokio::runtime::Handle::current());
-    core.execution.images().come_from(Box::new(move |hash, lane| {
+    core.execution.images.come_from(Box::new(move |hash, lane| {
         let core = weak.upgrade().ok_or_else(|| internal("the realm has ended"))?;
         match lane {
             Lane::Apply => runtime.block_on(fetch_out_of_turn(&core, hash)),

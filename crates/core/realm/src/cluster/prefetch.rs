@@ -54,7 +54,7 @@ async fn prepare(core: &Arc<Core>, entry: &[u8]) {
         let prepare = move || {
             // No owner holds the image before apply reaches the entry.
             core.blobs.touch(&hash)?;
-            core.execution.images().prepare_from_anywhere(&hash)
+            core.execution.images.prepare_from_anywhere(&hash)
         };
         // An activation or a call of the image tries again.
         if let Ok(Err(error)) = spawn_blocking(prepare).await {

@@ -71,7 +71,7 @@ impl Handler for Service {
         async move {
             // Also while the log opens: two nodes that replay may each need a chunk of the other.
             if kind == kind::SUPPLY {
-                return core.execution.contents().serve(pipe).await;
+                return core.execution.contents.serve(pipe).await;
             }
             let Ok((log, id)) = core.cluster.log().and_then(|log| Ok((log, member(&core.cluster, &from)?)))
             else {

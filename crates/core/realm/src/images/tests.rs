@@ -21,7 +21,7 @@ async fn images(
     source: impl Fn(&NodeImages, &Hash) -> Result<()> + Send + Sync + 'static,
 ) -> Arc<NodeImages> {
     testing::realm(dir.path()).await.shutdown().await.unwrap();
-    let images = Arc::clone(Parts::open(options(dir.path())).unwrap().core.execution.images());
+    let images = Arc::clone(&Parts::open(options(dir.path())).unwrap().core.execution.images);
     let of = Arc::downgrade(&images);
     images.come_from(Box::new(move |hash, _| source(&of.upgrade().unwrap(), hash)));
     images
@@ -92,7 +92,7 @@ async fn a_node_whose_apply_waits_for_an_image_can_be_stopped() {
     let increment = || v1::Instruction::new("p", "increment", br#"{"by": 2}"#.to_vec());
     let caller = Arc::clone(&realm);
     let call = tokio::spawn(async move { caller.submit_as(&key(1), vec![increment()]).await });
-    until("apply waits", async || realm.core.execution.images().waits_for().is_some()).await;
+    until("apply waits", async || realm.core.execution.images.waits_for().is_some()).await;
     realm.shutdown().await.unwrap();
     call.await.unwrap().unwrap_err();
     drop(realm);

@@ -40,7 +40,7 @@ pub struct ImageInput {
 
 async fn prepare(realm: Arc<Realm>, _: Context, input: ImageInput) -> Result<ImageStatus> {
     let hash = text::hash("image", &input.image)?;
-    let status = blocking_with(realm.core.execution.images(), move |it| it.prepare(&hash)).await?;
+    let status = blocking_with(&realm.core.execution.images, move |it| it.prepare(&hash)).await?;
     if realm.core.cluster.observes() {
         return Ok(status);
     }
@@ -51,5 +51,5 @@ async fn prepare(realm: Arc<Realm>, _: Context, input: ImageInput) -> Result<Ima
 
 async fn status(realm: Arc<Realm>, _: Context, input: ImageInput) -> Result<ImageStatus> {
     let hash = text::hash("image", &input.image)?;
-    blocking(move || Ok(realm.core.execution.images().status(&hash))).await
+    blocking(move || Ok(realm.core.execution.images.status(&hash))).await
 }

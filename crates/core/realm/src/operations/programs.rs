@@ -79,7 +79,7 @@ async fn describe(
         Kind::Actor => actors::description(realm, view, program.clone()).await?,
         Kind::Contract | Kind::Placement => {
             let hash = Hash::try_from(image.image.as_slice())?;
-            let json = blocking(move || realm.core.execution.images().description(&hash)).await?;
+            let json = blocking(move || realm.core.execution.images.description(&hash)).await?;
             json.and_then(|json| serde_json::from_str(&json).ok())
         }
     };
@@ -153,7 +153,7 @@ async fn query(realm: Arc<Realm>, context: Context, input: QueryInput) -> Result
             }
         })
     };
-    core.execution.queries().run(ask).await
+    core.execution.queries.run(ask).await
 }
 
 /// Lines of a program's log.
@@ -178,5 +178,5 @@ pub struct Lines {
 
 async fn logs(realm: Arc<Realm>, _: Context, input: LogsInput) -> Result<Lines> {
     let limit = page_limit(input.limit, 1_000)?;
-    Ok(Lines { lines: realm.core.execution.logs().read(&input.program, input.after, limit) })
+    Ok(Lines { lines: realm.core.execution.logs.read(&input.program, input.after, limit) })
 }

@@ -125,7 +125,7 @@ fn check_lost(
 fn run_rest(core: &Arc<Core>) -> Result<Option<Stuck>> {
     let mut rest = Rest::open(&core.options.dir.join("log"), &position(&core.store.durable()))?;
     // Without a source, apply would halt at an absent image, and that would look like any other fault.
-    let images = core.execution.images();
+    let images = &core.execution.images;
     images.come_from(Box::new(|_, _| Err(Error::not_found("no other member is asked"))));
     let flusher = core.store.flusher();
     let flusher = spawn("althing-flush", 2 << 20, core, move |core| flusher::run(core, flusher))?;
@@ -174,10 +174,10 @@ fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<Strin
 
 /// The reason why apply will never go on, if there is one. `went_on` is the last time that it had no wait.
 fn stands_still(core: &Core, went_on: &mut Instant) -> Option<String> {
-    if let Some(image) = core.execution.images().nowhere() {
+    if let Some(image) = core.execution.images.nowhere() {
         return Some(format!("it waits for image {image}"));
     }
-    let waits = core.execution.contents().waits.waits_for();
+    let waits = core.execution.contents.waits.waits_for();
     if waits.is_none() {
         *went_on = Instant::now();
     }

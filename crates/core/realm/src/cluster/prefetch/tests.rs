@@ -22,7 +22,7 @@ fn lose(node: &Realm, hash: &Hash) {
     fs::remove_dir_all(&cache).unwrap();
     fs::create_dir(&cache).unwrap();
     remove_blob(node, hash);
-    node.core.execution.images().forget(hash);
+    node.core.execution.images.forget(hash);
 }
 
 fn remove_blob(node: &Realm, hash: &Hash) {
@@ -77,7 +77,7 @@ async fn a_rollback_to_an_image_that_is_nowhere_holds_nobody_up() {
     three.third.core.blobs.put(&bytes).unwrap();
     run(&three.first, rollback()).await;
     let ready =
-        |node: &&Arc<Realm>| node.core.execution.images().status(&old).state == ImageState::Ready;
+        |node: &&Arc<Realm>| node.core.execution.images.status(&old).state == ImageState::Ready;
     assert!(nodes.into_iter().filter(ready).count() >= 2);
     for node in nodes {
         node.shutdown().await.unwrap();
@@ -101,12 +101,12 @@ impl Bulk for Stalled {
 async fn the_image_that_apply_waits_for_passes_all_other_transfers() {
     let (three, _, old) = deployed().await;
     let (node, active) = (&three.third, Hash::of(&component(2)));
-    until("the end of compiling", async || node.core.execution.images().counts().1 == 0).await;
+    until("the end of compiling", async || node.core.execution.images.counts().1 == 0).await;
     // A transfer has the turn and never ends. Both images queue behind it.
     let turn = node.core.cluster.fetching.lock().await;
     for image in [&old, &active] {
         lose(node, image);
-        node.core.execution.images().prepare_from_anywhere(image).unwrap();
+        node.core.execution.images.prepare_from_anywhere(image).unwrap();
     }
     // Clients have begun as many uploads as they may.
     for n in 0..PARTIALS_MAX as u8 {
@@ -138,9 +138,9 @@ async fn what_the_log_had_when_it_was_opened_is_looked_at() {
     put(&realm, "before", 1).await;
     run(&realm, stage("p", &image)).await;
     put(&realm, "after", 1).await;
-    realm.core.execution.images().forget(&image);
+    realm.core.execution.images.forget(&image);
     look_at_what_was_there(&realm.core, 1).await.unwrap();
-    let state = || realm.core.execution.images().status(&image).state;
+    let state = || realm.core.execution.images.status(&image).state;
     assert!([ImageState::Compiling, ImageState::Ready].contains(&state()), "{:?}", state());
     until("the image is ready", async || state() == ImageState::Ready).await;
     realm.shutdown().await.unwrap();

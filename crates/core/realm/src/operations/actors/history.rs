@@ -166,5 +166,5 @@ async fn replay(realm: Arc<Realm>, context: Context, input: ReplayInput) -> Resu
             index: view.applied().index,
         })
     };
-    core.execution.queries().run(run).await
+    core.execution.queries.run(run).await
 }

@@ -102,7 +102,7 @@ pub(in crate::operations) async fn description(
         let described = realm.core.machine.actor_describe(&view, &program, deadline);
         Ok(described.map_err(outcome)?.map(|text| json_of(&text).unwrap_or_default()))
     };
-    core.execution.queries().run(run).await
+    core.execution.queries.run(run).await
 }
 
 /// Lines of an actor's log.
@@ -123,7 +123,7 @@ async fn logs(realm: Arc<Realm>, context: Context, input: LogsInput) -> Result<L
     let view = realm.view(context.read).await?;
     blocking(move || {
         let info = realm.core.machine.actor(&view, &input.actor).map_err(outcome)?;
-        let logs = realm.core.execution.logs();
+        let logs = &realm.core.execution.logs;
         Ok(Lines { lines: logs.read_actor(&info, input.after, limit) })
     })
     .await

@@ -26,13 +26,13 @@ const QUORUM_WAIT: Duration = Duration::from_secs(50);
 /// Pause between two polls of the voters' readiness.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
-/// Asks for a part of a blob.
+/// Asks for a part of a blob, or of the file of a state.
 #[derive(Clone, PartialEq, Message)]
-pub(super) struct PartWanted {
+pub(crate) struct PartWanted {
     #[prost(bytes = "vec", tag = "1")]
-    hash: Vec<u8>,
+    pub(crate) hash: Vec<u8>,
     #[prost(uint64, tag = "2")]
-    offset: u64,
+    pub(crate) offset: u64,
 }
 
 /// A part of a blob. Empty, with `size` 0, if the node lacks the blob.

@@ -52,7 +52,7 @@ pub(crate) use depart::check as check_is_member;
 pub(crate) use directory::peer;
 pub(crate) use divergence::run as compare;
 pub(crate) use health::run as watch_health;
-pub(crate) use images::{distribute, fetch_blob, fetch_images, quorum_has};
+pub(crate) use images::{PartWanted, distribute, fetch_blob, fetch_images, quorum_has};
 pub(crate) use join::begin;
 pub use lines::OtherHistory;
 pub(crate) use lines::{Answer, probe, run as watch_lines};

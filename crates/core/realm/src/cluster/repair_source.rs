@@ -1,5 +1,6 @@
 //! Serves the state, in parts, to a stopped member whose own state is damaged or has diverged.
 
+use super::PartWanted;
 use crate::{
     blocking,
     realm::Core,
@@ -24,15 +25,6 @@ pub(crate) struct Seed {
     pub(crate) members: Vec<v1::Member>,
 }
 
-#[derive(Clone, PartialEq, Message)]
-pub(crate) struct SeedPart {
-    /// Hash of the file.
-    #[prost(bytes = "vec", tag = "1")]
-    pub(crate) file: Vec<u8>,
-    #[prost(uint64, tag = "2")]
-    pub(crate) offset: u64,
-}
-
 /// Offers a snapshot of the current state, or a recent one.
 pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
     core.stop.check()?;
@@ -44,8 +36,8 @@ pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
 
 /// Sends a part of the offered snapshot.
 pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
-    let SeedPart { file, offset } = decode("question for a part of the state", body)?;
-    let hash = Hash::try_from(file.as_slice())?;
+    let PartWanted { hash, offset } = decode("question for a part of the state", body)?;
+    let hash = Hash::try_from(hash.as_slice())?;
     let file = core.cluster.links.outbox().named(&hash).ok_or_else(|| {
         Error::not_found(format!("snapshot {hash}: is offered no more; ask for the state anew"))
     })?;

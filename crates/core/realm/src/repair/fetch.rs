@@ -4,9 +4,10 @@ use super::own::Own;
 use crate::{
     blocking,
     cluster::{
+        PartWanted,
         divergence::{self, ANSWER_WAIT},
         kind, peer,
-        repair_source::{Seed, SeedPart},
+        repair_source::Seed,
     },
     transfer::{Offer, Receiver},
 };
@@ -131,7 +132,7 @@ impl<'a> Source<'a> {
         let mut receiver = blocking(open).await?;
         while !receiver.is_complete() {
             progress(receiver.have(), bytes);
-            let wanted = SeedPart { file: file.clone(), offset: receiver.have() };
+            let wanted = PartWanted { hash: file.clone(), offset: receiver.have() };
             let wanted = wanted.encode_to_vec().into();
             let part =
                 self.peers.call(&self.peer, &self.own.realm, kind::SEED_PART, wanted, PART_WAIT);

@@ -267,16 +267,21 @@ impl Table {
     }
 
     pub(crate) fn stats(&self) -> Vec<PeerStats> {
-        let mut stats: Vec<_> = self
-            .slots
-            .iter()
-            .map(|(key, slot)| {
-                let connected = matches!(slot.state, State::Connected(_));
-                let failure = slot.backoff.failure().filter(|_| !connected);
-                let failure = failure.map(|error| error.message.clone());
-                slot.traffic.stats(*key, slot.address.clone(), connected, failure)
-            })
-            .collect();
+        let of_slot = |(key, slot): (&PublicKey, &Slot)| {
+            let connected = matches!(slot.state, State::Connected(_));
+            let failure = slot.backoff.failure().filter(|_| !connected);
+            PeerStats {
+                key: *key,
+                address: slot.address.clone(),
+                connected,
+                failure: failure.map(|error| error.message.clone()),
+                frames_in: slot.traffic.frames_in.load(Relaxed),
+                frames_out: slot.traffic.frames_out.load(Relaxed),
+                connections: slot.traffic.connections.load(Relaxed),
+                failures: slot.traffic.failures.load(Relaxed),
+            }
+        };
+        let mut stats: Vec<_> = self.slots.iter().map(of_slot).collect();
         stats.sort_by_key(|peer| peer.key);
         stats
     }

@@ -1,7 +1,7 @@
 //! Traffic counters for each peer.
 
 use althing_protocol::PublicKey;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::AtomicU64;
 
 /// Counters of one peer, over all its connections.
 #[derive(Debug, Default)]
@@ -31,25 +31,4 @@ pub struct PeerStats {
     pub connections: u64,
     /// Times that dialling it failed.
     pub failures: u64,
-}
-
-impl Traffic {
-    pub(crate) fn stats(
-        &self,
-        key: PublicKey,
-        address: String,
-        connected: bool,
-        failure: Option<String>,
-    ) -> PeerStats {
-        PeerStats {
-            key,
-            address,
-            connected,
-            failure,
-            frames_in: self.frames_in.load(Relaxed),
-            frames_out: self.frames_out.load(Relaxed),
-            connections: self.connections.load(Relaxed),
-            failures: self.failures.load(Relaxed),
-        }
-    }
 }

@@ -2,6 +2,7 @@
 
 use crate::{
     Context, Fault, Halt, Machine,
+    actor::Told,
     capsules::Dropped,
     context::{Events, digest},
     contract::Work,
@@ -10,7 +11,6 @@ use crate::{
     machine::{Asked, Verdict},
     native::{Call, Guests},
     semantics, sessions,
-    upkeep::HookMemory,
 };
 use althing_protocol::{Batch, Error, Result, entry_seed, limits, v1};
 use althing_state::{Scope, View, Writes};
@@ -89,7 +89,7 @@ pub(crate) struct EntryRun<'a> {
     session_writes: Writes,
     pub(crate) logs: Vec<LogLine>,
     granted: Vec<Granted>,
-    pub(crate) hooks: HookMemory,
+    pub(crate) told: Told,
     /// Only when the run is to be explained.
     pub(crate) notes: Option<Box<Notes>>,
 }
@@ -124,7 +124,7 @@ impl<'a> EntryRun<'a> {
             session_writes: Writes::new(),
             logs: Vec::new(),
             granted: Vec::new(),
-            hooks: HookMemory::default(),
+            told: Told::default(),
             notes: None,
         })
     }

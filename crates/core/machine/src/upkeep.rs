@@ -64,14 +64,9 @@ pub struct Upkeep<'a> {
     pub semantics: u32,
     pub(crate) contracts: &'a Arc<Contracts>,
     pub(crate) logs: &'a mut Logs,
-    pub(crate) memory: &'a mut HookMemory,
+    /// Lasts from one hook to the next, until the entry ends.
+    pub(crate) told: &'a mut Told,
     pub(crate) notes: Option<&'a mut Notes>,
-}
-
-/// The values that hooks keep from one call to the next, until the entry ends.
-#[derive(Debug, Default)]
-pub(crate) struct HookMemory {
-    pub(crate) told: Told,
 }
 
 /// One native program's part of a tick.
@@ -191,7 +186,7 @@ impl EntryRun<'_> {
             semantics: self.semantics,
             contracts: &self.machine.contracts,
             logs,
-            memory: &mut self.hooks,
+            told: &mut self.told,
             notes: self.notes.as_deref_mut(),
         }
     }

@@ -137,9 +137,9 @@ fn split<'a>(
     upkeep: &'a mut Upkeep<'_>,
 ) -> (Actors<'a>, &'a mut Told, Option<&'a mut Vec<DeliveryExplained>>) {
     let at = At { index: upkeep.index, timestamp_us: upkeep.timestamp_us };
-    let Upkeep { scope, contracts, logs, memory, notes, .. } = upkeep;
+    let Upkeep { scope, contracts, logs, told, notes, .. } = upkeep;
     let seen = notes.as_mut().map(|notes| &mut notes.deliveries);
-    (Actors { scope, contracts, at, logs, fuel: 0 }, &mut memory.told, seen)
+    (Actors { scope, contracts, at, logs, fuel: 0 }, told, seen)
 }
 
 /// The output of a call, and the topic and actor of its event, if any.

@@ -5,22 +5,24 @@ use crate::{
     conditions::Conditions,
     delete,
     functions::Call,
-    list::page_size,
+    list::{owner, page_size},
     payload::Payload,
     place::{Place, RAW_SUFFIX},
     put,
     refusal::{Answer, Refusal, except},
+    settings, versions,
 };
-use althing_capsules::{Attributes, Capsule, Selection, mount};
-use althing_protocol::{Kind, Result};
+use althing_capsules::{Attributes, Capsule, Selection, Versioning, mount};
+use althing_protocol::{Kind, Need, Result, SYS};
 use futures::{StreamExt, stream};
 use s3s::{
     S3ErrorCode as Code, S3Request,
     dto::{
-        Bucket, CreateBucketInput, CreateBucketOutput, DeleteBucketInput, DeleteBucketOutput,
-        GetBucketLocationInput, GetBucketLocationOutput, GetBucketVersioningInput,
-        GetBucketVersioningOutput, HeadBucketInput, HeadBucketOutput, ListBucketsInput,
-        ListBucketsOutput, Timestamp,
+        Bucket, BucketVersioningStatus as Status, CreateBucketInput, CreateBucketOutput,
+        DeleteBucketInput, DeleteBucketOutput, GetBucketLocationInput, GetBucketLocationOutput,
+        GetBucketVersioningInput, GetBucketVersioningOutput, HeadBucketInput, HeadBucketOutput,
+        ListBucketsInput, ListBucketsOutput, MFADelete, PutBucketVersioningInput,
+        PutBucketVersioningOutput, Timestamp,
     },
     path::check_bucket_name,
 };
@@ -84,12 +86,18 @@ pub(crate) async fn delete(
 ) -> Answer<DeleteBucketOutput> {
     let bucket = request.input.bucket;
     let mark = Place::of_bucket(&bucket);
-    if first(&call, &bucket, Some(mark.path.clone())).await?.is_some() {
+    call.context.allow(&Need::new(SYS, "delete").at(mark.path.as_str())).await?;
+    let is_empty = first(&call, &bucket, Some(mark.path.clone())).await?.is_none();
+    let ended = call.capsules.set_versioning(Place::name_of(&bucket), None);
+    if !is_empty || except(Kind::Conflict, ended.await)?.is_none() {
         return Err(Refusal::new(
             Code::BucketNotEmpty,
-            format!("bucket {bucket}: has objects; delete them first"),
+            format!(
+                "bucket {bucket}: has objects, old versions or delete markers; delete them first"
+            ),
         ));
     }
+    settings::forget(&call.capsules, &bucket).await?;
     delete::remove(&call, mark, Conditions::default()).await?;
     Ok(DeleteBucketOutput::default())
 }
@@ -114,7 +122,34 @@ pub(crate) async fn versioning(
     call: Call,
     request: S3Request<GetBucketVersioningInput>,
 ) -> Answer<GetBucketVersioningOutput> {
-    require(&call, &request.input.bucket).await.map(|()| GetBucketVersioningOutput::default())
+    require(&call, &request.input.bucket).await?;
+    let state = versions::state(&call, &Place::of_bucket(&request.input.bucket).path).await?;
+    let status = state.map(|state| match state {
+        Versioning::Enabled => Status::from_static(Status::ENABLED),
+        Versioning::Suspended => Status::from_static(Status::SUSPENDED),
+    });
+    Ok(GetBucketVersioningOutput { status, mfa_delete: None })
+}
+
+pub(crate) async fn put_versioning(
+    call: Call,
+    request: S3Request<PutBucketVersioningInput>,
+) -> Answer<PutBucketVersioningOutput> {
+    let PutBucketVersioningInput { bucket, versioning_configuration: asked, .. } = request.input;
+    let state = match asked.status.as_ref().map(Status::as_str) {
+        Some(Status::ENABLED) => Versioning::Enabled,
+        Some(Status::SUSPENDED) => Versioning::Suspended,
+        _ => return Err(Refusal::new(Code::MalformedXML, "status: wants Enabled or Suspended")),
+    };
+    if asked.mfa_delete.is_some_and(|it| it.as_str() != MFADelete::DISABLED) {
+        return Err(Refusal::missing("MFA delete"));
+    }
+    if is_mount(&call, &bucket).await? {
+        return Err(Refusal::missing("versioning of a bucket that a contract keeps"));
+    }
+    settings::prepare(&call, &bucket).await?;
+    call.capsules.set_versioning(Place::name_of(&bucket), Some(state)).await?;
+    Ok(PutBucketVersioningOutput::default())
 }
 
 pub(crate) async fn list(
@@ -145,5 +180,10 @@ pub(crate) async fn list(
         });
     }
     let continuation_token = page.last().filter(|_| !rest.is_empty()).map(|name| (*name).into());
-    Ok(ListBucketsOutput { buckets: Some(buckets), continuation_token, prefix, owner: None })
+    Ok(ListBucketsOutput {
+        buckets: Some(buckets),
+        continuation_token,
+        prefix,
+        owner: Some(owner()),
+    })
 }

@@ -80,10 +80,14 @@ impl Conditions {
         self.check_read(object).map_err(|_| failed(&object.capsule.path))
     }
 
+    /// Whether a write has a condition.
+    pub(crate) fn binds_write(&self) -> bool {
+        self.matches.is_some() || self.matches_none.is_some() || self.unmodified_since.is_some()
+    }
+
     /// The revision at which the conditions hold. None if a write has no condition.
     async fn revision(&self, call: &Call, place: &Place) -> Answer<Option<u64>> {
-        if self.matches.is_none() && self.matches_none.is_none() && self.unmodified_since.is_none()
-        {
+        if !self.binds_write() {
             return Ok(None);
         }
         let opened = call.capsules.open(&call.context, &place.path, place.is_raw).await;
@@ -110,14 +114,15 @@ impl Write {
         Ok(Self { revision: conditions.revision(call, &place).await?, place, conditions })
     }
 
-    pub(crate) async fn commit(&self, call: &Call, change: Change) -> Answer<()> {
+    /// Gives the index of the entry.
+    pub(crate) async fn commit(&self, call: &Call, change: Change) -> Answer<u64> {
         let change = change.expect(&self.place.path, self.revision);
-        let Err(error) = call.capsules.commit(&call.context, change).await else { return Ok(()) };
-        if error.kind == Kind::Conflict {
+        let committed = call.capsules.commit(&call.context, change).await;
+        if committed.as_ref().is_err_and(|error| error.kind == Kind::Conflict) {
             // The loser of a race gets the same answer as a writer that came later.
             self.conditions.revision(call, &self.place).await?;
         }
-        Err(error.into())
+        Ok(committed?)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Lists of objects, in both versions.
+//! Lists of objects, in both versions of the function, and lists of their versions.
 
 use crate::{
     attributes::modified,
@@ -7,6 +7,7 @@ use crate::{
     limits::MEASURE_WAIT_MAX,
     place::Place,
     refusal::{Answer, Refusal, except},
+    versions,
 };
 use althing_capsules::{Capsule, Found, Measure, Selection, limits::PAGE_ITEMS_MAX};
 use althing_protocol::Kind;
@@ -15,10 +16,12 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use s3s::{
     S3ErrorCode as Code, S3Request,
     dto::{
-        CommonPrefix, ETag, EncodingType, ListObjectsInput, ListObjectsOutput, ListObjectsV2Input,
-        ListObjectsV2Output, Object, ObjectStorageClass,
+        CommonPrefix, DeleteMarkerEntry, ETag, EncodingType, ListObjectVersionsInput,
+        ListObjectVersionsOutput, ListObjectsInput, ListObjectsOutput, ListObjectsV2Input,
+        ListObjectsV2Output, Object, ObjectStorageClass, ObjectVersion, Owner,
     },
 };
+use std::time::{Duration, UNIX_EPOCH};
 use tokio::time::{Instant, timeout_at};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.');
@@ -56,11 +59,16 @@ pub(crate) fn page_size(asked: Option<i32>) -> Answer<usize> {
     })
 }
 
+/// Grants do the work of owners, so all buckets and objects have the same one.
+pub(crate) fn owner() -> Owner {
+    Owner { id: Some("althing".into()), display_name: Some("althing".into()) }
+}
+
 pub(crate) async fn v1(
     call: Call,
     request: S3Request<ListObjectsInput>,
 ) -> Answer<ListObjectsOutput> {
-    Ok(page(&call, request.input).await?.0)
+    Ok(page(&call, request.input, true).await?.0)
 }
 
 pub(crate) async fn v2(
@@ -79,7 +87,7 @@ pub(crate) async fn v2(
         prefix: input.prefix,
         ..ListObjectsInput::default()
     };
-    let (page, last) = page(&call, as_v1).await?;
+    let (page, last) = page(&call, as_v1, input.fetch_owner == Some(true)).await?;
     let count = page.contents.as_ref().map_or(0, Vec::len)
         + page.common_prefixes.as_ref().map_or(0, Vec::len);
     Ok(ListObjectsV2Output {
@@ -110,20 +118,30 @@ fn key_in(token: &str) -> Answer<String> {
     })
 }
 
+pub(crate) fn selection(
+    bucket: &str,
+    prefix: &str,
+    delimiter: Option<String>,
+    marker: &str,
+    limit: usize,
+) -> Selection {
+    let Place { path: prefix, is_raw: raw } = Place::new(bucket, prefix);
+    // Even an empty marker leaves out the mark of the bucket.
+    Selection { prefix, delimiter, after: Some(Place::new(bucket, marker).path), limit, raw }
+}
+
 /// One page, and its last key if another page follows.
-async fn page(call: &Call, input: ListObjectsInput) -> Answer<(ListObjectsOutput, Option<String>)> {
+async fn page(
+    call: &Call,
+    input: ListObjectsInput,
+    names_owner: bool,
+) -> Answer<(ListObjectsOutput, Option<String>)> {
     let (encoding, limit) =
         (Encoding::of(input.encoding_type.as_ref())?, page_size(input.max_keys)?);
     let (prefix, marker) = (input.prefix.unwrap_or_default(), input.marker.unwrap_or_default());
-    let Place { path: root, is_raw } = Place::of_bucket(&input.bucket);
-    let selection = Selection {
-        prefix: format!("{root}{prefix}"),
-        delimiter: input.delimiter.clone(),
-        // Even an empty marker leaves out the mark of the bucket.
-        after: Some(format!("{root}{marker}")),
-        limit,
-        raw: is_raw,
-    };
+    let root = Place::of_bucket(&input.bucket).path;
+    let delimiter = input.delimiter.filter(|it| !it.is_empty());
+    let selection = selection(&input.bucket, &prefix, delimiter.clone(), &marker, limit);
     let listing = call.capsules.list(&call.context, selection).await?;
     if listing.capsules.is_empty() && listing.folders.is_empty() && marker.is_empty() {
         buckets::require(call, &input.bucket).await?;
@@ -139,6 +157,7 @@ async fn page(call: &Call, input: ListObjectsInput) -> Answer<(ListObjectsOutput
             e_tag: Some(ETag::Strong(measure.etag)),
             last_modified: Some(modified(&capsule)),
             storage_class: Some(ObjectStorageClass::from_static(ObjectStorageClass::STANDARD)),
+            owner: names_owner.then(owner),
             ..Object::default()
         });
     }
@@ -151,12 +170,74 @@ async fn page(call: &Call, input: ListObjectsInput) -> Answer<(ListObjectsOutput
         is_truncated: Some(listing.next.is_some()),
         contents: Some(contents),
         common_prefixes: Some(folders.collect()),
-        delimiter: input.delimiter.map(|delimiter| encoding.apply(&delimiter)),
+        delimiter: delimiter.map(|delimiter| encoding.apply(&delimiter)),
         next_marker: listing.next.as_deref().and_then(key),
         encoding_type: input.encoding_type,
         ..ListObjectsOutput::default()
     };
     Ok((output, listing.next.map(|path| path[root.len()..].to_owned())))
+}
+
+pub(crate) async fn versions(
+    call: Call,
+    request: S3Request<ListObjectVersionsInput>,
+) -> Answer<ListObjectVersionsOutput> {
+    let input = request.input;
+    let (encoding, limit) =
+        (Encoding::of(input.encoding_type.as_ref())?, page_size(input.max_keys)?);
+    let (prefix, marker) = (input.prefix.unwrap_or_default(), input.key_marker.unwrap_or_default());
+    let after_id = input.version_id_marker.as_deref().filter(|id| !id.is_empty());
+    let after_id = after_id.map(versions::parse).transpose()?;
+    if after_id.is_some() && marker.is_empty() {
+        return Err(Refusal::new(Code::InvalidArgument, "version-id-marker: needs a key-marker"));
+    }
+    let delimiter = input.delimiter.filter(|it| !it.is_empty());
+    let selection = selection(&input.bucket, &prefix, delimiter.clone(), &marker, limit);
+    let page = call.capsules.list_versions(&call.context, selection, after_id).await?;
+    if page.versions.is_empty() && page.folders.is_empty() && marker.is_empty() {
+        buckets::require(&call, &input.bucket).await?;
+    }
+    let (root, until) = (Place::of_bucket(&input.bucket).path, Instant::now() + MEASURE_WAIT_MAX);
+    let key = |path: &str| Some(encoding.apply(&path[root.len()..]));
+    let (mut versions, mut markers) = (Vec::new(), Vec::new());
+    for it in &page.versions {
+        let (key, version_id, owner) = (key(&it.path), Some(it.id.to_string()), Some(owner()));
+        let time = UNIX_EPOCH + Duration::from_secs(it.modified_us / 1_000_000);
+        let (is_latest, last_modified) = (Some(it.newer == 0), Some(time.into()));
+        let Some(found) = &it.found else {
+            markers.push(DeleteMarkerEntry { is_latest, key, last_modified, owner, version_id });
+            continue;
+        };
+        let measure = measure(&call, found, &found.show(&call.context), until).await?;
+        versions.push(ObjectVersion {
+            key,
+            version_id,
+            is_latest,
+            last_modified,
+            owner,
+            size: Some(measure.size as i64),
+            e_tag: Some(ETag::Strong(measure.etag)),
+            storage_class: Some(ObjectStorageClass::STANDARD.to_owned().into()),
+            ..ObjectVersion::default()
+        });
+    }
+    let folders = page.folders.iter().map(|folder| CommonPrefix { prefix: key(folder) });
+    Ok(ListObjectVersionsOutput {
+        name: Some(input.bucket),
+        prefix: Some(encoding.apply(&prefix)),
+        delimiter: delimiter.map(|delimiter| encoding.apply(&delimiter)),
+        key_marker: Some(encoding.apply(&marker)),
+        version_id_marker: Some(input.version_id_marker.unwrap_or_default()),
+        max_keys: Some(limit as i32),
+        encoding_type: input.encoding_type,
+        versions: Some(versions),
+        delete_markers: Some(markers),
+        common_prefixes: Some(folders.collect()),
+        is_truncated: Some(page.next.is_some()),
+        next_key_marker: page.next.as_ref().and_then(|(path, _)| key(path)),
+        next_version_id_marker: page.next.and_then(|(_, id)| id).map(|id| id.to_string()),
+        request_charged: None,
+    })
 }
 
 async fn measure(call: &Call, found: &Found, capsule: &Capsule, until: Instant) -> Answer<Measure> {

@@ -77,7 +77,7 @@ impl Plan {
             version_id: versions::written(change.version_id),
             ..PutObjectOutput::default()
         };
-        write.commit(call, change).await.map(|()| with_checksum!(checksum => put))
+        write.commit(call, change).await.map(|_| with_checksum!(checksum => put))
     }
 }
 

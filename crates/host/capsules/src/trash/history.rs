@@ -1,6 +1,6 @@
 //! Reads the history of a path under versioning: its present capsule, its old versions and its delete markers.
 
-use super::{Filter, Position, Trash, Version, VersionId, record};
+use super::{Filter, Position, Trash, Version, VersionId, Versioning, record};
 use crate::{Capsules, Found, Rule, Selection, access::need, path};
 use althing_operations::Context;
 use althing_protocol::{Kind, Result};
@@ -12,7 +12,6 @@ use std::{
 };
 
 /// One version of a path. Times are microseconds since the Unix epoch.
-#[derive(Default)]
 pub struct PathVersion {
     /// The path.
     pub path: String,
@@ -127,6 +126,27 @@ impl Trash {
         }
         Ok(shown)
     }
+
+    /// The paths and folders of `selection` that have a kept version that passes `check`.
+    fn kept_items(&self, selection: &Selection, check: &ReadCheck) -> impl Iterator<Item = String> {
+        let after = selection.after.as_deref().unwrap_or_default();
+        let mut next = self.kept_after(after.max(&selection.prefix), Position::LAST);
+        iter::from_fn(move || {
+            loop {
+                let version = next.take().filter(|it| it.path.starts_with(&selection.prefix))?;
+                let is_shown = check.past(&*version.path, version.position.index).is_some();
+                let folder = selection.folder(&version.path).filter(|_| is_shown);
+                // One step leaves the whole folder behind, or all versions of the path.
+                let behind = folder.map(|folder| format!("{folder}{}", char::MAX));
+                let behind = behind.unwrap_or_default().max(version.path.to_string());
+                next = self.kept_after(&behind, Position::default());
+                let item = folder.unwrap_or(&version.path);
+                if is_shown && item > after {
+                    return Some(item.to_owned());
+                }
+            }
+        })
+    }
 }
 
 impl Capsules {
@@ -177,12 +197,13 @@ impl Capsules {
         let mut items = BTreeMap::from_iter(present.folders.into_iter().map(|it| (it, None)));
         items.extend(present.capsules.into_iter().map(|it| (it.path.clone(), Some(it))));
         let after = selection.after.clone().unwrap_or_default();
-        if after_id.is_some()
-            && after.starts_with(&selection.prefix)
-            && selection.folder(&after).is_none()
-            && context.allow(&need("list", &after)).await.is_ok()
-        {
-            items.insert(after.clone(), self.records.fetch(context.read, &after).await?);
+        let is_listed = after.starts_with(&selection.prefix) && selection.folder(&after).is_none();
+        if after_id.is_some() && is_listed && !path::is_reserved(&after) {
+            let at = after.clone();
+            let resumed = self.look(Freshness::Local, move |this, view| {
+                Versioning::of(view, &at)?.map(|_| this.find(view, &at)).transpose()
+            });
+            items.extend(resumed.await?.map(|present| (after.clone(), present)));
         }
         self.trash.catch_up(context.read).await?;
         let check = self.trash.check_at(context, "list", &selection.prefix).await?;
@@ -223,29 +244,6 @@ impl Capsules {
             }
         }
         Ok(page)
-    }
-}
-
-impl Trash {
-    /// The paths and folders of `selection` that have a kept version that passes `check`.
-    fn kept_items(&self, selection: &Selection, check: &ReadCheck) -> impl Iterator<Item = String> {
-        let after = selection.after.as_deref().unwrap_or_default();
-        let mut next = self.kept_after(after.max(&selection.prefix), Position::LAST);
-        iter::from_fn(move || {
-            loop {
-                let version = next.take().filter(|it| it.path.starts_with(&selection.prefix))?;
-                let is_shown = check.past(&*version.path, version.position.index).is_some();
-                let folder = selection.folder(&version.path).filter(|_| is_shown);
-                // One step leaves the whole folder behind, or all versions of the path.
-                let behind = folder.map(|folder| format!("{folder}{}", char::MAX));
-                let behind = behind.unwrap_or_default().max(version.path.to_string());
-                next = self.kept_after(&behind, Position::default());
-                let item = folder.unwrap_or(&version.path);
-                if is_shown && item > after {
-                    return Some(item.to_owned());
-                }
-            }
-        })
     }
 }
 

@@ -38,8 +38,8 @@ use std::{collections::BTreeMap, fmt, sync::Arc};
 /// Each version lies at this path and its position. The key does not tell the old path, which may be private.
 const VERSIONS: &str = "/.althing/nodes/trash/";
 
-/// The `until_us` of a version that versioning keeps.
-const KEPT_US: u64 = u64::MAX;
+/// The `until_us` of a version that versioning keeps: the end of the year 9999, which each client can still show.
+const KEPT_US: u64 = 253_402_300_799_000_000;
 
 /// Fills, searches and empties the trash.
 pub(crate) struct Trash {

@@ -3,6 +3,7 @@
 use crate::limits::BODY_CHUNK_BYTES_MAX;
 use althing_capsules::{Body, limits::STALL_MAX};
 use althing_protocol::Error;
+use bytes::Bytes;
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use s3s::dto::StreamingBlob;
@@ -38,7 +39,8 @@ impl Backlog {
         bounded.boxed()
     }
 
-    /// The bytes that s3s has decoded.
+    /// The bytes that s3s has decoded. While s3s waits for the rest of a chunk, empty pieces tell the capsules that the
+    /// sender is not silent: [`Self::bound`] would fail if it were.
     pub(crate) fn drain(self, decoded: Option<StreamingBlob>) -> Body {
         let pieces = stream::iter(decoded).flatten().map(move |piece| {
             self.0.store(0, Ordering::Relaxed);
@@ -46,6 +48,10 @@ impl Backlog {
                 Error::invalid(format!("body: did not arrive as signed ({error}); send it again"))
             })
         });
-        pieces.boxed()
+        let next = |mut pieces: Body| async move {
+            let piece = tokio::time::timeout(STALL_MAX / 2, pieces.next()).await;
+            Some((piece.unwrap_or(Some(Ok(Bytes::new())))?, pieces))
+        };
+        stream::unfold(pieces.boxed(), next).boxed()
     }
 }

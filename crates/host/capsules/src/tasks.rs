@@ -3,7 +3,11 @@
 use crate::{Body, limits::STALL_MAX};
 use althing_context::NodeContext;
 use althing_protocol::{Error, Result};
-use futures::{FutureExt, StreamExt, TryStreamExt, future::BoxFuture, stream};
+use futures::{
+    FutureExt, StreamExt, TryStreamExt,
+    future::{self, BoxFuture},
+    stream,
+};
 use std::sync::Arc;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
@@ -51,10 +55,10 @@ pub(crate) async fn in_time<T>(party: &str, step: impl Future<Output = Result<T>
     })?
 }
 
-/// The body of a client, which fails if the client stalls.
+/// The body of a client, which fails if the client stalls. An empty piece is a sign of life, and goes no further.
 pub(crate) fn timed(body: Body) -> Body {
     let next = |mut body: Body| async move {
         Ok(in_time("sender", body.try_next()).await?.map(|piece| (piece, body)))
     };
-    stream::try_unfold(body, next).boxed()
+    stream::try_unfold(body, next).try_filter(|piece| future::ready(!piece.is_empty())).boxed()
 }

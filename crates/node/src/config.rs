@@ -57,6 +57,8 @@ section! {
     S3 {
         /// Where it listens; empty for a node that does not. Beyond loopback, connections are encrypted.
         listen: Listen = Listen(None),
+        /// Domains beside `localhost` under which the host `BUCKET.DOMAIN` names a bucket.
+        domains: Names = Names::default(),
     }
 }
 

@@ -1,9 +1,14 @@
 //! The headers of an object, as the attributes of a capsule.
 
-use crate::{refusal::Answer, screen::text, tags};
+use crate::{
+    dispatch::{KEPT, Kept},
+    refusal::Answer,
+    screen::{header_of, text},
+    tags,
+};
 use althing_capsules::{Attributes, Capsule};
-use hyper::{HeaderMap, header::HeaderName};
-use s3s::dto::{GetObjectOutput, Metadata, ServerSideEncryption, Timestamp, TimestampFormat};
+use hyper::{HeaderMap, header::HeaderName, http::Extensions};
+use s3s::dto::{GetObjectOutput, Metadata, ServerSideEncryption, Timestamp};
 use std::{
     collections::BTreeMap,
     time::{Duration, UNIX_EPOCH},
@@ -15,7 +20,7 @@ const STANDARD: &str = "http:";
 /// The attributes that a put, a copy or an upload names.
 pub(crate) fn of(headers: &HeaderMap, metadata: Option<Metadata>) -> Answer<Attributes> {
     let mut metadata = BTreeMap::from_iter(metadata.unwrap_or_default());
-    for name in ["cache-control", "content-disposition", "content-language", "expires"] {
+    for name in KEPT.split(' ').filter(|name| *name != "content-encoding") {
         metadata
             .extend(text(headers, name).map(|value| (format!("{STANDARD}{name}"), value.into())));
     }
@@ -35,20 +40,12 @@ pub(crate) fn of(headers: &HeaderMap, metadata: Option<Metadata>) -> Answer<Attr
 /// The headers of a capsule. The command line can write metadata that fits no header; that is counted and left out.
 pub(crate) fn headers(capsule: &Capsule) -> GetObjectOutput {
     let fits = |value: &String| !value.contains(char::is_control);
-    let standard =
-        |name: &str| capsule.metadata.get(&format!("{STANDARD}{name}")).cloned().filter(fits);
     let custom =
         capsule.metadata.clone().into_iter().filter(|(name, _)| !name.starts_with(STANDARD));
     let (shown, missing): (Metadata, Metadata) =
         custom.partition(|(name, value)| name.parse::<HeaderName>().is_ok() && fits(value));
     GetObjectOutput {
-        cache_control: standard("cache-control"),
-        content_disposition: standard("content-disposition"),
-        content_encoding: standard("content-encoding"),
-        content_language: standard("content-language"),
         content_type: Some(capsule.content_type.clone()),
-        expires: standard("expires")
-            .and_then(|time| Timestamp::parse(TimestampFormat::HttpDate, &time).ok()),
         last_modified: Some(modified(capsule)),
         metadata: Some(shown),
         missing_meta: Some(missing.len() as i32).filter(|count| *count > 0),
@@ -56,6 +53,13 @@ pub(crate) fn headers(capsule: &Capsule) -> GetObjectOutput {
         tag_count: Some(tags::of(capsule).len() as i32).filter(|count| *count > 0),
         ..GetObjectOutput::default()
     }
+}
+
+/// Adds the standard headers of a capsule to the response of the request that has these extensions.
+pub(crate) fn give(capsule: &Capsule, extensions: &Extensions) {
+    let Some(Kept(headers)) = extensions.get() else { return };
+    let value = |name| capsule.metadata.get(&format!("{STANDARD}{name}"));
+    headers.lock().extend(KEPT.split(' ').filter_map(|name| header_of(name, value(name)?).ok()));
 }
 
 /// S3 has one name for encryption with the keys of the server, so the name stands for each cipher.

@@ -2,14 +2,16 @@
 //!
 //! A request carries a signature and not the secret. So the realm keeps the secret, sealed with the realm keys.
 
-use crate::{Gate, api, refusal::Refusal};
+use crate::{
+    Gate, api,
+    refusal::{Answer, Refusal},
+};
 use althing_capsules::{Capsules, Concluded, path::SECRETS, write_need};
 use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, PublicKey, Result, SYS};
 use s3s::{
-    S3Error, S3Result,
+    S3ErrorCode as Code, S3Result,
     auth::{S3Auth, SecretKey},
-    s3_error,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -50,7 +52,8 @@ async fn seal(capsules: Arc<Capsules>, context: Context, input: SealInput) -> Re
     capsules.conclude(&context, change, input.sign).await
 }
 
-/// Gives s3s the secret with which it checks a signature.
+/// Finds the secret with which a signature is checked.
+#[derive(Clone)]
 pub(crate) struct Secrets {
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) gate: Arc<dyn Gate>,
@@ -59,10 +62,16 @@ pub(crate) struct Secrets {
 #[async_trait::async_trait]
 impl S3Auth for Secrets {
     async fn get_secret_key(&self, access_key: &str) -> S3Result<SecretKey> {
+        Ok(self.find(access_key).await?)
+    }
+}
+
+impl Secrets {
+    pub(crate) async fn find(&self, access_key: &str) -> Answer<SecretKey> {
         let name = access_key.parse::<PublicKey>().map_err(|_| unknown())?.to_string();
         // Another node may have made the token a moment ago.
         for read in [Freshness::Local, Freshness::Linearizable] {
-            let kept = self.capsules.secret(&name, read).await.map_err(Refusal::from)?;
+            let kept = self.capsules.secret(&name, read).await?;
             let secret = kept.as_ref().and_then(|bytes| str::from_utf8(bytes).ok());
             if let Some(secret) = secret.filter(|secret| self.gate.caller(secret).is_some()) {
                 return Ok(secret.into());
@@ -72,9 +81,9 @@ impl S3Auth for Secrets {
     }
 }
 
-pub(crate) fn unknown() -> S3Error {
-    s3_error!(
-        InvalidAccessKeyId,
-        "access key: is unknown, or its token was revoked or has no grant; `althing token new NAME --s3` makes one"
+pub(crate) fn unknown() -> Refusal {
+    Refusal::new(
+        Code::InvalidAccessKeyId,
+        "access key: is unknown, or its token was revoked or has no grant; `althing token new NAME --s3` makes one",
     )
 }

@@ -6,7 +6,6 @@ use crate::{
     functions::Call,
     get::Object,
     limits::DELETE_KEYS_MAX,
-    payload::Payload,
     place::Place,
     refusal::{Answer, Refusal, except},
     versions,
@@ -80,9 +79,8 @@ pub(crate) async fn one(
 
 pub(crate) async fn many(
     call: Call,
-    mut request: S3Request<DeleteObjectsInput>,
+    request: S3Request<DeleteObjectsInput>,
 ) -> Answer<DeleteObjectsOutput> {
-    request.extensions.remove::<Payload>().map(Payload::verify).transpose()?;
     let DeleteObjectsInput { bucket, delete, .. } = request.input;
     if delete.objects.len() > DELETE_KEYS_MAX {
         let message = format!("keys: are too many; delete at most {DELETE_KEYS_MAX} in a request");

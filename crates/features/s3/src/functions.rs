@@ -1,7 +1,9 @@
 //! The functions of S3 that Althing has. s3s answers all others with `NotImplemented`.
 
 use crate::{
-    Gate, Work, buckets, copy, credentials, delete, get, list,
+    Gate, Work, buckets, copy, cors, credentials, delete,
+    dispatch::Signed,
+    get, list,
     multipart::{self, Uploads},
     put,
     refusal::{Answer, Refusal},
@@ -15,6 +17,7 @@ use s3s::{S3, S3Request, S3Response, S3Result, dto};
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 
+#[derive(Clone)]
 pub(crate) struct Api {
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) gate: Arc<dyn Gate>,
@@ -36,19 +39,24 @@ impl Api {
     async fn run<I: Send, O: Send>(
         &self,
         name: &str,
-        request: S3Request<I>,
+        mut request: S3Request<I>,
         function: Function<I, O>,
     ) -> S3Result<S3Response<O>> {
-        let secret = request.credentials.as_ref().map(|signer| signer.secret_key.expose());
-        let caller =
-            secret.and_then(|secret| self.gate.caller(secret)).ok_or_else(credentials::unknown)?;
+        let signed = request.extensions.remove::<Signed>().ok_or_else(credentials::unknown)?;
+        let caller = self.gate.caller(signed.secret.expose()).ok_or_else(credentials::unknown)?;
+        request.headers.clone_from(&signed.head.headers);
+        request.trailing_headers.clone_from(&signed.trailers);
         let (capsules, uploads) = (Arc::clone(&self.capsules), Arc::clone(&self.uploads));
         // The gate knows no type of S3, so the answer goes past it.
         let mut answer = None;
         let slot = &mut answer;
         let work: Work<'_> = Box::new(move |context, permit| {
             Box::pin(async move {
-                let answer = function(Call { capsules, uploads, context, permit }, request).await;
+                let call = Call { capsules, uploads, context, permit };
+                let answer = match signed.check(name.trim_start_matches("s3."), &call).await {
+                    Ok(()) => function(call, request).await,
+                    Err(refusal) => Err(refusal),
+                };
                 slot.insert(answer).as_ref().map(|_| ()).map_err(|refusal| refusal.error.clone())
             })
         });
@@ -89,6 +97,9 @@ functions! {
     get_bucket_versioning(GetBucketVersioningInput) -> GetBucketVersioningOutput = buckets::versioning;
     put_bucket_versioning(PutBucketVersioningInput) -> PutBucketVersioningOutput = buckets::put_versioning;
     list_object_versions(ListObjectVersionsInput) -> ListObjectVersionsOutput = list::versions;
+    get_bucket_cors(GetBucketCorsInput) -> GetBucketCorsOutput = cors::get;
+    put_bucket_cors(PutBucketCorsInput) -> PutBucketCorsOutput = cors::put;
+    delete_bucket_cors(DeleteBucketCorsInput) -> DeleteBucketCorsOutput = cors::delete;
     list_objects(ListObjectsInput) -> ListObjectsOutput = list::v1;
     list_objects_v2(ListObjectsV2Input) -> ListObjectsV2Output = list::v2;
     get_object(GetObjectInput) -> GetObjectOutput = get::get;

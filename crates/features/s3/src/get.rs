@@ -101,6 +101,7 @@ pub(crate) async fn get(call: Call, request: S3Request<GetObjectInput>) -> Answe
     let input = request.input;
     let place = Place::new(&input.bucket, &input.key);
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
+    attributes::give(&object.capsule, &request.extensions);
     let (output, range) = object.describe(&request.headers, input.range)?;
     let bytes = call.capsules.read(&call.context, &object.found, range).await?;
     let permit = call.permit;
@@ -121,20 +122,16 @@ pub(crate) async fn head(
     let input = request.input;
     let place = Place::new(&input.bucket, &input.key);
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
+    attributes::give(&object.capsule, &request.extensions);
     let (get, _) = object.describe(&request.headers, input.range)?;
     Ok(with_checksum!(
         get,
         HeadObjectOutput {
             accept_ranges: get.accept_ranges,
-            cache_control: input.response_cache_control.or(get.cache_control),
-            content_disposition: input.response_content_disposition.or(get.content_disposition),
-            content_encoding: input.response_content_encoding.or(get.content_encoding),
-            content_language: input.response_content_language.or(get.content_language),
             content_length: get.content_length,
             content_range: get.content_range,
-            content_type: input.response_content_type.or(get.content_type),
+            content_type: get.content_type,
             e_tag: get.e_tag,
-            expires: input.response_expires.or(get.expires),
             last_modified: get.last_modified,
             metadata: get.metadata,
             missing_meta: get.missing_meta,

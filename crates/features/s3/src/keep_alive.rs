@@ -24,7 +24,7 @@ type Pending = BoxFuture<'static, HttpResponse>;
 pub(crate) fn applies_to(head: &Parts) -> bool {
     match head.method {
         Method::PUT => head.headers.contains_key(X_AMZ_COPY_SOURCE),
-        Method::POST => screen::parameter(head, "uploadId").is_some(),
+        Method::POST => screen::parameters(&head.uri).any(|(name, _)| name == "uploadId"),
         _ => false,
     }
 }

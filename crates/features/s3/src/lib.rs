@@ -1,8 +1,8 @@
 //! S3 over capsules. Bucket `NAME` is the folder `/NAME/`, and bucket `NAME--raw` has its originals.
 //!
 //! ```text
-//!   request ─> service, screen ─> s3s: signature, XML ─> functions: admission ─> capsules
-//!                                  └─> credentials
+//!   request ─> service, host, cors ─> s3s: signature ─> dispatch, screen ─> s3s: XML ─> functions ─> capsules
+//!                └─> form: signature, policy ───────────┘
 //!
 //!   buckets, list, get, put, copy, delete, multipart/    the functions of S3
 //!   place, attributes, conditions, payload, refusal      their words, in terms of capsules
@@ -16,10 +16,14 @@ mod body;
 mod buckets;
 mod conditions;
 mod copy;
+mod cors;
 mod credentials;
 mod delete;
+mod dispatch;
+mod form;
 mod functions;
 mod get;
+mod host;
 mod keep_alive;
 mod limits;
 mod list;
@@ -36,4 +40,5 @@ mod tags;
 mod versions;
 
 pub use credentials::operations;
+pub use host::Hosts;
 pub use service::{Gate, Service, Work, refuse};

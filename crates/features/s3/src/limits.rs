@@ -6,6 +6,12 @@ use std::time::Duration;
 pub(crate) const XML_BYTES_MAX: usize = 4 << 20;
 /// One chunk of a body in the encoding `aws-chunked`. s3s holds a whole chunk in memory.
 pub(crate) const BODY_CHUNK_BYTES_MAX: usize = 32 << 20;
+/// The part of a form before its file, as in S3. The node holds it before it knows the sender.
+pub(crate) const FORM_FIELDS_BYTES_MAX: usize = 20 << 10;
+/// The rules for CORS of a bucket.
+pub(crate) const CORS_RULES_MAX: usize = 100;
+/// The XML of these rules.
+pub(crate) const CORS_BYTES_MAX: usize = 64 << 10;
 /// Keys in one `DeleteObjects`.
 pub(crate) const DELETE_KEYS_MAX: usize = 1_000;
 /// Unfinished multipart uploads on a node.

@@ -2,19 +2,21 @@
 
 use crate::{
     body::{self, Backlog},
+    cors,
     credentials::Secrets,
+    dispatch::Dispatcher,
+    form,
     functions::Api,
-    keep_alive,
+    host::Hosts,
     limits::XML_BYTES_MAX,
     multipart::Uploads,
-    payload::Payload,
     refusal::{Answer, Refusal},
     screen,
 };
 use althing_capsules::{Body, Capsules};
 use althing_operations::{Caller, Context};
 use althing_protocol::{Error, Result};
-use futures::{FutureExt, future::BoxFuture};
+use futures::{StreamExt, future::BoxFuture, stream};
 use hyper::{
     Method, Request, StatusCode, Version,
     header::{self, HeaderValue},
@@ -55,49 +57,60 @@ pub trait Gate: Send + Sync {
 /// The S3 server of one node.
 #[derive(Clone)]
 pub struct Service {
-    protocol: S3Service,
+    /// Checks the signature, and calls the dispatcher.
+    signatures: S3Service,
+    dispatcher: Dispatcher,
+    secrets: Secrets,
+    hosts: Arc<Hosts>,
     uploads: Arc<Uploads>,
 }
 
 impl Service {
     /// Serves `capsules` to the callers that `gate` admits.
-    pub fn new(capsules: Arc<Capsules>, gate: Arc<dyn Gate>) -> Self {
+    pub fn new(capsules: Arc<Capsules>, gate: Arc<dyn Gate>, hosts: Hosts) -> Self {
         let uploads = Arc::<Uploads>::default();
         let secrets = Secrets { capsules: Arc::clone(&capsules), gate: Arc::clone(&gate) };
         let mut config = S3Config::default();
         config.xml_max_body_size = XML_BYTES_MAX;
-        let mut builder =
-            S3ServiceBuilder::new(Api { capsules, gate, uploads: Arc::clone(&uploads) });
-        // With secrets, s3s denies every request that has no signature.
-        builder.set_auth(secrets);
-        builder.set_config(Arc::new(StaticConfigProvider::new(Arc::new(config))));
-        Self { protocol: builder.build(), uploads }
+        let api = Api { capsules, gate, uploads: Arc::clone(&uploads) };
+        let mut functions = S3ServiceBuilder::new(api.clone());
+        functions.set_config(Arc::new(StaticConfigProvider::new(Arc::new(config))));
+        let dispatcher = Dispatcher(functions.build());
+        let mut signatures = S3ServiceBuilder::new(api);
+        signatures.set_auth(secrets.clone());
+        signatures.set_host(hosts.clone());
+        // s3s denies a request for a route if it has no signature.
+        signatures.set_route(dispatcher.clone());
+        Self {
+            signatures: signatures.build(),
+            dispatcher,
+            secrets,
+            hosts: Arc::new(hosts),
+            uploads,
+        }
     }
 
     /// Answers a request. The future is boxed, so that only this crate compiles the code of s3s.
     pub fn answer(self, head: Parts, body: Option<Body>) -> BoxFuture<'static, HttpResponse> {
         Box::pin(async move {
-            if let Some(correction) = screen::correct_region(&head) {
-                return correction;
-            }
             let awaits_continue =
                 head.version == Version::HTTP_11 && head.headers.contains_key(header::EXPECT);
-            let (is_empty, may_last) = (body.is_none(), keep_alive::applies_to(&head));
-            let mut response = match prepare(head, body) {
-                Ok(request) if may_last => keep_alive::during(self.call(request).boxed()).await,
-                Ok(request) => self.call(request).await,
-                Err(refusal) => respond(refusal),
-            };
-            // Without a `100 Continue`, the two sides may disagree about where the next request begins.
-            if awaits_continue && (is_empty || !response.status().is_success()) {
-                response
-                    .headers_mut()
-                    .insert(header::CONNECTION, HeaderValue::from_static("close"));
+            let (is_empty, is_head) = (body.is_none(), head.method == Method::HEAD);
+            let mut response = self.route(head, body).await.unwrap_or_else(respond);
+            let status = response.status();
+            if is_head || matches!(status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED) {
+                // For a body of known length, the server would add a `content-length` that is not the object's.
+                *response.body_mut() = body::blob(stream::empty().boxed()).into();
             }
-            // A presigned URL may open an object in a browser. No script of the object runs there.
             let headers = response.headers_mut();
+            // Without a `100 Continue`, the two sides may disagree about where the next request begins.
+            if awaits_continue && (is_empty || !status.is_success()) {
+                headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
+            }
+            // A presigned URL may open an object in a browser. The object has no origin there, and runs no script.
             headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static("sandbox"));
             headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+            headers.insert(header::VARY, HeaderValue::from_static("origin"));
             response
         })
     }
@@ -110,24 +123,43 @@ impl Service {
         }
     }
 
-    async fn call(self, request: HttpRequest) -> HttpResponse {
-        let called = self.protocol.call(request).await;
-        called.unwrap_or_else(|error| refuse(Error::internal(format!("response: {error:?}"))))
+    async fn route(&self, mut head: Parts, body: Option<Body>) -> Answer<HttpResponse> {
+        // HTTP/2 has the host in the URI.
+        if let Some(host) = head.uri.authority().and_then(|host| host.as_str().parse().ok()) {
+            head.headers.entry(header::HOST).or_insert(host);
+        }
+        let address = self.hosts.address(&head);
+        let allowed = cors::headers(&self.secrets.capsules, address.split().0, &head).await?;
+        head.extensions.insert(address);
+        let answer = match head.method {
+            Method::OPTIONS => cors::preflight(&head, &allowed),
+            _ => self.call(head, body).await,
+        };
+        let mut response = answer.unwrap_or_else(respond);
+        response.headers_mut().extend(allowed);
+        Ok(response)
+    }
+
+    async fn call(&self, mut head: Parts, body: Option<Body>) -> Answer<HttpResponse> {
+        if let Some(correction) = screen::correct_region(&head) {
+            return Ok(correction);
+        }
+        screen::prepare(&mut head)?;
+        let backlog = Backlog::default();
+        head.extensions.insert(backlog.clone());
+        let body = body.map(|body| backlog.bound(body));
+        if screen::is_form(&head) {
+            let body = body.unwrap_or_else(|| stream::empty().boxed());
+            return form::post(&self.secrets, &self.dispatcher, head, body).await;
+        }
+        let body = body.map_or_else(s3s::Body::empty, |body| body::blob(body).into());
+        Ok(ask(self.signatures.clone(), Request::from_parts(head, body)).await)
     }
 }
 
-fn prepare(mut head: Parts, mut body: Option<Body>) -> Answer<HttpRequest> {
-    screen::check(&head)?;
-    // s3s reads the XML of `DeleteObjects` itself, and checks no checksum.
-    if head.method == Method::POST && screen::parameter(&head, "delete").is_some() {
-        let payload = Payload::new(&head.headers, None)?;
-        body = body.map(|body| payload.watch(body));
-        head.extensions.insert(payload);
-    }
-    let backlog = Backlog::default();
-    head.extensions.insert(backlog.clone());
-    let body = body.map_or_else(s3s::Body::empty, |body| body::blob(backlog.bound(body)).into());
-    Ok(Request::from_parts(head, body))
+pub(crate) async fn ask(s3s: S3Service, request: HttpRequest) -> HttpResponse {
+    let called = s3s.call(request).await;
+    called.unwrap_or_else(|error| refuse(Error::internal(format!("response: {error:?}"))))
 }
 
 /// The response of S3 for an error.
@@ -135,10 +167,13 @@ pub fn refuse(error: Error) -> HttpResponse {
     respond(error.into())
 }
 
-fn respond(refusal: Refusal) -> HttpResponse {
+pub(crate) fn respond(refusal: Refusal) -> HttpResponse {
     S3Error::from(refusal).to_http_response().unwrap_or_else(|_| {
         let mut response = HttpResponse::default();
         *response.status_mut() = StatusCode::INTERNAL_SERVER_ERROR;
         response
     })
 }
+
+#[cfg(test)]
+mod tests;

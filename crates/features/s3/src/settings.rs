@@ -5,6 +5,7 @@ use althing_capsules::{Capsules, Change};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Need, Result, SYS};
 use althing_realm::{View, kv};
+use s3s::dto::CORSRule;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -15,7 +16,9 @@ const CONFIGURE: &str = "configure";
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Settings {}
+pub(crate) struct Settings {
+    pub(crate) cors: Vec<CORSRule>,
+}
 
 fn key(bucket: &str) -> String {
     format!("{BUCKETS}{}", Place::name_of(bucket))

@@ -31,7 +31,7 @@ class Signatures(Case):
         self.assertIn(b"AccessDenied", send("GET", f"{self.node.endpoint}/{self.bucket}"))
         form = {"content-type": "multipart/form-data; boundary=x"}
         self.assertIn(
-            b"NotImplemented", send("POST", f"{self.node.endpoint}/{self.bucket}", b"", form)
+            b"MalformedPOST", send("POST", f"{self.node.endpoint}/{self.bucket}", b"", form)
         )
         token = self.node.token(self.bucket, "--role", "reader", "--prefix", f"/{self.bucket}")
         with self.refused("SignatureDoesNotMatch"):

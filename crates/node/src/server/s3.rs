@@ -5,7 +5,7 @@ use crate::host::Host;
 use crate::reach::Way;
 use althing_operations::Caller;
 use althing_protocol::{Error, Result};
-use althing_s3::{Gate, Service, Work};
+use althing_s3::{Gate, Hosts, Service, Work};
 use axum::body::{Body, HttpBody};
 use axum::extract::{Request, State};
 use axum::response::Response;
@@ -16,7 +16,10 @@ use tokio::net::TcpListener;
 
 /// Serves until the node stops.
 pub(super) async fn run(listener: TcpListener, host: &Arc<Host>) {
-    let service = Service::new(Arc::clone(&host.features.capsules), Arc::<Host>::clone(host));
+    let domains = host.settings.s3.domains.0.iter().map(|domain| domain.host.clone()).collect();
+    let hosts = Hosts { domains, names: host.reach.names().cloned().collect() };
+    let service =
+        Service::new(Arc::clone(&host.features.capsules), Arc::<Host>::clone(host), hosts);
     let router = Router::new().fallback(answer).with_state(service.clone());
     tokio::select! {
         () = super::accept(listener, router, host) => {}

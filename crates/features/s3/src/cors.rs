@@ -1,0 +1,138 @@
+//! The rules by which a browser lets a page of another origin use a bucket. Without a rule, no origin is let in.
+
+use crate::{
+    buckets,
+    functions::Call,
+    limits::{CORS_BYTES_MAX, CORS_RULES_MAX},
+    place::Place,
+    refusal::{Answer, Refusal},
+    screen::{has, text},
+    service, settings,
+};
+use althing_capsules::Capsules;
+use althing_protocol::{Error, Need, SYS};
+use hyper::{HeaderMap, StatusCode, header, http::request::Parts};
+use s3s::{
+    HttpResponse, S3ErrorCode as Code, S3Request,
+    dto::{
+        CORSRule, DeleteBucketCorsInput, DeleteBucketCorsOutput, GetBucketCorsInput,
+        GetBucketCorsOutput, PutBucketCorsInput, PutBucketCorsOutput,
+    },
+    path::check_bucket_name,
+};
+use std::sync::Arc;
+
+const METHOD: &str = "access-control-request-method";
+
+pub(crate) async fn put(
+    call: Call,
+    request: S3Request<PutBucketCorsInput>,
+) -> Answer<PutBucketCorsOutput> {
+    let (bucket, rules) = (request.input.bucket, request.input.cors_configuration.cors_rules);
+    let bytes = text(&request.headers, "content-length").and_then(|length| length.parse().ok());
+    if !(1..=CORS_RULES_MAX).contains(&rules.len()) || bytes > Some(CORS_BYTES_MAX) {
+        let message =
+            format!("CORS: wants 1 to {CORS_RULES_MAX} rules, in at most {CORS_BYTES_MAX} bytes");
+        return Err(Refusal::new(Code::MalformedXML, message));
+    }
+    if let Some(fault) = rules.iter().find_map(fault) {
+        return Err(Error::invalid(format!("CORS rule: {fault}")).into());
+    }
+    settings::change(&call, &bucket, move |settings| settings.cors = rules).await?;
+    Ok(PutBucketCorsOutput::default())
+}
+
+fn fault(rule: &CORSRule) -> Option<&'static str> {
+    let mut patterns = rule.allowed_origins.iter().chain(rule.allowed_headers.iter().flatten());
+    let is_name = |name: &String| name != "*" && name.parse::<header::HeaderName>().is_ok();
+    if !rule.allowed_methods.iter().all(|method| has("GET PUT POST DELETE HEAD", method)) {
+        Some("has an unknown method; use GET, PUT, POST, DELETE or HEAD")
+    } else if patterns.any(|pattern| pattern.matches('*').count() > 1) {
+        Some("has an origin or a header with several *; use at most one")
+    } else if !rule.expose_headers.iter().flatten().all(is_name) {
+        Some("exposes something that is no header; name each header in full")
+    } else {
+        rule.id.as_ref().filter(|id| id.len() > 255).map(|_| "has a long ID; use at most 255 bytes")
+    }
+}
+
+pub(crate) async fn get(
+    call: Call,
+    request: S3Request<GetBucketCorsInput>,
+) -> Answer<GetBucketCorsOutput> {
+    let bucket = request.input.bucket;
+    call.context.allow(&Need::new(SYS, "list").at(Place::of_bucket(&bucket).path)).await?;
+    buckets::require(&call, &bucket).await?;
+    let rules = settings::read(&call.capsules, &bucket).await?.cors;
+    if rules.is_empty() {
+        let message = format!("bucket {bucket}: has no rules for CORS; put some");
+        return Err(Refusal::new(Code::NoSuchCORSConfiguration, message));
+    }
+    Ok(GetBucketCorsOutput { cors_rules: Some(rules) })
+}
+
+pub(crate) async fn delete(
+    call: Call,
+    request: S3Request<DeleteBucketCorsInput>,
+) -> Answer<DeleteBucketCorsOutput> {
+    settings::change(&call, &request.input.bucket, |settings| settings.cors.clear()).await?;
+    Ok(DeleteBucketCorsOutput::default())
+}
+
+/// The headers that the first matching rule adds to a response. Empty if no rule matches.
+pub(crate) async fn headers(
+    capsules: &Arc<Capsules>,
+    bucket: &str,
+    head: &Parts,
+) -> Answer<HeaderMap> {
+    let origin = text(&head.headers, "origin").filter(|_| check_bucket_name(bucket));
+    let Some(origin) = origin else { return Ok(HeaderMap::new()) };
+    let method = text(&head.headers, METHOD).unwrap_or(head.method.as_str());
+    let asked = text(&head.headers, "access-control-request-headers").unwrap_or_default();
+    let rules = settings::read(capsules, bucket).await?.cors;
+    let Some(rule) = rules.into_iter().find(|rule| {
+        let allowed = rule.allowed_headers.as_deref().unwrap_or_default();
+        let mut asked = asked.split(',').map(str::trim).filter(|name| !name.is_empty());
+        matches(&rule.allowed_origins, origin)
+            && rule.allowed_methods.iter().any(|allowed| allowed == method)
+            && asked.all(|name| matches(allowed, name))
+    }) else {
+        return Ok(HeaderMap::new());
+    };
+    let is_for_all = rule.allowed_origins.iter().any(|allowed| allowed == "*");
+    let headers = [
+        (header::ACCESS_CONTROL_ALLOW_ORIGIN, if is_for_all { "*" } else { origin }.to_owned()),
+        (header::ACCESS_CONTROL_ALLOW_CREDENTIALS, if is_for_all { "" } else { "true" }.into()),
+        (header::ACCESS_CONTROL_ALLOW_METHODS, rule.allowed_methods.join(", ")),
+        (header::ACCESS_CONTROL_ALLOW_HEADERS, asked.into()),
+        (header::ACCESS_CONTROL_EXPOSE_HEADERS, rule.expose_headers.unwrap_or_default().join(", ")),
+        (header::ACCESS_CONTROL_MAX_AGE, rule.max_age_seconds.iter().map(i32::to_string).collect()),
+    ];
+    let headers = headers.into_iter().filter(|(_, value)| !value.is_empty());
+    Ok(headers.filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect())
+}
+
+/// The answer to `OPTIONS`, which has no signature. `allowed` is the result of [`headers`].
+pub(crate) fn preflight(head: &Parts, allowed: &HeaderMap) -> Answer<HttpResponse> {
+    if !head.headers.contains_key(header::ORIGIN) || !head.headers.contains_key(METHOD) {
+        return Err(
+            Error::invalid(format!("OPTIONS: wants the headers origin and {METHOD}")).into()
+        );
+    }
+    if !allowed.is_empty() {
+        return Ok(HttpResponse::default());
+    }
+    let message = "CORS: no rule of the bucket allows this origin, method and headers; put one";
+    let mut response =
+        service::respond(Refusal::new(Code::Custom("AccessForbidden".into()), message));
+    *response.status_mut() = StatusCode::FORBIDDEN;
+    Ok(response)
+}
+
+fn matches(patterns: &[String], text: &str) -> bool {
+    let text = text.to_ascii_lowercase();
+    patterns.iter().any(|pattern| match pattern.to_ascii_lowercase().split_once('*') {
+        Some((start, end)) => text.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)),
+        None => pattern.eq_ignore_ascii_case(&text),
+    })
+}

@@ -1,11 +1,11 @@
 //! Top folders whose paths keep their old versions, as the buckets of S3 do.
 
 use super::Position;
-use crate::{Capsules, Change, Found};
+use crate::{Capsules, Change, Found, path::is_reserved};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
-use std::{fmt, str::FromStr, sync::Arc};
+use std::{fmt, ops::Bound, str::FromStr, sync::Arc};
 use uuid::Uuid;
 
 /// The state of each top folder that has versioning lies at this path and the folder's name.
@@ -94,7 +94,7 @@ impl Capsules {
     /// Sets the state of the top folder `name`, in the name of this node.
     ///
     /// # Errors
-    /// `conflict` for the end of versioning, while the folder has old versions or delete markers.
+    /// `conflict` for the end of versioning, unless the folder is empty. Private capsules and old versions count.
     pub async fn set_versioning(
         self: &Arc<Self>,
         name: &str,
@@ -104,12 +104,19 @@ impl Capsules {
         self.trash.catch_up(Freshness::Linearizable).await?;
         let (key, folder) = (format!("{VERSIONING}{name}"), format!("/{name}/"));
         let first = self.trash.kept_after(&folder, Position::LAST);
+        let has_capsules = || {
+            let index = self.records.index();
+            let mut below = index
+                .from(Bound::Excluded(folder.as_str()))
+                .take_while(|it| it.starts_with(&folder));
+            below.any(|path| !is_reserved(path))
+        };
         let change = match versioning {
             Some(Versioning::Enabled) => Change::default().put(&key, b"enabled".into()),
             Some(Versioning::Suspended) => Change::default().put(&key, SUSPENDED.into()),
-            None if first.is_some_and(|first| first.path.starts_with(&folder)) => {
+            None if first.is_some_and(|it| it.path.starts_with(&folder)) || has_capsules() => {
                 return Err(Error::conflict(format!(
-                    "folder {folder}: has old versions or delete markers; delete them first"
+                    "folder {folder}: has capsules, old versions or delete markers; delete them first"
                 )));
             }
             None => Change::default().delete(&key),

@@ -5,10 +5,11 @@
 //!                └─> form: signature, policy ───────────┘
 //!
 //!   buckets, list, get, put, copy, delete, multipart/    the functions of S3
+//!   settings, versions, lifecycle/                       the state of a bucket beside its objects
 //!   place, attributes, conditions, payload, refusal      their words, in terms of capsules
 //! ```
 //!
-//! Does not know: sockets, TLS, the realm, how a node checks a token.
+//! Does not know: sockets, TLS, how a node checks a token.
 
 pub mod api;
 mod attributes;
@@ -25,6 +26,7 @@ mod functions;
 mod get;
 mod host;
 mod keep_alive;
+mod lifecycle;
 mod limits;
 mod list;
 mod multipart;
@@ -37,6 +39,8 @@ mod screen;
 mod service;
 mod settings;
 mod tags;
+#[cfg(test)]
+mod tests;
 mod versions;
 
 pub use credentials::operations;

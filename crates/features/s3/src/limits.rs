@@ -34,5 +34,11 @@ pub(crate) const TAGS_MAX: usize = 10;
 pub(crate) const TAG_KEY_CHARS_MAX: usize = 128;
 /// The value of a tag.
 pub(crate) const TAG_VALUE_CHARS_MAX: usize = 256;
+/// Rules of a lifecycle.
+pub(crate) const LIFECYCLE_RULES_MAX: usize = 1_000;
+/// The id of a rule of a lifecycle.
+pub(crate) const RULE_ID_CHARS_MAX: usize = 255;
+/// Old versions that a rule of a lifecycle spares.
+pub(crate) const NEWER_VERSIONS_MAX: i32 = 100;
 /// A list waits this long for the sizes of results. Then it answers `SlowDown`.
 pub(crate) const MEASURE_WAIT_MAX: Duration = Duration::from_secs(5);

@@ -8,15 +8,15 @@ use crate::{
     form,
     functions::Api,
     host::Hosts,
+    lifecycle,
     limits::XML_BYTES_MAX,
-    multipart::Uploads,
     refusal::{Answer, Refusal},
     screen,
 };
 use althing_capsules::{Body, Capsules};
 use althing_operations::{Caller, Context};
 use althing_protocol::{Error, Result};
-use futures::{StreamExt, future::BoxFuture, stream};
+use futures::{FutureExt, StreamExt, future::BoxFuture, stream};
 use hyper::{
     Method, Request, StatusCode, Version,
     header::{self, HeaderValue},
@@ -62,32 +62,25 @@ pub struct Service {
     dispatcher: Dispatcher,
     secrets: Secrets,
     hosts: Arc<Hosts>,
-    uploads: Arc<Uploads>,
+    api: Api,
 }
 
 impl Service {
     /// Serves `capsules` to the callers that `gate` admits.
     pub fn new(capsules: Arc<Capsules>, gate: Arc<dyn Gate>, hosts: Hosts) -> Self {
-        let uploads = Arc::<Uploads>::default();
         let secrets = Secrets { capsules: Arc::clone(&capsules), gate: Arc::clone(&gate) };
         let mut config = S3Config::default();
         config.xml_max_body_size = XML_BYTES_MAX;
-        let api = Api { capsules, gate, uploads: Arc::clone(&uploads) };
+        let api = Api { capsules, gate, uploads: Arc::default() };
         let mut functions = S3ServiceBuilder::new(api.clone());
         functions.set_config(Arc::new(StaticConfigProvider::new(Arc::new(config))));
         let dispatcher = Dispatcher(functions.build());
-        let mut signatures = S3ServiceBuilder::new(api);
+        let mut signatures = S3ServiceBuilder::new(api.clone());
         signatures.set_auth(secrets.clone());
         signatures.set_host(hosts.clone());
         // s3s denies a request for a route if it has no signature.
         signatures.set_route(dispatcher.clone());
-        Self {
-            signatures: signatures.build(),
-            dispatcher,
-            secrets,
-            hosts: Arc::new(hosts),
-            uploads,
-        }
+        Self { signatures: signatures.build(), dispatcher, secrets, hosts: Arc::new(hosts), api }
     }
 
     /// Answers a request. The future is boxed, so that only this crate compiles the code of s3s.
@@ -115,11 +108,17 @@ impl Service {
         })
     }
 
-    /// Forgets idle multipart uploads, until the future is dropped.
+    /// Forgets idle multipart uploads and follows the lifecycles, until the future is dropped.
     pub async fn expire(&self) -> Infallible {
-        loop {
-            tokio::time::sleep(EXPIRE_EVERY).await;
-            self.uploads.expire(Instant::now());
+        let uploads = async {
+            loop {
+                tokio::time::sleep(EXPIRE_EVERY).await;
+                self.api.uploads.expire(Instant::now());
+            }
+        };
+        tokio::select! {
+            never = uploads => never,
+            never = lifecycle::runner::run(&self.api).boxed() => never,
         }
     }
 

@@ -1,9 +1,9 @@
 //! The settings of a bucket. They lie in the corner of the nodes, which no put reaches.
 
-use crate::{buckets, functions::Call, place::Place, refusal::Answer};
+use crate::{buckets, functions::Call, lifecycle::Lifecycle, place::Place, refusal::Answer};
 use althing_capsules::{Capsules, Change};
 use althing_operations::Freshness;
-use althing_protocol::{Error, Need, Result, SYS};
+use althing_protocol::{Error, Need, Result, SYS, limits::VALUE_BYTES_MAX};
 use althing_realm::{View, kv};
 use s3s::dto::CORSRule;
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,7 @@ const CONFIGURE: &str = "configure";
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Settings {
+    pub(crate) lifecycle: Option<Lifecycle>,
     pub(crate) cors: Vec<CORSRule>,
 }
 
@@ -54,15 +55,36 @@ pub(crate) async fn change(
     edit: impl FnOnce(&mut Settings),
 ) -> Answer<()> {
     prepare(call, bucket).await?;
-    let (key, at) = (key(bucket), key(bucket));
-    let loaded = call.capsules.look(Freshness::Linearizable, move |_, view| load(view, &at));
+    let key = key(bucket);
+    let loaded = call.capsules.look(Freshness::Linearizable, move |_, view| load(view, &key));
     let (mut settings, revision) = loaded.await?;
     edit(&mut settings);
-    let value = serde_json::to_vec(&settings).map_err(|error| {
-        Error::invalid(format!("bucket {bucket}: {error}; send other settings"))
+    Ok(store(&call.capsules, bucket, &settings, revision).await?)
+}
+
+/// Replaces the settings that have `revision`. No grant is checked.
+pub(crate) async fn store(
+    capsules: &Capsules,
+    bucket: &str,
+    settings: &Settings,
+    revision: u64,
+) -> Result<()> {
+    let (key, value) = (key(bucket), serde_json::to_vec(settings).ok());
+    let value = value.filter(|value| value.len() <= VALUE_BYTES_MAX).ok_or_else(|| {
+        Error::invalid(format!(
+            "bucket {bucket}: its settings do not fit into {VALUE_BYTES_MAX} bytes; use fewer rules"
+        ))
     })?;
-    let change = Change::default().expect(&key, Some(revision)).put(&key, value);
-    Ok(call.capsules.commit_as_node(change).await?)
+    capsules.commit_as_node(Change::default().expect(&key, Some(revision)).put(&key, value)).await
+}
+
+/// Each bucket that has readable settings, with these and their revision. No grant is checked.
+pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Settings, u64)>> {
+    let stored = capsules.look(Freshness::Local, |_, view| kv::below(view, BUCKETS)).await?;
+    let all = stored
+        .into_iter()
+        .filter_map(|(name, it)| Some((name, serde_json::from_slice(&it.value).ok()?, it.modify)));
+    Ok(all.collect())
 }
 
 /// For the end of a bucket. No grant is checked.

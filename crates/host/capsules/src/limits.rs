@@ -32,7 +32,7 @@ pub const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
 /// A client or another node must send or take the next bytes within this time. Work waits for its turn as long.
 pub const STALL_MAX: Duration = Duration::from_secs(60);
 pub(crate) const CACHED_RESULTS_MAX: usize = 16_384;
-/// Versions in the trash, without those of snapshots. Beyond this number, the oldest ones go.
+/// Versions in the trash, without those of snapshots and of versioning. Beyond this number, the oldest ones go.
 pub(crate) const TRASH_VERSIONS_MAX: usize = 1_000_000;
 /// Snapshots of folders that people have taken. All schedules together keep as many again.
 pub(crate) const SNAPSHOTS_MAX: usize = 1_000;

@@ -71,3 +71,30 @@ class Multipart(Case):
         self.s3.abort_multipart_upload(**uploads[0])
         with self.refused("NoSuchUpload"):
             self.part(uploads[0], 1, b"x")
+
+    def test_a_repeated_completion_gets_the_same_answer_and_writes_nothing(self) -> None:
+        for key, conditions in ("a", {}), ("b", {"IfNoneMatch": "*"}):
+            upload = self.one_part(key, b"parts") | conditions
+            etag = self.s3.complete_multipart_upload(**upload)["ETag"]
+            self.assertEqual(self.s3.complete_multipart_upload(**upload)["ETag"], etag)
+            self.put(key, b"later")
+            self.assertEqual(self.s3.complete_multipart_upload(**upload)["ETag"], etag)
+            self.assertEqual(self.get(key), b"later")
+        self.assertNotIn("Uploads", self.s3.list_multipart_uploads(Bucket=self.bucket))
+
+    def test_only_the_same_completion_may_be_repeated(self) -> None:
+        done, aborted = self.begin("a"), self.begin("b")
+        parts = self.part(done, 1, b"x"), self.part(done, 2, b"y")
+        self.complete(done, *parts)
+        with self.refused("NoSuchUpload", "InvalidPart"):
+            self.complete(done, parts[0])
+        with self.refused("NoSuchUpload"):
+            self.part(done, 3, b"z")
+        part = self.part(aborted, 1, b"x")
+        self.s3.abort_multipart_upload(**aborted)
+        with self.refused("NoSuchUpload"):
+            self.complete(aborted, part)
+        self.s3 = self.client_as("writer")
+        with self.refused("NoSuchUpload"):
+            self.complete(done, *parts)
+        self.assertEqual((self.keys(), self.get("a")), (["a"], b"xy"))

@@ -3,7 +3,6 @@
 import io
 import os
 import socket
-from urllib.request import urlopen
 
 from botocore.exceptions import BotoCoreError, ClientError
 
@@ -36,12 +35,7 @@ class Nodes(Case):
         self.assertEqual(self.keys(), ["a"])
 
     def test_trailers_over_tls_when_only_s3_listens_beyond_loopback(self) -> None:
-        node, authority = Node("up", s3_listen="0.0.0.0:0"), folder() / "althing.pem"
-        with urlopen(f"{node.address}/v1/certificate") as answer:
-            authority.write_bytes(answer.read())
-        self.s3 = node.client(
-            endpoint_url=node.endpoint.replace("http:", "https:"), verify=str(authority)
-        )
+        self.s3 = self.node.client(endpoint_url=self.node.secure, verify=self.node.authority)
         sent = []
         self.s3.meta.events.register(
             "before-send", lambda request, **_: sent.append(request.headers)

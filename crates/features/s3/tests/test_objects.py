@@ -82,7 +82,7 @@ class Objects(Case):
     def test_missing_features_are_not_ignored(self) -> None:
         features: list[dict[str, Any]] = [
             {"ACL": "public-read"},
-            {"Tagging": "a=b"},
+            {"ServerSideEncryption": "aws:kms"},
             {"StorageClass": "GLACIER"},
             {"ObjectLockLegalHoldStatus": "ON"},
             {"WriteOffsetBytes": 5},
@@ -92,12 +92,12 @@ class Objects(Case):
         for feature in features:
             with self.subTest(feature), self.refused("NotImplemented"):
                 self.put("a", **feature)
-        with self.refused("NotImplemented"):
-            self.s3.delete_object(**self.at("a"), VersionId="1")
+        with self.refused("InvalidArgument"):
+            self.s3.delete_object(**self.at("a"), VersionId="no such id")
         with self.refused("NotImplemented"):
             self.get("a", PartNumber=1)
         with self.refused("NotImplemented"):
-            self.s3.list_object_versions(Bucket=self.bucket)
+            self.s3.put_bucket_policy(Bucket=self.bucket, Policy="{}")
         with self.refused("NotImplemented"):
             self.s3.delete_bucket_metadata_configuration(Bucket=self.bucket)
         self.assertEqual(self.get("a"), b"kept")

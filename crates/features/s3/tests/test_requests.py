@@ -1,7 +1,6 @@
 """Signatures, credentials, and bodies that are not as the client says."""
 
 import configparser
-import http.client
 import socket
 from datetime import UTC, datetime, timedelta
 from unittest import mock
@@ -12,18 +11,13 @@ import botocore.credentials
 from botocore.awsrequest import AWSRequest
 from botocore.config import Config
 
-from house import ONCE, Case, Credentials, folder
+from house import ONCE, Case, Credentials, Form, fetch, folder
 
 
 def send(
     method: str, url: str, body: bytes | None = None, headers: dict[str, str] | None = None
 ) -> bytes:
-    parts = urlsplit(url)
-    connection = http.client.HTTPConnection(parts.netloc, timeout=60)
-    connection.request(method, url.removeprefix(f"http://{parts.netloc}"), body, headers or {})
-    answer = connection.getresponse().read()
-    connection.close()
-    return answer
+    return fetch(method, url, body, headers).body
 
 
 class Signatures(Case):
@@ -33,6 +27,8 @@ class Signatures(Case):
         self.assertIn(
             b"MalformedPOST", send("POST", f"{self.node.endpoint}/{self.bucket}", b"", form)
         )
+        unsigned = Form(f"{self.node.endpoint}/{self.bucket}", {"key": "a"})
+        self.assertEqual(unsigned.post(b"bytes").outcome, "AccessDenied")
         token = self.node.token(self.bucket, "--role", "reader", "--prefix", f"/{self.bucket}")
         with self.refused("SignatureDoesNotMatch"):
             self.node.client(token._replace(secret="wrong")).list_buckets()
@@ -139,4 +135,46 @@ class Bodies(Case):
             connection.sendall(b"1234")
             connection.shutdown(socket.SHUT_WR)
             self.assertNotIn(b"200 OK", connection.recv(1024))
+        self.assertEqual(self.keys(), [])
+
+
+class Meanings(Case):
+    """No request does something else than it says."""
+
+    def test_half_a_function_leaves_the_object_alone(self) -> None:
+        self.put("a", b"whole")
+        self.put("b", b"other")
+        upload = self.one_part("a", b"part")["UploadId"]
+        for headers in {}, {"x-amz-copy-source": f"{self.bucket}/b"}:
+            for query in "partNumber=1", f"uploadId={upload}", "partNumber=1&uploadId=":
+                with self.subTest(query, headers=headers):
+                    answer = self.request("PUT", f"/a?{query}", b"", headers)
+                    self.assertIn(answer.status, (400, 404) if "&" in query else (400,))
+                    self.assertEqual(self.get("a"), b"whole")
+
+    def test_a_misspelled_or_misplaced_parameter_leaves_the_object_alone(self) -> None:
+        self.put("a", b"whole")
+        upload = self.one_part("a", b"part")["UploadId"]
+        queries = [f"partnumber=1&uploadid={upload}", f"UploadId={upload}", "partNumber=1"]
+        queries += ["Tagging=", "VersionId=1", "uploads=", "acl=", "cors=", "future="]
+        for method in "PUT", "DELETE":
+            for query in queries:
+                with self.subTest(query, method=method):
+                    self.assertIn(self.request(method, f"/a?{query}").status, (400, 405, 501))
+                    self.assertEqual(self.get("a"), b"whole")
+
+    def test_an_unknown_header_does_not_break_a_read(self) -> None:
+        self.put("a")
+        answer = self.request("GET", "/a", headers={"x-amz-future-telemetry": "1"})
+        self.assertEqual((answer.status, answer.body), (200, b"bytes"))
+
+    def test_a_header_that_asks_for_a_protection_is_never_ignored(self) -> None:
+        for name in (
+            "x-amz-server-side-encryption-future",
+            "x-amz-object-lock-future",
+            "x-amz-grant-read",
+            "x-amz-checksum-future",
+        ):
+            with self.subTest(name):
+                self.assertEqual(self.request("PUT", "/a", b"x", {name: "1"}).status, 501)
         self.assertEqual(self.keys(), [])

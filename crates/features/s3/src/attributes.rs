@@ -7,8 +7,15 @@ use crate::{
     tags,
 };
 use althing_capsules::{Attributes, Capsule};
-use hyper::{HeaderMap, header::HeaderName, http::Extensions};
-use s3s::dto::{GetObjectOutput, Metadata, ServerSideEncryption, Timestamp};
+use hyper::{
+    HeaderMap,
+    header::{HeaderName, HeaderValue},
+    http::Extensions,
+};
+use s3s::{
+    dto::{GetObjectOutput, Metadata, ServerSideEncryption, Timestamp},
+    header::X_AMZ_TAGGING_COUNT,
+};
 use std::{
     collections::BTreeMap,
     time::{Duration, UNIX_EPOCH},
@@ -50,16 +57,18 @@ pub(crate) fn headers(capsule: &Capsule) -> GetObjectOutput {
         metadata: Some(shown),
         missing_meta: Some(missing.len() as i32).filter(|count| *count > 0),
         server_side_encryption: encryption(capsule.encrypted),
-        tag_count: Some(tags::of(capsule).len() as i32).filter(|count| *count > 0),
         ..GetObjectOutput::default()
     }
 }
 
-/// Adds the standard headers of a capsule to the response of the request that has these extensions.
+/// Adds the standard headers and the number of tags to the response of the request that has these extensions.
 pub(crate) fn give(capsule: &Capsule, extensions: &Extensions) {
     let Some(Kept(headers)) = extensions.get() else { return };
     let value = |name| capsule.metadata.get(&format!("{STANDARD}{name}"));
     headers.lock().extend(KEPT.split(' ').filter_map(|name| header_of(name, value(name)?).ok()));
+    // s3s has no field for this header in the answer to a HEAD.
+    let count = Some(tags::of(capsule).len()).filter(|count| *count > 0);
+    headers.lock().extend(count.map(|count| (X_AMZ_TAGGING_COUNT, HeaderValue::from(count))));
 }
 
 /// S3 has one name for encryption with the keys of the server, so the name stands for each cipher.

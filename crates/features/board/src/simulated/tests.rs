@@ -28,7 +28,7 @@ impl Clock for HandClock {
 
 fn board() -> (Simulated, Arc<HandClock>) {
     let clock = Arc::new(HandClock::default());
-    (Simulated::build(parts::usual(), 7, clock.clone()), clock)
+    (Simulated::build(PARTS.iter().collect(), 7, clock.clone()), clock)
 }
 
 fn write(data: &[u8]) -> Step {

@@ -1,7 +1,7 @@
 // Bits are grouped as the registers group them.
 #![allow(clippy::unwrap_used, clippy::unusual_byte_groupings)]
 
-use super::super::bosch::OnBus;
+use super::super::bosch::{OnBus, SKIPPED};
 use super::super::model::Model;
 use super::super::model::tests::{AIR, at_ms};
 use super::*;

@@ -97,7 +97,7 @@ impl Server {
             subject: format!("key:{}", key(WRITER).public()),
             program: SYS.into(),
             method: "get|list|put|delete".into(),
-            prefix: format!("/{BUCKET}"),
+            prefix: format!("/{BUCKET}").into(),
             ..v1::Grant::default()
         };
         self.node.submit(sys::grant(&grant)).await;

@@ -1,7 +1,7 @@
 //! Reads the history of a path under versioning: its present capsule, its old versions and its delete markers.
 
 use super::{Filter, Position, Trash, Version, VersionId, Versioning, record};
-use crate::{Capsules, Found, Rule, Selection, access::need, path};
+use crate::{Capsules, Found, Rule, Selection, path};
 use althing_operations::Context;
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, View, access::ReadCheck};

@@ -21,6 +21,7 @@ const DEMANDS: &str = "acl checksum class condition encryption expected grant ho
 /// The SDK for JavaScript signs a URL before it knows the body, and puts in one of these checksums of no bytes.
 const EMPTY_CHECKSUMS: &str = "AAAAAA== AAAAAAAAAAA= 2jmj7l5rSw0yVb/vlWAYkK/YBwk= \
     47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
+const EMPTY_SHA256: &str = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 /// The parameters that choose a function or its target, each with the functions that take it.
 const PARAMETERS: [(&str, &str); 13] = [
@@ -63,6 +64,10 @@ const HEADERS: [(&str, &str); 6] = [
 /// Comes before the signature is checked, so that version 2 covers the headers that stand in the URL.
 pub(crate) fn prepare(head: &mut Parts) -> Answer<()> {
     check_signature(head)?;
+    // Over HTTP/2, Node.js names no length for an empty body, and s3s wants one.
+    if text(&head.headers, "x-amz-content-sha256") == Some(EMPTY_SHA256) {
+        head.headers.entry(header::CONTENT_LENGTH).or_insert(0.into());
+    }
     // Node.js and Python send Latin-1 and sign UTF-8.
     for value in head.headers.values_mut().filter(|it| str::from_utf8(it.as_bytes()).is_err()) {
         let text: String = value.as_bytes().iter().copied().map(char::from).collect();

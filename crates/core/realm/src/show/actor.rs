@@ -1,32 +1,25 @@
 //! Args and outputs of `actor`, which are messages that hold JSON.
 
-use super::sys::{decode, fields};
+use super::sys::{decode, fields, plain};
 use althing_operations::actor::{ShownActor, ShownOut, ShownStep, json as json_of};
 use althing_protocol::v1;
 use data_encoding::HEXLOWER;
-use serde::Serialize;
 use serde_json::{Value, json};
 
 /// The args of a method of `actor`; `None` if they cannot be read.
 pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
-        "spawn" => decode(
-            bytes,
-            |args: v1::ActorSpawn| json!({"actor": args.actor, "program": args.program}),
-        ),
+        "spawn" => plain::<v1::ActorSpawn>(bytes),
         "send" | "request" => decode(
             bytes,
             |args: v1::ActorSend| json!({"actor": args.actor, "message": json_of(&args.message)}),
         ),
-        "stop" | "remove" => decode(bytes, |args: v1::ActorName| json!({"actor": args.actor})),
+        "stop" | "remove" => plain::<v1::ActorName>(bytes),
         "rollback" => decode(bytes, |args: v1::ActorRollback| {
             let state = args.state.map(|state| json_of(&state).unwrap_or_default());
             fields().with("actor", args.actor).with("to", args.to).maybe("state", state).done()
         }),
-        "retry" => decode(
-            bytes,
-            |args: v1::ActorRetry| json!({"actor": args.actor, "letter": args.letter}),
-        ),
+        "retry" => plain::<v1::ActorRetry>(bytes),
         "send_at" => decode(bytes, |args: v1::ActorSendAt| {
             json!({
                 "actor": args.actor, "timer": args.timer, "at_us": args.at_us,
@@ -43,10 +36,7 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
             }
             shown
         }),
-        "cancel" => decode(
-            bytes,
-            |args: v1::ActorTimerName| json!({"actor": args.actor, "timer": args.timer}),
-        ),
+        "cancel" => plain::<v1::ActorTimerName>(bytes),
         "subscribe" | "unsubscribe" => decode(bytes, topic),
         _ => None,
     }
@@ -56,14 +46,11 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
 pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "spawn" | "stop" | "rollback" => decode(bytes, |done: v1::ActorDone| {
-            value(&ShownActor::from(done.info.unwrap_or_default()))
+            json!(ShownActor::from(done.info.unwrap_or_default()))
         }),
-        "send" | "retry" => decode(bytes, |sent: v1::ActorSent| json!({"waiting": sent.waiting})),
+        "send" | "retry" => plain::<v1::ActorSent>(bytes),
         "request" => decode(bytes, reply),
-        "remove" => decode(
-            bytes,
-            |removed: v1::ActorRemoved| json!({"keys": removed.keys, "more": removed.more}),
-        ),
+        "remove" => plain::<v1::ActorRemoved>(bytes),
         _ => None,
     }
 }
@@ -76,18 +63,14 @@ fn topic(args: v1::ActorTopic) -> Value {
 
 fn reply(reply: v1::ActorReply) -> Value {
     let mut shown = json!({
-        "step": value(&ShownStep::from(reply.step.unwrap_or_default())),
+        "step": ShownStep::from(reply.step.unwrap_or_default()),
         "chain": HEXLOWER.encode(&reply.chain),
-        "sends": reply.sends.into_iter().map(ShownOut::from).map(|out| value(&out)).collect::<Value>(),
+        "sends": reply.sends.into_iter().map(ShownOut::from).collect::<Vec<_>>(),
     });
     if let Some(state) = reply.state {
         shown["state"] = json_of(&state).unwrap_or_default();
     }
     shown
-}
-
-fn value(shown: &impl Serialize) -> Value {
-    serde_json::to_value(shown).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Args and outputs of `sys/jobs.*`. If a method has an operation, the args read like its input.
 
-use super::sys::{decode, txn, txn_result};
+use super::sys::{decode, plain, txn, txn_result};
 use althing_operations::jobs::{
     ConfigureInput, DispatchInput, JobProgress, JobRules, ScheduleInput,
 };
@@ -35,10 +35,10 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
             let cause = args.cause().as_str_name().to_lowercase().replace('_', "-");
             of_attempt(args.held, json!({"cause": cause, "error": args.error, "log": args.log}))
         }),
-        "jobs.cancel" | "jobs.retry" => decode(bytes, |args: v1::JobId| json!({"id": args.id})),
+        "jobs.cancel" | "jobs.retry" => plain::<v1::JobId>(bytes),
         "jobs.configure" => decode(bytes, configure),
         "jobs.schedule" => decode(bytes, schedule),
-        "jobs.unschedule" => decode(bytes, |args: v1::JobScheduleName| json!({"name": args.name})),
+        "jobs.unschedule" => plain::<v1::JobScheduleName>(bytes),
         _ => None,
     };
     shown.map(without_blanks)

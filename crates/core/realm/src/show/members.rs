@@ -1,6 +1,6 @@
 //! Args and outputs of the methods of `sys` that are about members.
 
-use super::sys::{decode, fields};
+use super::sys::{decode, fields, plain};
 use althing_protocol::v1;
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
@@ -27,7 +27,7 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
             bytes,
             |args: v1::MemberReport| json!({"address": args.address, "labels": labels(args.labels)}),
         ),
-        "member_remove" => decode(bytes, |args: v1::MemberId| json!({"id": args.id})),
+        "member_remove" => plain::<v1::MemberId>(bytes),
         "member_leave" => decode(bytes, |_: v1::MemberLeave| json!({})),
         _ => None,
     }

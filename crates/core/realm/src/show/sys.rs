@@ -5,6 +5,7 @@ use althing_operations::text::text_or_base64;
 use althing_protocol::{capsules::WRITE, v1};
 use data_encoding::HEXLOWER;
 use prost::Message;
+use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 /// The args of a method of `sys`; `None` if they cannot be read.
@@ -14,12 +15,10 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
         "delete" => decode(bytes, |delete: v1::Delete| fields().bytes("key", delete.key).done()),
         "compare_and_swap" => decode(bytes, compare_and_swap),
         "txn" => decode(bytes, txn),
-        "session_open" => decode(bytes, |open: v1::SessionOpen| json!({"label": open.label})),
-        "session_close" => {
-            decode(bytes, |close: v1::SessionClose| json!({"session": close.session}))
-        }
+        "session_open" => plain::<v1::SessionOpen>(bytes),
+        "session_close" => plain::<v1::SessionClose>(bytes),
         "grant" => decode(bytes, grant),
-        "revoke" => decode(bytes, |id: v1::GrantId| json!({"id": id.id})),
+        "revoke" => plain::<v1::GrantId>(bytes),
         "role_add" | "role_remove" => decode(
             bytes,
             |member: v1::RoleMember| json!({"role": member.role, "key": HEXLOWER.encode(&member.key)}),
@@ -33,13 +32,9 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
             let image = rollback.image.map(|image| HEXLOWER.encode(&image));
             fields().with("program", rollback.program).maybe("image", image).done()
         }),
-        "disable" | "enable" | "remove" => {
-            decode(bytes, |name: v1::ProgramName| json!({"program": name.program}))
-        }
+        "disable" | "enable" | "remove" => plain::<v1::ProgramName>(bytes),
         "program_rules" => decode(bytes, program_rules),
-        "semantics" => {
-            decode(bytes, |switch: v1::Semantics| json!({"to": switch.to, "anyway": switch.anyway}))
-        }
+        "semantics" => plain::<v1::Semantics>(bytes),
         _ => {
             let families = [members::args, jobs::args, leases::args, capsules::args];
             families.iter().find_map(|of| of(method, bytes))
@@ -51,19 +46,14 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
 pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "put" | "compare_and_swap" => decode(bytes, written),
-        "delete" => decode(bytes, deleted),
+        "delete" => plain::<v1::Deleted>(bytes),
         "txn" | WRITE => decode(bytes, txn_result),
-        "session_open" => {
-            decode(bytes, |opened: v1::SessionOpened| json!({"session": opened.session}))
-        }
-        "grant" => decode(bytes, |id: v1::GrantId| json!({"id": id.id})),
+        "session_open" => plain::<v1::SessionOpened>(bytes),
+        "grant" => plain::<v1::GrantId>(bytes),
         "stage" | "activate" | "rollback" | "disable" | "enable" | "program_rules" => {
             decode(bytes, program)
         }
-        "remove" => decode(
-            bytes,
-            |removed: v1::Removed| json!({"keys": removed.keys, "more": removed.more, "grants": removed.grants}),
-        ),
+        "remove" => plain::<v1::Removed>(bytes),
         _ => {
             [members::output, jobs::output, leases::output].iter().find_map(|of| of(method, bytes))
         }
@@ -75,6 +65,11 @@ pub(super) fn decode<M: Message + Default>(
     show: impl Fn(M) -> Value,
 ) -> Option<Value> {
     M::decode(bytes).ok().map(show)
+}
+
+/// A message whose fields need no conversion.
+pub(super) fn plain<M: Message + Default + Serialize>(bytes: &[u8]) -> Option<Value> {
+    decode(bytes, |message: M| json!(message))
 }
 
 /// A JSON object under construction.
@@ -164,7 +159,7 @@ fn op_result(result: v1::OpResult) -> Value {
     use v1::op_result::Result;
     match result.result {
         Some(Result::Put(put)) => json!({"put": written(put)}),
-        Some(Result::Delete(delete)) => json!({"delete": deleted(delete)}),
+        Some(Result::Delete(delete)) => json!({"delete": delete}),
         Some(Result::Get(found)) => json!({"get": found.pair.map(pair)}),
         None => Value::Null,
     }
@@ -172,20 +167,11 @@ fn op_result(result: v1::OpResult) -> Value {
 
 fn pair(pair: v1::KeyValue) -> Value {
     let shown = fields().bytes("key", pair.key).bytes("value", pair.value);
-    shown.with("revision", revision(pair.revision)).done()
+    shown.with("revision", json!(pair.revision.unwrap_or_default())).done()
 }
 
 fn written(written: v1::Written) -> Value {
-    revision(written.revision)
-}
-
-fn revision(revision: Option<v1::Revision>) -> Value {
-    let revision = revision.unwrap_or_default();
-    json!({"create": revision.create, "modify": revision.modify})
-}
-
-fn deleted(deleted: v1::Deleted) -> Value {
-    json!({"existed": deleted.existed})
+    json!(written.revision.unwrap_or_default())
 }
 
 fn grant(grant: v1::Grant) -> Value {

@@ -53,7 +53,7 @@ impl Realm {
             let scratch = Scratch::new(&realm.core.options.dir)?;
             let mut replay = Replay::new(realm, &base, &scratch)?;
             let item = replay.run_until(realm, handle, index, |_, _| {})?;
-            show_explanation(&item, base.index(), replay.explain(&item)?)
+            show_explanation(&item, base.index, replay.explain(&item)?)
         })
         .await
     }
@@ -67,7 +67,7 @@ impl Realm {
         let (Some(&first), Some(&last)) = (wanted.first(), wanted.last()) else { return Ok(found) };
         self.replaying(last, move |realm, handle| {
             let base = realm.base_before(first, None)?;
-            realm.check_no_recovery(base.index(), last)?;
+            realm.check_no_recovery(base.index, last)?;
             let scratch = Scratch::new(&realm.core.options.dir)?;
             let mut replay = Replay::new(realm, &base, &scratch)?;
             let item = replay.run_until(realm, handle, last, |index, granted| {
@@ -123,7 +123,7 @@ impl Realm {
             Some(name) => Base::named(&self.core.options.dir, name, index)?,
             None => Base::nearest(&self.core.options.dir, first, index, &self.core.store),
         };
-        if base.index() + 1 < first {
+        if base.index + 1 < first {
             return Err(Error::unavailable(format!(
                 "entry {index}: this node's log begins at entry {first}, so the node cannot rebuild the \
                  state before the entry; name a snapshot of entry {} or later with --snapshot; \
@@ -131,25 +131,20 @@ impl Realm {
                 first - 1
             )));
         }
-        self.check_no_recovery(base.index(), index)?;
+        self.check_no_recovery(base.index, index)?;
         Ok(base)
     }
 }
 
 /// The state that a replay starts from.
-enum Base {
-    Genesis,
-    Snapshot { path: PathBuf, index: u64 },
+#[derive(Default)]
+struct Base {
+    /// `None` for genesis.
+    snapshot: Option<PathBuf>,
+    index: u64,
 }
 
 impl Base {
-    fn index(&self) -> u64 {
-        match self {
-            Self::Genesis => 0,
-            Self::Snapshot { index, .. } => *index,
-        }
-    }
-
     /// The caller gives a name, never a path.
     fn named(dir: &Path, name: &str, before: u64) -> Result<Self> {
         ProgramId::new(name).map_err(|_| {
@@ -169,7 +164,7 @@ impl Base {
                 "snapshot {name}: is of entry {index}; name one of an entry before {before}"
             )));
         }
-        Ok(Self::Snapshot { path, index })
+        Ok(Self { snapshot: Some(path), index })
     }
 
     /// The newest snapshot before entry `before` from which the kept log continues, or else genesis.
@@ -179,9 +174,9 @@ impl Base {
             let header = snapshot::read_header(File::open(found.path()).ok()?).ok()?;
             let index = header.applied.index;
             let fits = index < before && index + 1 >= first && *header.genesis == *store.genesis();
-            fits.then(|| Self::Snapshot { path: found.path(), index })
+            fits.then(|| Self { snapshot: Some(found.path()), index })
         });
-        usable.max_by_key(Self::index).unwrap_or(Self::Genesis)
+        usable.max_by_key(|base| base.index).unwrap_or_default()
     }
 }
 
@@ -222,13 +217,13 @@ struct Replay {
 impl Replay {
     fn new(realm: &Realm, base: &Base, scratch: &Scratch) -> Result<Self> {
         let (core, path) = (&realm.core, scratch.0.join("state.redb"));
-        let store = match base {
-            Base::Genesis => {
+        let store = match &base.snapshot {
+            None => {
                 let genesis = core.store.genesis();
                 let writes = genesis_writes(&genesis)?;
                 Store::create(&path, &genesis, writes).map_err(internal)?
             }
-            Base::Snapshot { path: file, .. } => {
+            Some(file) => {
                 let broken = |error: &dyn std::fmt::Display| {
                     Error::invalid(format!("snapshot {}: {error}", file.display()))
                 };
@@ -277,8 +272,7 @@ impl Replay {
 
     /// Runs an entry, and checks its result against the recorded one. Returns the grants that the entry used.
     fn entry(&mut self, item: &LogEntry) -> Result<Vec<Granted>> {
-        let applied = self.tip.applied().clone();
-        let applied = Applied { index: item.index, term: item.term, ..applied };
+        let applied = Applied { index: item.index, term: item.term, ..self.tip.applied().clone() };
         let Some(bytes) = &item.entry else {
             self.tip.set_applied(applied);
             return Ok(Vec::new());

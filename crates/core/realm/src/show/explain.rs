@@ -98,13 +98,6 @@ pub struct DeliveryShown {
     pub failure: Option<ShownFailure>,
 }
 
-impl From<DeliveryExplained> for DeliveryShown {
-    fn from(told: DeliveryExplained) -> Self {
-        let DeliveryExplained { actor, step, failure } = told;
-        Self { actor, step: step.map(ShownStep::from), failure: failure.map(ShownFailure::from) }
-    }
-}
-
 /// A need and the grant that met it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct GrantShown {
@@ -211,7 +204,7 @@ pub(crate) fn show_explanation(
     let programs: Vec<_> =
         explained.instructions.iter().map(|told| told.instruction.clone()).collect();
     shown.instructions = explained.instructions.into_iter().map(instruction).collect();
-    shown.deliveries = explained.deliveries.into_iter().map(DeliveryShown::from).collect();
+    shown.deliveries = explained.deliveries.into_iter().map(delivery).collect();
     let recorded = item.result.as_deref().map(v1::Result::decode).transpose().map_err(internal)?;
     shown.agrees = recorded.as_ref().map(|recorded| *recorded == result);
     if let Some(recorded) = recorded.filter(|recorded| *recorded != result) {
@@ -244,17 +237,16 @@ fn instruction(told: InstructionExplained) -> InstructionShown {
     }
 }
 
+fn delivery(DeliveryExplained { actor, step, failure }: DeliveryExplained) -> DeliveryShown {
+    DeliveryShown { actor, step: step.map(Into::into), failure: failure.map(Into::into) }
+}
+
 /// The machine's limit on nested calls bounds this recursion.
 fn call(call: HostCall) -> CallShown {
     let args = call.observed.args.into_iter().map(|(name, value)| (name.to_owned(), value));
-    let (granted_to, calls) = match call.callee {
-        Some(callee) => {
-            let grant = callee.grant;
-            let granted = format!("{} {}/{}", grant.subject, grant.program, grant.method);
-            (Some(granted), callee.calls.into_iter().map(self::call).collect())
-        }
-        None => (None, Vec::new()),
-    };
+    let grant = call.callee.as_ref().map(|callee| &callee.grant);
+    let granted_to = grant.map(|it| format!("{} {}/{}", it.subject, it.program, it.method));
+    let calls = call.callee.into_iter().flat_map(|callee| callee.calls).map(self::call).collect();
     CallShown {
         function: call.observed.function.to_owned(),
         args: args.collect(),
@@ -267,13 +259,10 @@ fn call(call: HostCall) -> CallShown {
 
 fn change(change: &Change) -> ChangeShown {
     let keyspace = change.key.keyspace().to_owned();
-    let value = |stored: &Stored| match keyspace == SYS {
-        // Revisions are stored before the value.
-        true => match althing_machine::sys::decode_pair(stored) {
-            Ok(pair) => bytes(pair.value),
-            Err(_) => bytes(stored),
-        },
-        false => bytes(stored),
+    // In `sys`, revisions are stored before the value.
+    let value = |stored: &Stored| match althing_machine::sys::decode_pair(stored) {
+        Ok(pair) if keyspace == SYS => bytes(pair.value),
+        _ => bytes(stored),
     };
     ChangeShown {
         key: bytes(change.key.key()),

@@ -3,9 +3,12 @@
 use crate::{Realm, blocking, halt::internal};
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{
-    Batch, Error, Hash, RealmId, Result, decode, next_entry_chain, next_result_chain, v1,
+    Batch, CheckpointValues, Error, Hash, RealmId, Result, decode, next_entry_chain,
+    next_result_chain,
+    v1::{self, entry::Kind},
     verify_all,
 };
+use althing_state::Applied;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -49,6 +52,8 @@ pub struct Verified {
 /// The walk so far.
 pub(crate) struct Walk {
     realm: RealmId,
+    /// The entry that the next page begins with.
+    pub(crate) next: u64,
     pub(crate) chains: [Hash; 2],
     /// Chains after each index that a checkpoint may name: multiples of the interval.
     marks: Vec<(u64, [Hash; 2])>,
@@ -62,18 +67,14 @@ impl Realm {
     /// # Errors
     /// `internal`, naming the first entry that does not agree.
     pub async fn verify(&self, progress: impl Fn(u64, u64) + Send) -> Result<Verified> {
-        let (from, chains, mut next) = self.verify_start().await?;
+        let start = self.verify_start().await?;
         let target = self.core.store.view().applied().clone();
-        let mut walk = Walk::new(self.core.id, (from, chains, next), &target);
-        while next <= target.index {
-            let limit = PAGE_ENTRIES.min(target.index + 1 - next);
-            let page = self.entries(next, limit, PAGE_BYTES).await?;
-            let Some(last) = page.last().map(|entry| entry.index) else {
-                return Err(missing(next));
-            };
-            let step = move || walk.page(next, page).map(|()| walk);
-            walk = blocking(step).await?;
-            next = last + 1;
+        let mut walk = Walk::new(self.core.id, start, &target);
+        while walk.next <= target.index {
+            let limit = PAGE_ENTRIES.min(target.index + 1 - walk.next);
+            let page = self.entries(walk.next, limit, PAGE_BYTES).await?;
+            let last = page.last().ok_or_else(|| missing(walk.next))?.index;
+            walk = blocking(move || walk.page(page).map(|()| walk)).await?;
             progress(last, target.index);
         }
         let [entry_chain, result_chain] = walk.chains;
@@ -93,38 +94,28 @@ impl Realm {
         Ok(walk.done)
     }
 
-    /// Where the chains can be picked up: before the first entry, or at the checkpoint that the
-    /// log was cut behind.
-    async fn verify_start(&self) -> Result<(VerifyRange, [Hash; 2], u64)> {
+    /// The checkpoint that the log was cut behind, if it was cut.
+    async fn verify_start(&self) -> Result<Option<CheckpointValues>> {
         let first = self.log.first_kept()?;
-        let start = Hash(self.core.id.0);
-        if first == 0 {
-            return Ok((VerifyRange::Genesis, [start; 2], 0));
-        }
+        let Some(cut) = first.checked_sub(1) else { return Ok(None) };
         let store = self.core.store.clone();
-        match blocking(move || store.checkpoint_get(first - 1).map_err(internal)).await? {
-            Some(values) => Ok((
-                VerifyRange::Checkpoint(values.index),
-                [values.entry_chain, values.result_chain],
-                first,
-            )),
-            None => Err(Error::internal(format!(
+        let values = blocking(move || store.checkpoint_get(cut).map_err(internal)).await?;
+        values.map(Some).ok_or_else(|| {
+            Error::internal(format!(
                 "log from entry {first}: the checkpoint before it is not kept on this node, so its \
                  chains cannot be recomputed"
-            ))),
-        }
+            ))
+        })
     }
 }
 
 impl Walk {
-    /// A walk that begins with `chains` before the entry `next`, and is to end at `target`.
-    pub(crate) fn new(
-        realm: RealmId,
-        (from, chains, next): (VerifyRange, [Hash; 2], u64),
-        target: &althing_state::Applied,
-    ) -> Self {
+    /// A walk that begins behind the checkpoint `start`, or else with the first entry, and is to end at `target`.
+    pub(crate) fn new(realm: RealmId, start: Option<CheckpointValues>, target: &Applied) -> Self {
+        let next = start.map_or(0, |at| at.index.saturating_add(1));
+        let chains = start.map_or([Hash(realm.0); 2], |at| [at.entry_chain, at.result_chain]);
         let done = Verified {
-            from,
+            from: start.map_or(VerifyRange::Genesis, |at| VerifyRange::Checkpoint(at.index)),
             to: target.index,
             entries: 0,
             signatures: 0,
@@ -134,16 +125,16 @@ impl Walk {
             state_index: 0,
             state_hash: String::new(),
         };
-        Self { realm, chains, marks: vec![(next.saturating_sub(1), chains)], done }
+        Self { realm, next, chains, marks: vec![(next.saturating_sub(1), chains)], done }
     }
 
-    pub(crate) fn page(&mut self, mut next: u64, page: Vec<crate::LogEntry>) -> Result<()> {
+    pub(crate) fn page(&mut self, page: Vec<crate::LogEntry>) -> Result<()> {
         let mut envelopes = Vec::new();
         for item in &page {
-            if item.index != next {
-                return Err(missing(next));
+            if item.index != self.next {
+                return Err(missing(self.next));
             }
-            next += 1;
+            self.next += 1;
             if let Some(bytes) = &item.entry {
                 let result = item.result.as_deref().ok_or_else(|| {
                     Error::internal(format!("entry {}: its result is not kept", item.index))
@@ -153,30 +144,20 @@ impl Walk {
                     next_result_chain(&self.chains[1], item.index, result),
                 ];
                 self.done.entries += 1;
-                self.entry(item.index, bytes, &mut envelopes)?;
+                let entry: v1::Entry = decode("entry", bytes).map_err(|e| at(item.index, e))?;
+                match entry.kind {
+                    Some(Kind::Signed(signed)) => {
+                        envelopes.push((item.index, signed.envelope.unwrap_or_default()));
+                    }
+                    Some(Kind::Checkpoint(claimed)) => self.checkpoint(item.index, &claimed)?,
+                    Some(Kind::Tick(_)) | None => {}
+                }
             }
             if item.index.is_multiple_of(althing_protocol::limits::CHECKPOINT_INTERVAL) {
                 self.marks.push((item.index, self.chains));
             }
         }
         self.signatures(&envelopes)
-    }
-
-    fn entry(
-        &mut self,
-        index: u64,
-        bytes: &[u8],
-        envelopes: &mut Vec<(u64, v1::Envelope)>,
-    ) -> Result<()> {
-        let entry: v1::Entry = decode("entry", bytes).map_err(|e| at(index, e))?;
-        match entry.kind {
-            Some(v1::entry::Kind::Signed(signed)) => {
-                envelopes.push((index, signed.envelope.unwrap_or_default()));
-            }
-            Some(v1::entry::Kind::Checkpoint(checkpoint)) => self.checkpoint(index, &checkpoint)?,
-            Some(v1::entry::Kind::Tick(_)) | None => {}
-        }
-        Ok(())
     }
 
     fn checkpoint(&mut self, index: u64, checkpoint: &v1::Checkpoint) -> Result<()> {

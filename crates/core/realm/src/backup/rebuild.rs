@@ -5,13 +5,13 @@ use super::{
     records::{self, Start, Stored, damaged},
 };
 use crate::{
-    LogEntry, Owner, Realm, Recovered, Verified, VerifyRange, halt::internal, images::KeptImages,
+    LogEntry, Owner, Realm, Recovered, Verified, halt::internal, images::KeptImages,
     realm::state_path, verify::Walk,
 };
 use althing_blobs::Blobs;
 use althing_log::LogCopy;
 use althing_protocol::{
-    Error, Hash, RealmId, Result, next_entry_chain, next_result_chain, realm_id,
+    CheckpointValues, Error, Hash, RealmId, Result, next_entry_chain, next_result_chain, realm_id,
 };
 use althing_state::{Fingerprint, Past, Store, View, snapshot};
 use prost::Message;
@@ -59,17 +59,15 @@ impl Rebuild {
     pub fn log(&self, mut input: impl Read) -> Result<Verified> {
         let start: Start = records::read(&mut input)?.ok_or_else(|| damaged(&"it is empty"))?;
         let (applied, state_hash) = self.store.durable_values();
-        let (from, chains, mut next) = self.pick_up(&start)?;
-        let mut walk = Walk::new(self.realm(), (from, chains, next), &applied);
+        let mut walk = Walk::new(self.realm(), self.pick_up(&start)?, &applied);
         let mut log = LogCopy::begin(&self.dir.join("log"), start.member, start.purged)?;
         while let page @ [_, ..] = &read_page(&mut input)?[..] {
             let past = past(walk.chains, page);
-            walk.page(next, page.iter().map(entry).collect()).map_err(|e| damaged(&e.message))?;
+            walk.page(page.iter().map(entry).collect()).map_err(|e| damaged(&e.message))?;
             self.store.past_put(&past).map_err(|error| self.failed(&error))?;
             log.append(page.iter().map(Stored::record).collect())?;
-            next += page.len() as u64;
         }
-        if next.checked_sub(1) != Some(applied.index)
+        if walk.next.checked_sub(1) != Some(applied.index)
             || walk.chains != [applied.entry_chain, applied.result_chain]
         {
             let index = applied.index;
@@ -81,21 +79,16 @@ impl Rebuild {
         Ok(Verified { state_index: applied.index, state_hash: state_hash.to_string(), ..walk.done })
     }
 
-    /// Keeps the checkpoints. Gives the start of the chains, and the first entry.
-    fn pick_up(&self, start: &Start) -> Result<(VerifyRange, [Hash; 2], u64)> {
+    /// Keeps the checkpoints. Gives the one that the log begins behind, if it was cut.
+    fn pick_up(&self, start: &Start) -> Result<Option<CheckpointValues>> {
         let checkpoints = start.checkpoints()?;
         for values in &checkpoints {
             self.store.checkpoint_put(values).map_err(|error| self.failed(&error))?;
         }
-        let Some(purged) = start.purged else {
-            return Ok((VerifyRange::Genesis, [Hash(self.realm().0); 2], 0));
-        };
+        let Some(purged) = start.purged else { return Ok(None) };
         let index = purged.index;
         match checkpoints.iter().find(|values| values.index == index) {
-            Some(values) if index <= self.store.durable().index => {
-                let chains = [values.entry_chain, values.result_chain];
-                Ok((VerifyRange::Checkpoint(index), chains, index.saturating_add(1)))
-            }
+            Some(values) if index <= self.store.durable().index => Ok(Some(*values)),
             _ => Err(damaged(&format_args!("it begins at entry {index}, without a checkpoint"))),
         }
     }

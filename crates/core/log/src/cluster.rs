@@ -184,15 +184,17 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let done = watch.wait_for(|now| !now.leads && now.leader.is_some_and(|id| id != me));
         // If the message is lost, an election follows. Wait twice as long as the slowest election takes.
         let wait = self.config.lease() * 4;
-        match T::timeout(wait, done).await.ok().flatten().and_then(|now| now.leader) { Some(leader) if leader == to => Ok(()),
-            Some(leader) => Err(Error::conflict(format!(
-                "transfer to node {to}: node {leader} was elected instead; send further requests to it"
-            ))
-            .into()),
-            None => Err(Error::unavailable(format!( "transfer to node {to}: no answer in time; check `althing members`, then try again"
-            ))
-            .into()),
-        }
+        let failed = match T::timeout(wait, done).await.ok().flatten().and_then(|now| now.leader) {
+            Some(leader) if leader == to => return Ok(()),
+            Some(leader) => Error::conflict(format!(
+                "transfer to node {to}: node {leader} was elected instead; send further requests \
+                 to it"
+            )),
+            None => Error::unavailable(format!(
+                "transfer to node {to}: no answer in time; check `althing members`, then try again"
+            )),
+        };
+        Err(failed.into())
     }
 
     async fn check_can_lead(&self, to: u64) -> Result<()> {

@@ -21,7 +21,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let reported = self.raft_metrics().local_committed.map_or(0, |id| id.index + 1);
         let applied = self.replica.applied();
         let committed = reported.max(if applied.is_start() { 0 } else { applied.index + 1 });
-        self.written_records(range.start..range.end.min(committed), bytes_max).await
+        self.written(range.start..range.end.min(committed), bytes_max).await
     }
 
     /// Takes entries that are decided elsewhere, and returns when they are on disk here. Those that are here

@@ -65,7 +65,7 @@ mod suite;
 pub use cluster::{Leadership, Members, Progress, Watch};
 pub use config::{LogConfig, NODE_MAX};
 pub use copy::LogCopy;
-pub use log::{Item, Log};
+pub use log::Log;
 pub use membership::voters;
 pub use metrics::Metrics;
 pub use offline::{Kept, fit};

@@ -2,11 +2,11 @@
 
 use crate::cluster::Leadership;
 use crate::fault::FirstFault;
-use crate::machine::Machine;
+use crate::machine::{Machine, committed};
 use crate::metrics::Metrics;
 use crate::refusal::Refusal;
-use crate::replica::Replica;
-use crate::store::{Body, Record, State, Store};
+use crate::replica::{Committed, Replica};
+use crate::store::{Record, State, Store, entry};
 use crate::types::{Command, Types};
 use crate::{ENTRY_BYTES_MAX, LogConfig};
 use althing_protocol::{Error, Result};
@@ -68,19 +68,6 @@ impl<R: Replica, T: AsyncRuntime> Clone for Log<R, T> {
     }
 }
 
-/// An entry that was read back.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Item {
-    /// Place in the log.
-    pub index: u64,
-    /// Term of the leader that proposed it.
-    pub term: u64,
-    /// Raft id of the leader that proposed it.
-    pub node: u64,
-    /// The proposed bytes; `None` for the engine's own entries.
-    pub bytes: Option<Bytes>,
-}
-
 /// Asks another node, over the transport.
 pub(crate) type Call =
     Arc<dyn Fn(u64, Bytes, Duration) -> BoxFuture<'static, io::Result<Bytes>> + Send + Sync>;
@@ -132,30 +119,20 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
 
     /// Reads the kept and committed entries of a range, in order and without gaps. The page has at most `bytes_max`
     /// bytes, capped at 4 MiB, but its first entry may be larger. Reads run one at a time.
-    pub async fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Item>> {
-        Ok(self.records(range, bytes_max).await?.into_iter().map(item).collect())
+    pub async fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Committed>> {
+        let records = self.records(range, bytes_max).await?.into_iter();
+        let read = records.map(|record| entry(record).map(committed));
+        read.collect::<io::Result<_>>().map_err(unreadable)
     }
 
-    /// [`read`](Self::read), with entries that are not committed, and may never be.
-    pub async fn written(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Item>> {
-        Ok(self.written_records(range, bytes_max).await?.into_iter().map(item).collect())
-    }
-
-    pub(crate) async fn written_records(
-        &self,
-        range: Range<u64>,
-        bytes_max: usize,
-    ) -> Result<Vec<Record>> {
+    /// [`records`](Self::records), with entries that are not committed, and may never be.
+    pub async fn written(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Record>> {
         let store = self.store.clone();
         let bytes_max = bytes_max.min(READ_BYTES_MAX);
         let _turn = self.reading.lock().await;
         // Old entries come from disk, and a thread of the reactor must not block.
         let records = T::spawn_blocking(move || store.read_page(range, bytes_max)).await;
-        records.and_then(|records| records).map_err(|error| {
-            Error::internal(format!(
-                "reading the log: {error}; check the disk, then the log's files"
-            ))
-        })
+        records.and_then(|records| records).map_err(unreadable)
     }
 
     /// The index of the first entry that is not purged. If no entry is kept, the next index.
@@ -309,10 +286,6 @@ fn unanswered(index: u64) -> Error {
     Error::internal(format!("entry {index} was applied without a response"))
 }
 
-fn item(record: Record) -> Item {
-    let bytes = match record.body {
-        Body::Command(bytes) => Some(bytes),
-        Body::Blank | Body::Membership(_) => None,
-    };
-    Item { index: record.id.index, term: record.id.term, node: record.id.node, bytes }
+fn unreadable(error: io::Error) -> Error {
+    Error::internal(format!("reading the log: {error}; check the disk, then the log's files"))
 }

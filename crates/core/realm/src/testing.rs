@@ -9,7 +9,7 @@ use crate::{
     replica::LogReplica,
     start::Parts,
 };
-use althing_log::{Committed, Replica};
+use althing_log::{Body, Committed, Record, Replica};
 use althing_protocol::{Hash, JoinToken, PublicKey, SecretKey, sys, v1};
 use std::{
     fs,
@@ -107,11 +107,11 @@ pub(crate) async fn entries(realm: &Realm, first: u64) -> Vec<Committed> {
     // Applied entries are committed, but the metrics by which `read` judges may say so a moment later.
     let items = realm.log.written(first..end, usize::MAX).await.unwrap();
     assert_eq!(items.len() as u64, end - first);
-    let committed = |item: althing_log::Item| Committed {
-        index: item.index,
-        term: item.term,
-        node: item.node,
-        bytes: item.bytes,
+    let committed = |Record { id, body }| Committed {
+        index: id.index,
+        term: id.term,
+        node: id.node,
+        bytes: if let Body::Command(bytes) = body { Some(bytes) } else { None },
         membership: None,
     };
     items.into_iter().map(committed).collect()

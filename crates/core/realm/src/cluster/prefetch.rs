@@ -2,6 +2,7 @@
 //! Images for rollbacks are fetched after a snapshot, which holds no images.
 
 use crate::{blocking_with, housekeeping::images_in_use, realm::Core};
+use althing_log::Body;
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{Batch, Hash, Result, SYS, decode, v1};
 use bytes::Bytes;
@@ -35,11 +36,13 @@ async fn look_at_what_was_there(core: &Arc<Core>, mut at: u64) -> Result<()> {
     let log = core.cluster.log()?;
     let end = log.last()?.map_or(0, |last| last + 1);
     while at < end {
-        let items = log.written(at..end, PAGE_BYTES).await?;
-        let Some(last) = items.last() else { return Ok(()) };
-        at = last.index + 1;
-        for bytes in items.iter().filter_map(|item| item.bytes.as_ref()) {
-            if may_stage(bytes) {
+        let records = log.written(at..end, PAGE_BYTES).await?;
+        let Some(last) = records.last() else { return Ok(()) };
+        at = last.id.index + 1;
+        for record in &records {
+            if let Body::Command(bytes) = &record.body
+                && may_stage(bytes)
+            {
                 prepare(core, bytes).await;
             }
         }

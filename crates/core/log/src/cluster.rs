@@ -40,6 +40,13 @@ pub struct Members {
     pub is_decided: bool,
 }
 
+impl Members {
+    /// The voters and the learners.
+    pub fn all(&self) -> BTreeSet<u64> {
+        &self.voters | &self.learners
+    }
+}
+
 /// The term, the leader and the members, as this node knows them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leadership {
@@ -122,7 +129,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         voters: BTreeSet<u64>,
         learners: BTreeSet<u64>,
     ) -> Result<(), Refusal> {
-        let wanted: BTreeSet<u64> = voters.union(&learners).copied().collect();
+        let wanted = &voters | &learners;
         if voters.is_empty() || wanted.last().is_some_and(|&id| id > NODE_MAX) {
             return Err(Error::invalid(format!(
                 "the voters {voters:?} and learners {learners:?} cannot be members: there is at least one voter, and raft ids are at most {NODE_MAX}"
@@ -130,19 +137,17 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             .into());
         }
         self.check_leads()?;
-        let known = |members: &Members| members.voters.union(&members.learners).copied().collect();
         let members = self.membership();
-        let known_now: BTreeSet<u64> = known(&members);
-        let missing = wanted.difference(&known_now);
-        let missing: BTreeMap<_, _> = missing.map(|id| (*id, BasicNode::default())).collect();
+        let missing = &wanted - &members.all();
+        let missing: BTreeMap<_, _> =
+            missing.iter().map(|id| (*id, BasicNode::default())).collect();
         if !missing.is_empty() {
             self.change(ChangeMembers::AddNodes(missing)).await?;
         }
         if members.is_joint || members.voters != voters {
             self.change(ChangeMembers::ReplaceAllVoters(voters)).await?;
         }
-        let known_now: BTreeSet<u64> = known(&self.membership());
-        let spare: BTreeSet<u64> = known_now.difference(&wanted).copied().collect();
+        let spare = &self.membership().all() - &wanted;
         if !spare.is_empty() {
             self.change(ChangeMembers::RemoveNodes(spare)).await?;
         }

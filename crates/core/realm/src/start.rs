@@ -161,22 +161,10 @@ impl Parts {
         let queries = core.execution.queries.start()?;
         let (joins, running) = Default::default();
         let realm = Arc::new(Realm { core, log, replica, joins, running });
-        let core = &realm.core;
-        let cluster = match core.cluster.observes() {
+        let cluster = match realm.core.cluster.observes() {
             // An observer has no peers.
             true => Vec::new(),
-            false => vec![
-                task::spawn(cluster::compare(Arc::downgrade(&realm))),
-                task::spawn(cluster::sign_checkpoints(Arc::clone(core))),
-                task::spawn(cluster::keep_directory(Arc::clone(core))),
-                task::spawn(cluster::learn_members(Arc::clone(core))),
-                task::spawn(cluster::report(Arc::clone(core))),
-                task::spawn(cluster::reconcile(Arc::clone(core))),
-                task::spawn(cluster::watch_health(Arc::clone(core))),
-                task::spawn(cluster::prefetch(Arc::clone(core), staged)),
-                task::spawn(cluster::watch_lines(Arc::clone(core))),
-                task::spawn(cluster::tick(Arc::clone(core))),
-            ],
+            false => cluster::spawn_tasks(&realm, staged),
         };
         let running =
             Running { apply, verifier, flusher, queries, proposer, housekeeping, cluster };

@@ -1,7 +1,6 @@
 //! The progress of a node that catches up with its realm.
 
 use crate::Realm;
-use althing_log::Members;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -41,15 +40,15 @@ impl Realm {
             // A timeout shows in the result: `applied` is below `decided`.
             let _ = timeout(LEVEL_WAIT, applied.wait_for(|now| *now >= decided)).await;
         }
-        let has_me = |Members { voters, learners, .. }: Members| {
-            voters.contains(&core.cluster.me) || learners.contains(&core.cluster.me)
-        };
         let applied = *applied.borrow();
         CatchUp {
             applied,
             decided,
             snapshot: *core.cluster.received.borrow(),
-            is_in_log: core.cluster.standing().is_ok_and(|standing| has_me(standing.members)),
+            is_in_log: core
+                .cluster
+                .standing()
+                .is_ok_and(|it| it.members.all().contains(&self.me())),
         }
     }
 }

@@ -96,6 +96,11 @@ impl MemberDirectory {
         self.members.values().filter(|member| member.is_current())
     }
 
+    /// The ids of the voters, in order.
+    pub(crate) fn voters(&self) -> impl Iterator<Item = u64> {
+        self.current().filter(|member| member.is_voter()).map(|member| member.id)
+    }
+
     fn is_here(&self, member: &v1::Member) -> bool {
         member.is_current() || self.in_log.contains(&member.id)
     }

@@ -1,7 +1,7 @@
 //! Compares chains between nodes. A diverged node finds the first entry that differs, and the receiver of a snapshot
 //! has the other voters confirm the snapshot's chains.
 
-use super::{Cluster, kind, list};
+use super::{Cluster, body_of, kind, list};
 use crate::{
     Realm, blocking,
     divergence::Divergence,
@@ -51,10 +51,9 @@ impl Chains {
 pub(super) fn chains(core: &Core, body: &[u8]) -> Result<Bytes> {
     let index = super::number("question for chains", body)?;
     let known = core.store.view().fingerprint(index).map_err(internal)?;
-    let chain = |of: fn(&Fingerprint) -> Hash| known.as_ref().map(|k| of(k).0.to_vec());
     let chains = Chains {
-        entry: chain(|known| known.entry_chain).unwrap_or_default(),
-        result: chain(|known| known.result_chain).unwrap_or_default(),
+        entry: known.map_or_else(Vec::new, |known| known.entry_chain.0.to_vec()),
+        result: known.map_or_else(Vec::new, |known| known.result_chain.0.to_vec()),
         is_wrong: core.cluster.diverged.borrow().is_some(),
     };
     Ok(chains.encode_to_vec().into())
@@ -96,18 +95,10 @@ pub(crate) fn judge(
 
 /// Checks a snapshot's chains with the other voters, except the sender.
 pub(super) async fn confirm(core: &Core, sender: u64, applied: &Applied) -> Result<()> {
-    let others: Vec<u64> = {
-        let directory = core.cluster.links.directory();
-        let voters = directory.current().filter(|member| member.is_voter()).map(|member| member.id);
-        voters.filter(|id| *id != sender && *id != core.cluster.me).collect()
-    };
+    let mut others: Vec<u64> = core.cluster.links.directory().voters().collect();
+    others.retain(|id| *id != sender && *id != core.cluster.me);
     let ask = |id| async move { (id, core.cluster.ask_chains(id, applied.index).await) };
     judge(applied, sender, join_all(others.into_iter().map(ask)).await)
-}
-
-/// Question for the chains after an entry.
-pub(crate) fn question(index: u64) -> Bytes {
-    Bytes::copy_from_slice(&index.to_le_bytes())
 }
 
 pub(crate) fn answer(bytes: &[u8]) -> Result<Chains> {
@@ -138,10 +129,8 @@ async fn compare_with(core: &Core, id: u64, checkpoint: u64) -> Result<Option<Di
 /// Waits for a divergence, then searches for the first entry that differs. Runs until the search succeeds, the task is
 /// aborted, or the realm is gone.
 pub(crate) async fn run(realm: Weak<Realm>) {
-    let Some(mut diverged) = realm.upgrade().map(|realm| realm.core.cluster.diverged.subscribe())
-    else {
-        return;
-    };
+    let diverged = realm.upgrade().map(|realm| realm.core.cluster.diverged.subscribe());
+    let Some(mut diverged) = diverged else { return };
     if diverged.wait_for(Option::is_some).await.is_err() {
         return;
     }
@@ -189,7 +178,7 @@ async fn find(realm: &Arc<Realm>) -> Result<bool> {
 
 impl Cluster {
     async fn ask_chains(&self, id: u64, index: u64) -> Result<Chains> {
-        let asked = self.links.ask(id, kind::FINGERPRINT, question(index), ANSWER_WAIT);
+        let asked = self.links.ask(id, kind::FINGERPRINT, body_of(index), ANSWER_WAIT);
         answer(&asked.await?)
     }
 
@@ -199,8 +188,7 @@ impl Cluster {
         let key = |signer: &String| signer.parse::<PublicKey>().ok();
         let signers: BTreeSet<u64> =
             found.signers.iter().filter_map(|signer| directory.id(&key(signer)?)).collect();
-        let voters = directory.current().filter(|member| member.is_voter()).map(|member| member.id);
-        let others = voters.filter(|id| !signers.contains(id));
+        let others = directory.voters().filter(|id| !signers.contains(id));
         signers.iter().copied().chain(others).filter(|id| *id != self.me).collect()
     }
 }

@@ -1,7 +1,7 @@
 //! Hands over the leadership, on request or before the node stops.
 
 use super::{
-    Cluster,
+    Cluster, body_of,
     forward::{Leader, no_leader},
     kind, number,
 };
@@ -28,7 +28,7 @@ impl Realm {
         match self.core.cluster.leader()? {
             Leader::Here => self.core.cluster.hand_over(to).await,
             Leader::At(id) => {
-                let body = Bytes::copy_from_slice(&to.unwrap_or(ANY).to_le_bytes());
+                let body = body_of(to.unwrap_or(ANY));
                 let ask = self.core.cluster.links.ask(id, kind::TRANSFER, body, HAND_OVER_WAIT);
                 number(WHO, &ask.await?)
             }
@@ -41,8 +41,7 @@ impl Cluster {
     /// Serves another member's request for a handover.
     pub(super) async fn hand_over_for(&self, body: &[u8]) -> Result<Bytes> {
         let to = Some(number(WHO, body)?).filter(|id| *id != ANY);
-        let leader = self.hand_over(to).await?;
-        Ok(Bytes::copy_from_slice(&leader.to_le_bytes()))
+        self.hand_over(to).await.map(body_of)
     }
 
     /// Before a shutdown: stops standing for election, and hands over if this node leads. Otherwise the realm would

@@ -50,24 +50,17 @@ pub use bulk::Bulk;
 pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
 pub(crate) use directory::peer;
-pub(crate) use divergence::run as compare;
-pub(crate) use health::run as watch_health;
 pub(crate) use images::{PartWanted, distribute, fetch_blob, fetch_images, quorum_has};
 pub(crate) use join::begin;
 pub use lines::OtherHistory;
-pub(crate) use lines::{Answer, probe, run as watch_lines};
+pub(crate) use lines::{Answer, probe};
 pub(crate) use links::Links;
 pub(crate) use live::{InLog, Live, LiveMember, SILENT_MS_MAX};
 pub use peer_service::PeerService;
-pub(crate) use prefetch::{APPENDED_MAX, may_stage, run as prefetch};
+pub(crate) use prefetch::{APPENDED_MAX, may_stage};
 pub(crate) use quorum::check_votes_without;
-pub(crate) use reconcile::run as reconcile;
-pub(crate) use report::run as report;
-pub(crate) use roster::{keep as keep_directory, learn as learn_members};
 pub use semantics::MemberSemantics;
 pub(crate) use semantics::{left_behind, old_leader};
-pub(crate) use signing::run as sign_checkpoints;
-pub(crate) use ticks::run as tick;
 
 use crate::{
     Elsewhere, Guide, Realm, divergence::Divergence, halt::internal, observe::OBSERVER,
@@ -75,10 +68,12 @@ use crate::{
 };
 use althing_log::Leadership;
 use althing_machine::{Machine, Recovery};
+use althing_operations::task::spawn;
 use althing_peers::Peers;
 use althing_protocol::{Error, PublicKey, RealmId, Result, SecretKey, check_address, v1};
 use althing_state::Store;
 use arc_swap::ArcSwapOption;
+use bytes::Bytes;
 use directory::MemberDirectory;
 use prost::Message;
 use std::{
@@ -89,7 +84,8 @@ use std::{
         atomic::{AtomicBool, Ordering},
     },
 };
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, mpsc, watch};
+use tokio::task::JoinHandle;
 
 /// Key of the store's local table: raft id of this node, 8 bytes little endian.
 const MEMBER: &str = "member";
@@ -260,6 +256,26 @@ pub(crate) async fn meet(core: &Arc<Core>) -> Result<()> {
     Ok(())
 }
 
+/// Starts the tasks of a member. `staged` brings the appended entries that may stage an image.
+pub(crate) fn spawn_tasks(
+    realm: &Arc<Realm>,
+    staged: mpsc::Receiver<Bytes>,
+) -> Vec<JoinHandle<()>> {
+    let core = || Arc::clone(&realm.core);
+    vec![
+        spawn(divergence::run(Arc::downgrade(realm))),
+        spawn(signing::run(core())),
+        spawn(roster::keep(core())),
+        spawn(roster::learn(core())),
+        spawn(report::run(core())),
+        spawn(reconcile::run(core())),
+        spawn(health::run(core())),
+        spawn(prefetch::run(core(), staged)),
+        spawn(lines::run(core())),
+        spawn(ticks::run(core())),
+    ]
+}
+
 impl Realm {
     /// The leader and Raft's membership, as far as this node knows.
     ///
@@ -279,6 +295,11 @@ impl Realm {
         let members = self.core.members()?;
         Ok(members.into_iter().filter(v1::Member::is_current).collect())
     }
+}
+
+/// A number as the body of a message. [`number`] reads it.
+pub(crate) fn body_of(number: u64) -> Bytes {
+    Bytes::copy_from_slice(&number.to_le_bytes())
 }
 
 fn number(what: &str, bytes: &[u8]) -> Result<u64> {

@@ -4,9 +4,8 @@
 //! introduce that key. So it asks the known members for their lists while it hears no leader, and after an unknown key
 //! has sent a Raft message.
 
-use super::{depart::end_if_removed, directory, kind, members, message::Members, number};
+use super::{body_of, depart::end_if_removed, directory, kind, members, message::Members, number};
 use crate::{blocking, halt::internal, realm::Core, tasks::every};
-use althing_log::Leadership;
 use althing_machine::Recovery;
 use althing_protocol::{Error, Result, decode, limits::MEMBERS_MAX};
 use bytes::Bytes;
@@ -33,9 +32,9 @@ pub(crate) async fn keep(core: Arc<Core>) {
     loop {
         let now = standing.now();
         core.cluster.leads.store(now.leads, Ordering::Relaxed);
-        is_old |= !core.cluster.links.directory().is_of(&all(&now));
+        is_old |= !core.cluster.links.directory().is_of(&now.members.all());
         if std::mem::take(&mut is_old)
-            && let Err(error) = look_up_members(&core, all(&now))
+            && let Err(error) = look_up_members(&core, now.members.all())
         {
             tracing::error!(%error, "reading the members failed");
         }
@@ -75,11 +74,6 @@ pub(super) fn tell(core: &Core, body: &[u8]) -> Result<Bytes> {
     Ok(if is_news { here.encode_to_vec().into() } else { Bytes::new() })
 }
 
-fn all(standing: &Leadership) -> BTreeSet<u64> {
-    let members = &standing.members;
-    members.voters.union(&members.learners).copied().collect()
-}
-
 /// Rebuilds the directory, and rereads the last recovery.
 fn look_up_members(core: &Core, in_log: BTreeSet<u64>) -> Result<()> {
     core.cluster.lines.own_is(Recovery::of(&core.store.view()).map_err(internal)?);
@@ -94,7 +88,7 @@ fn members_known(core: &Core) -> u64 {
 
 async fn ask_for_members(core: &Arc<Core>) {
     let asked = core.cluster.others().into_iter().map(|id| async move {
-        let known = Bytes::copy_from_slice(&members_known(core).to_le_bytes());
+        let known = body_of(members_known(core));
         let answer = core.cluster.links.ask(id, kind::MEMBERS, known, ANSWER_WAIT).await;
         (id, answer.and_then(|bytes| decode("members, as another says", &bytes)))
     });

@@ -1,7 +1,7 @@
 //! Dispatches the requests of other nodes.
 
 use super::{
-    Cluster, bulk, divergence, images, join,
+    Cluster, body_of, bulk, divergence, images, join,
     kind::{self, FOR_STRANGERS, OF_THE_LOG},
     links::exchange_here,
     peer_service, repair_source, roster, signing, snapshots,
@@ -106,10 +106,7 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
             core.cluster.log()?.handle_call(id, body).await
         }
         kind::SUBMIT => core.answer_forwarded(&body).await,
-        kind::READ_INDEX => {
-            let index = core.cluster.log()?.read_index().await?;
-            Ok(Bytes::copy_from_slice(&index.to_le_bytes()))
-        }
+        kind::READ_INDEX => Ok(body_of(core.cluster.log()?.read_index().await?)),
         kind::BLOB => images::part(core, &body).await,
         kind::READINESS => images::readiness(core, &body).await,
         kind::FINGERPRINT => divergence::chains(core, &body),

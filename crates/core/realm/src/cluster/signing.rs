@@ -5,7 +5,7 @@
 //! repeats the round. After a restart, the leader repeats the round for its newest checkpoint. That is harmless: two
 //! entries about one checkpoint have the same values.
 
-use super::{Cluster, kind};
+use super::{Cluster, body_of, kind};
 use crate::{
     checkpoint::{self, SigningRound, is_copied, voter_keys, vouch},
     halt::internal,
@@ -150,8 +150,7 @@ async fn ask_voter(core: &Core, voter: PublicKey, index: u64) -> (PublicKey, Res
 async fn ask_for_vote(cluster: &Cluster, voter: PublicKey, index: u64) -> Result<Option<Vote>> {
     let id = cluster.links.directory().id(&voter);
     let id = id.ok_or_else(|| Error::unavailable("its address is not known here yet"))?;
-    let body = Bytes::copy_from_slice(&index.to_le_bytes());
-    let answer = cluster.links.ask(id, kind::VOUCH, body, ANSWER_WAIT).await?;
+    let answer = cluster.links.ask(id, kind::VOUCH, body_of(index), ANSWER_WAIT).await?;
     if answer.is_empty() {
         return Ok(None);
     }

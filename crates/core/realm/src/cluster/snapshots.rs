@@ -7,7 +7,7 @@
 //!   receiver  the answer of its log
 //! ```
 
-use super::divergence;
+use super::{body_of, divergence};
 use crate::{
     blocking, blocking_with,
     realm::Core,
@@ -87,7 +87,7 @@ async fn receive_file(
         move |core: &Core| Receiver::open(&core.options.dir, &core.store.genesis(), offer, free);
     let receiver = blocking_with(core, open).await?;
     tracing::info!(from, bytes, index, have = receiver.have(), "receiving a snapshot");
-    pipe.send(Bytes::copy_from_slice(&receiver.have().to_le_bytes())).await?;
+    pipe.send(body_of(receiver.have())).await?;
     let chunks = stream::unfold(pipe, |pipe| async move {
         let chunk = next(pipe, FRAME_WAIT).await;
         Some((chunk, pipe))

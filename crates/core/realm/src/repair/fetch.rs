@@ -4,7 +4,7 @@ use super::own::Own;
 use crate::{
     blocking,
     cluster::{
-        PartWanted,
+        PartWanted, body_of,
         divergence::{self, ANSWER_WAIT},
         kind, peer,
         repair_source::Seed,
@@ -40,9 +40,8 @@ impl<'a> Source<'a> {
         own: &'a Own,
         contacts: &[Contact],
     ) -> Result<Source<'a>> {
-        let candidates = candidates(own, contacts);
         let mut refused = Vec::new();
-        for peer in candidates {
+        for peer in candidates(own, contacts) {
             let address = peer.address.clone();
             match Self::ask(peers, own, peer).await {
                 Ok(source) => return Ok(source),
@@ -118,7 +117,7 @@ impl<'a> Source<'a> {
     async fn chains_of(&self, voter: &v1::Member) -> Result<Bytes> {
         let peer = peer(voter)
             .ok_or_else(|| Error::unavailable(format!("member {}: has no address", voter.id)))?;
-        let question = divergence::question(self.offer.applied.index);
+        let question = body_of(self.offer.applied.index);
         self.peers.call(&peer, &self.own.realm, kind::FINGERPRINT, question, ANSWER_WAIT).await
     }
 

@@ -131,11 +131,11 @@ pub(crate) fn run(core: &Core, waiting: &Waiting) {
         let group: Vec<_> = std::iter::once(first).chain(more).collect();
         let bytes = group.iter().map(|(_, entry)| entry.len()).sum();
         let signed: Vec<_> =
-            group.iter().filter_map(|(index, entry)| signed(*index, entry)).collect();
+            group.iter().filter_map(|(index, entry)| Some((*index, signed(entry)?))).collect();
         let asked: Vec<_> =
-            signed.iter().map(|(_, envelope, author)| (envelope, *author)).collect();
+            signed.iter().map(|(_, (envelope, batch))| (envelope, batch.author)).collect();
         // Apply checks a bad signature again, and reports it in the outcome.
-        for (verdict, (index, envelope, _)) in
+        for (verdict, (index, (envelope, _))) in
             verify_all(&asked, rand::rng()).into_iter().zip(&signed)
         {
             if verdict.is_ok() {
@@ -146,14 +146,12 @@ pub(crate) fn run(core: &Core, waiting: &Waiting) {
     }
 }
 
-fn signed(index: u64, entry: &[u8]) -> Option<(u64, v1::Envelope, althing_protocol::PublicKey)> {
+/// The envelope of a signed entry and its batch, if both can be read.
+pub(crate) fn signed(entry: &[u8]) -> Option<(v1::Envelope, Batch)> {
     let entry: v1::Entry = decode("entry", entry).ok()?;
-    let Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope), .. })) = entry.kind
-    else {
-        return None;
-    };
-    let author = Batch::decode(&envelope).ok()?.author;
-    Some((index, envelope, author))
+    let v1::entry::Kind::Signed(signed) = entry.kind? else { return None };
+    let envelope = signed.envelope?;
+    Batch::decode(&envelope).ok().map(|batch| (envelope, batch))
 }
 
 #[cfg(test)]

@@ -1,10 +1,10 @@
 //! Fetches images ahead of need. An image that an entry stages is fetched and compiled before apply reaches the entry.
 //! Images for rollbacks are fetched after a snapshot, which holds no images.
 
-use crate::{blocking_with, housekeeping::images_in_use, realm::Core};
+use crate::{blocking_with, housekeeping::images_in_use, realm::Core, verifier::signed};
 use althing_log::Body;
 use althing_operations::task::spawn_blocking;
-use althing_protocol::{Batch, Hash, Result, SYS, decode, v1};
+use althing_protocol::{Hash, Result, SYS, decode, v1};
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::mpsc, time::sleep};
@@ -73,12 +73,7 @@ pub(crate) fn may_stage(entry: &[u8]) -> bool {
 
 /// The images that an entry stages, whether or not it will be admitted.
 fn staged(entry: &[u8]) -> Vec<Hash> {
-    let Ok(entry) = decode::<v1::Entry>("entry", entry) else { return Vec::new() };
-    let Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope), .. })) = entry.kind
-    else {
-        return Vec::new();
-    };
-    let Ok(batch) = Batch::decode(&envelope) else { return Vec::new() };
+    let Some((_, batch)) = signed(entry) else { return Vec::new() };
     let is_stage = |i: &&v1::Instruction| i.program_id == SYS && i.method == "stage";
     let hash = |i: &v1::Instruction| {
         let stage: v1::Stage = decode("args of sys/stage", &i.args).ok()?;
@@ -91,13 +86,10 @@ fn staged(entry: &[u8]) -> Vec<Hash> {
 async fn bring_what_is_in_use(core: &Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
     loop {
-        let is_all_here = match bring_missing(core).await {
-            Ok(is_all_here) => is_all_here,
-            Err(error) => {
-                tracing::warn!(%error, "looking for images that this node lacks failed");
-                false
-            }
-        };
+        let is_all_here = bring_missing(core).await.unwrap_or_else(|error| {
+            tracing::warn!(%error, "looking for images that this node lacks failed");
+            false
+        });
         tokio::select! {
             told = changed.changed() => if told.is_err() { return },
             () = sleep(ASK_AGAIN), if !is_all_here => {}

@@ -60,16 +60,12 @@ pub(crate) fn signing_round(
 #[derive(Debug)]
 pub(crate) struct SigningRound {
     realm: RealmId,
-    index: u64,
+    pub(crate) index: u64,
     voters: BTreeSet<PublicKey>,
     votes: BTreeMap<PublicKey, (CheckpointValues, v1::CheckpointSignature)>,
 }
 
 impl SigningRound {
-    pub(crate) fn index(&self) -> u64 {
-        self.index
-    }
-
     pub(crate) fn is_of_one(&self) -> bool {
         self.voters.len() <= 1
     }

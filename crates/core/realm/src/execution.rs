@@ -77,7 +77,7 @@ impl Execution {
             memory: engine.allocation().to_string(),
             images_ready: ready as u64,
             images_preparing: preparing as u64,
-            query_threads: self.queries.threads() as u64,
+            query_threads: self.queries.threads as u64,
             queries_waiting: self.queries.waiting() as u64,
         }
     }

@@ -252,7 +252,7 @@ impl Replay {
     ) -> Result<LogEntry> {
         loop {
             // Only a shutdown ends the replay. A halted realm keeps its log, so the cause can be explained.
-            if realm.core.intake.arrivals().is_none() {
+            if realm.core.intake.arrivals.get().is_none() {
                 return Err(Error::unavailable("explain: the node is shutting down"));
             }
             let next = self.tip.applied().index + 1;

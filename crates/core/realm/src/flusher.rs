@@ -26,14 +26,8 @@ struct Signals {
 /// A view that never expires, because writing a snapshot may take any time.
 pub(crate) struct HeldView<'a> {
     flusher: &'a FlusherHandle,
-    view: View,
+    pub(crate) view: View,
     _saving: Option<RwLockReadGuard<'a, ()>>,
-}
-
-impl HeldView<'_> {
-    pub(crate) fn view(&self) -> &View {
-        &self.view
-    }
 }
 
 impl Drop for HeldView<'_> {

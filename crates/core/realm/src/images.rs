@@ -277,8 +277,8 @@ impl NodeImages {
         let job = self.enqueue(hash, is_urgent).map_err(|error| Halt::new(error.message))?;
         let mut image_cache = self.image_cache();
         let loaded = loop {
-            if let Some(loaded) = job.outcome() {
-                break loaded;
+            if let Some(loaded) = job.outcome.get() {
+                break loaded.clone();
             }
             if image_cache.is_closed {
                 break Err(Halt::new(format!("image {hash}: the realm ends")));

@@ -27,7 +27,7 @@ type Job = Box<dyn FnOnce(Duration) + Send>;
 
 pub(crate) struct Queries {
     shared: Arc<Shared>,
-    threads: usize,
+    pub(crate) threads: usize,
     deadline_ms: u64,
 }
 
@@ -69,10 +69,6 @@ impl Queries {
         waiting.jobs.clear();
         drop(waiting);
         self.shared.changed.notify_all();
-    }
-
-    pub(crate) fn threads(&self) -> usize {
-        self.threads
     }
 
     pub(crate) fn waiting(&self) -> usize {

@@ -117,7 +117,8 @@ impl Opening {
 
     /// Takes images while the realm opens.
     pub fn uploads(&self) -> Uploads {
-        Uploads::new(&self.0.core.blobs, &self.0.core.execution.images)
+        let Core { blobs, execution, .. } = &self.0.core;
+        Uploads { blobs: Arc::clone(blobs), images: Arc::clone(&execution.images) }
     }
 
     /// Replays the entries that the state lacks, and waits until the realm takes writes.
@@ -254,12 +255,12 @@ impl Realm {
             // The task holds the core until it has ended.
             let _ = task.await;
         }
-        self.core.intake.close_arrivals();
+        self.core.intake.arrivals.close();
         self.core.execution.close();
         for query in running.queries {
             join(query).await?;
         }
-        self.core.intake.close_proposals();
+        self.core.intake.proposals.close();
         match timeout(DECIDE_WAIT, &mut running.proposer).await {
             Ok(ended) => ended.map_err(internal)?,
             // Too few voters answer. Waiting callers get `unavailable`: the outcome is unknown.

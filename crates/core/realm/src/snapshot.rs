@@ -54,7 +54,7 @@ impl Realm {
         let path = path.to_owned();
         let save = move |core: &Core| {
             let held = core.flusher.hold_to_save(&core.store);
-            save(held.view(), &path, |temp| temp.persist_noclobber(&path))
+            save(&held.view, &path, |temp| temp.persist_noclobber(&path))
         };
         blocking_with(&self.core, save).await
     }
@@ -115,14 +115,14 @@ pub(crate) async fn save_before_switch(core: &Arc<Core>, to: u32) -> Result<()> 
     let save = move |core: &Core| {
         let held = core.flusher.hold_to_save(&core.store);
         // If another switch came first, its snapshot is the only way back.
-        if held.view().semantics().map_err(internal)? >= to {
+        if held.view.semantics().map_err(internal)? >= to {
             return Ok(());
         }
         let dir = core.options.dir.join("snapshots");
         let path = dir.join(format!("before-semantics-{to}.snapshot"));
         let made = fs::create_dir_all(&dir).and_then(|()| sync(&core.options.dir));
         made.map_err(|error| unsaved(&path, &error))?;
-        save(held.view(), &path, |temp| temp.persist(&path)).map(drop)
+        save(&held.view, &path, |temp| temp.persist(&path)).map(drop)
     };
     blocking_with(core, save).await
 }

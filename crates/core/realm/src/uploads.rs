@@ -16,15 +16,11 @@ const LOOK: Duration = Duration::from_millis(200);
 /// Takes images while the realm opens.
 #[derive(Clone)]
 pub struct Uploads {
-    blobs: Arc<Blobs>,
-    images: Arc<NodeImages>,
+    pub(crate) blobs: Arc<Blobs>,
+    pub(crate) images: Arc<NodeImages>,
 }
 
 impl Uploads {
-    pub(crate) fn new(blobs: &Arc<Blobs>, images: &Arc<NodeImages>) -> Self {
-        Self { blobs: Arc::clone(blobs), images: Arc::clone(images) }
-    }
-
     /// Returns once the realm waits for an image that no node has.
     pub async fn are_needed(&self) -> Hash {
         loop {

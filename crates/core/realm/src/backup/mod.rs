@@ -50,7 +50,7 @@ impl Realm {
 impl Moment<'_> {
     /// The state.
     pub fn view(&self) -> &View {
-        self.held.view()
+        &self.held.view
     }
 
     /// Writes the state as a snapshot without compression.

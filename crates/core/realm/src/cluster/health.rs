@@ -120,14 +120,6 @@ impl Pulse {
         lock(&self.refusal).clone()
     }
 
-    fn refusal_is(&self, refusal: Option<String>) {
-        *lock(&self.refusal) = refusal;
-    }
-
-    fn note(&self, id: u64, heard: Heard) {
-        lock(&self.heard).insert(id, heard);
-    }
-
     pub(super) fn clock(&self) -> Option<String> {
         lock(&self.clock).clone()
     }
@@ -191,7 +183,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             core.cluster.pulse.clock_is(verdict);
         } else {
             // A node that hears a leader is not refused.
-            core.cluster.pulse.refusal_is(None);
+            *lock(&core.cluster.pulse.refusal) = None;
         }
         let unfit = core.why_cannot_lead();
         // Alone there is nobody to hand over to.
@@ -216,7 +208,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 async fn ask_all(cluster: &Cluster) {
     let asked = cluster.others().into_iter().map(|id| ask(cluster, id));
     let refusals = join_all(asked).await.into_iter().flatten();
-    cluster.pulse.refusal_is(refusals.last());
+    *lock(&cluster.pulse.refusal) = refusals.last();
 }
 
 /// Polls member `id`. Returns its message if it refuses this node.
@@ -240,7 +232,8 @@ pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<i64> {
     let half_us = u64::try_from(begun.elapsed().as_micros() / 2).unwrap_or(0);
     let (theirs, ours) = (health.now_us, before_us.saturating_add(half_us));
     let offset_us = i64::try_from(i128::from(theirs) - i128::from(ours)).unwrap_or(i64::MAX);
-    cluster.pulse.note(id, Heard { health, offset_us, at: Instant::now() });
+    let heard = Heard { health, offset_us, at: Instant::now() };
+    lock(&cluster.pulse.heard).insert(id, heard);
     Ok(offset_us)
 }
 

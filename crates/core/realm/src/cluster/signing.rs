@@ -5,7 +5,7 @@
 //! repeats the round. After a restart, the leader repeats the round for its newest checkpoint. That is harmless: two
 //! entries about one checkpoint have the same values.
 
-use super::{Cluster, body_of, kind};
+use super::{body_of, kind};
 use crate::{
     checkpoint::{self, SigningRound, is_copied, voter_keys, vouch},
     halt::internal,
@@ -115,9 +115,9 @@ async fn collect(core: &Core, index: u64) -> Result<v1::Checkpoint> {
 }
 
 async fn ask_voters(core: &Core, round: &mut SigningRound) -> Option<v1::Checkpoint> {
-    let index = round.index();
-    let asked = round.missing().map(|voter| ask_voter(core, *voter, index));
-    let mut asked: FuturesUnordered<_> = asked.collect();
+    let index = round.index;
+    let ask = |voter| async move { (voter, ask_voter(core, voter, index).await) };
+    let mut asked: FuturesUnordered<_> = round.missing().copied().map(ask).collect();
     while let Some((voter, answer)) = asked.next().await {
         let counted = match answer {
             Ok(Some((values, signature))) => round.add(values, signature),
@@ -138,16 +138,11 @@ async fn ask_voters(core: &Core, round: &mut SigningRound) -> Option<v1::Checkpo
     None
 }
 
-async fn ask_voter(core: &Core, voter: PublicKey, index: u64) -> (PublicKey, Result<Option<Vote>>) {
-    let own = core.cluster.identity.as_ref().filter(|own| own.key.public() == voter);
-    let answer = match own {
-        Some(own) => vouch(&core.store, &core.id, index, &own.key),
-        None => ask_for_vote(&core.cluster, voter, index).await,
-    };
-    (voter, answer)
-}
-
-async fn ask_for_vote(cluster: &Cluster, voter: PublicKey, index: u64) -> Result<Option<Vote>> {
+async fn ask_voter(core: &Core, voter: PublicKey, index: u64) -> Result<Option<Vote>> {
+    let cluster = &core.cluster;
+    if let Some(own) = cluster.identity.as_ref().filter(|own| own.key.public() == voter) {
+        return vouch(&core.store, &core.id, index, &own.key);
+    }
     let id = cluster.links.directory().id(&voter);
     let id = id.ok_or_else(|| Error::unavailable("its address is not known here yet"))?;
     let answer = cluster.links.ask(id, kind::VOUCH, body_of(index), ANSWER_WAIT).await?;

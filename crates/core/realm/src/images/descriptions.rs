@@ -13,8 +13,7 @@ use std::{
 const KEPT_MAX: usize = 64;
 
 /// The descriptions of images, where an image has one.
-#[derive(Default)]
-pub(super) struct Descriptions(Mutex<BTreeMap<Hash, Option<Arc<str>>>>);
+pub(super) type Descriptions = Mutex<BTreeMap<Hash, Option<Arc<str>>>>;
 
 impl NodeImages {
     /// The description of the contract `hash`, as JSON.
@@ -23,7 +22,7 @@ impl NodeImages {
     /// `unavailable` while the image is on other nodes only.
     pub(crate) fn description(&self, hash: &Hash) -> Result<Option<Arc<str>>> {
         // The lock is held during the read, so only one component is in memory at a time.
-        let mut kept = lock(&self.descriptions.0);
+        let mut kept = lock(&self.descriptions);
         if let Some(description) = kept.get(hash) {
             return Ok(description.clone());
         }

@@ -1,13 +1,12 @@
 //! The images in memory: compiled, failed, or queued.
 
 use super::Loaded;
-use crate::tasks::lock;
 use althing_machine::Halt;
 use althing_protocol::{Error, Hash};
 use althing_sandbox::{Image, Progress};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
-    sync::{Arc, Mutex},
+    sync::{Arc, OnceLock},
 };
 
 /// Compiled images in memory; beyond it those that nobody holds are dropped.
@@ -44,13 +43,7 @@ pub(super) enum Failure {
 #[derive(Default)]
 pub(super) struct Job {
     pub(super) progress: Arc<Progress>,
-    outcome: Mutex<Option<Loaded>>,
-}
-
-impl Job {
-    pub(super) fn outcome(&self) -> Option<Loaded> {
-        lock(&self.outcome).clone()
-    }
+    pub(super) outcome: OnceLock<Loaded>,
 }
 
 impl ImageCache {
@@ -59,7 +52,7 @@ impl ImageCache {
         self.keep(hash, &loaded);
         self.first.remove(hash);
         if let Some(job) = self.jobs.remove(hash) {
-            *lock(&job.outcome) = Some(loaded);
+            job.outcome.get_or_init(|| loaded);
         }
     }
 

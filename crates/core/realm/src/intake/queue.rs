@@ -25,8 +25,9 @@ pub(crate) struct Intake {
     bytes: Arc<Semaphore>,
     envelopes_max: usize,
     authors: Authors,
-    arrivals: Gate<mpsc::Sender<Arrival>>,
-    proposals: Gate<mpsc::Sender<Proposal>>,
+    /// The way to the checks.
+    pub(crate) arrivals: Gate<mpsc::Sender<Arrival>>,
+    pub(crate) proposals: Gate<mpsc::Sender<Proposal>>,
 }
 
 impl Intake {
@@ -64,25 +65,12 @@ impl Intake {
         self.envelopes_max.saturating_sub(self.envelopes.available_permits())
     }
 
-    /// The way to the checks; none once the realm shuts down.
-    pub(crate) fn arrivals(&self) -> Option<mpsc::Sender<Arrival>> {
-        self.arrivals.get()
-    }
-
     /// Proposes an entry of the realm's own.
     pub(crate) async fn propose(&self, entry: Vec<u8>, answer: Option<Answer>) -> Result<()> {
         let proposal = Proposal { entry, answer, _permits: None };
         let closed = || Error::unavailable("realm: is shutting down on this node");
         let proposals = self.proposals.get().ok_or_else(closed)?;
         proposals.send(proposal).await.map_err(|_| closed())
-    }
-
-    pub(crate) fn close_arrivals(&self) {
-        self.arrivals.close();
-    }
-
-    pub(crate) fn close_proposals(&self) {
-        self.proposals.close();
     }
 }
 

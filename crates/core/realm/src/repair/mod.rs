@@ -92,14 +92,24 @@ impl Realm {
         let repaired = async {
             let source = Source::find(&peers, &own, contacts).await?;
             source.confirm().await?;
-            let mut repaired = own.repaired(&source);
+            let mut previous = None;
             if !is_dry_run {
                 let file = source.fetch(progress).await?;
                 let (genesis, offer) = (source.genesis.clone(), source.offer.clone());
                 let replace = move |own: &Own| own.replace(&file, &genesis, &offer);
-                repaired.previous = Some(blocking_with(&own, replace).await?);
+                previous = Some(blocking_with(&own, replace).await?);
             }
-            Ok(repaired)
+            Ok(Repaired {
+                realm: own.realm,
+                member: own.log.node,
+                why: own.why.clone(),
+                from: source.member,
+                index: source.offer.applied.index,
+                state_hash: source.offer.state_hash.to_string(),
+                bytes: source.offer.bytes,
+                log_last: own.log.last,
+                previous,
+            })
         }
         .await;
         peers.shutdown().await;
@@ -108,20 +118,6 @@ impl Realm {
 }
 
 impl Own {
-    fn repaired(&self, source: &Source<'_>) -> Repaired {
-        Repaired {
-            realm: self.realm,
-            member: self.log.node,
-            why: self.why.clone(),
-            from: source.member,
-            index: source.offer.applied.index,
-            state_hash: source.offer.state_hash.to_string(),
-            bytes: source.offer.bytes,
-            log_last: self.log.last,
-            previous: None,
-        }
-    }
-
     /// Replaces this node's state with the one in `file`. Returns the directory that holds the old state.
     fn replace(&self, file: &SnapshotFile, genesis: &[u8], offer: &Offer) -> Result<PathBuf> {
         let building = self.dir.join("state.repairing");

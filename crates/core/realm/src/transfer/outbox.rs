@@ -129,7 +129,7 @@ pub(crate) async fn offer_state(core: &Arc<Core>) -> Result<Arc<Outgoing>> {
     let dir = outbox.dir.clone();
     let make = move |core: &Core| {
         let held = core.flusher.hold(&core.store);
-        Outgoing::make(&dir, held.view()).map(Arc::new)
+        Outgoing::make(&dir, &held.view).map(Arc::new)
     };
     let made = blocking_with(core, make).await?;
     let applied = &made.offer.applied;

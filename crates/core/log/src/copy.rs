@@ -34,13 +34,7 @@ impl LogCopy {
 
     /// Adds entries behind the last one, and waits until they are on disk.
     pub fn append(&mut self, records: Vec<Record>) -> Result<()> {
-        let (done, told) = mpsc::channel();
-        let write = || {
-            self.storage.append(records)?;
-            self.storage.flush(Box::new(move |flushed| drop(done.send(flushed))))?;
-            told.recv().map_err(io::Error::other)?
-        };
-        write().map_err(failed(&self.dir))
+        append_durably(&mut *self.storage, records).map_err(failed(&self.dir))
     }
 
     /// Notes that all entries are decided, and closes the files.
@@ -56,6 +50,13 @@ impl LogCopy {
         };
         close().map_err(failed(&dir))
     }
+}
+
+pub(crate) fn append_durably(storage: &mut dyn Storage, records: Vec<Record>) -> io::Result<()> {
+    let (done, flushed) = mpsc::channel();
+    storage.append(records)?;
+    storage.flush(Box::new(move |result| drop(done.send(result))))?;
+    flushed.recv().map_err(io::Error::other)?
 }
 
 fn failed(dir: &Path) -> impl Fn(io::Error) -> Error {

@@ -1,6 +1,7 @@
 //! A stopped log whose other voters are gone for good.
 
 use crate::config::LogConfig;
+use crate::copy::append_durably;
 use crate::machine::committed;
 use crate::membership;
 use crate::offline::{failed, fit_storage, open};
@@ -12,7 +13,6 @@ use openraft::impls::BasicNode;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc;
 
 /// Entries are read and copied in pages of this size, in bytes.
 const PAGE_BYTES: usize = 4 << 20;
@@ -109,11 +109,8 @@ fn copy(old: &dyn Storage, new: &mut dyn Storage, end: Id) -> io::Result<()> {
         let page = old.read(next..end.index + 1, PAGE_BYTES)?;
         let missing = || io::Error::other(format!("entry {next} is missing"));
         next = page.last().ok_or_else(missing)?.id.index + 1;
-        new.append(page)?;
         // Without the wait, the whole log could lie in memory.
-        let (done, flushed) = mpsc::channel();
-        new.flush(Box::new(move |result| drop(done.send(result))))?;
-        flushed.recv().map_err(io::Error::other)??;
+        append_durably(new, page)?;
     }
     Ok(())
 }

@@ -33,12 +33,11 @@ impl Dir {
     }
 
     pub(crate) fn open(path: &Path, node: u64) -> Result<Self, Error> {
-        let (name, text) = read_format(path)?;
-        let (owner, salt) = parse_format(&text, &name)?;
+        let (owner, salt) = read_format(path)?;
         if owner != node {
             return Err(Error::invalid(format!(
                 "{} belongs to node {owner}, not to node {node}; correct the path or the node's id",
-                name.display()
+                path.join("format").display()
             )));
         }
         let lock = lock(path)?;
@@ -50,8 +49,7 @@ impl Dir {
 
     /// Raft id of the node that owns the directory.
     pub(crate) fn owner(path: &Path) -> Result<u64, Error> {
-        let (name, text) = read_format(path)?;
-        Ok(parse_format(&text, &name)?.0)
+        Ok(read_format(path)?.0)
     }
 
     pub(crate) fn wal(&self) -> PathBuf {
@@ -104,22 +102,16 @@ fn write_format(path: &Path, node: u64) -> Result<(), Error> {
     sync(path)
 }
 
-fn read_format(path: &Path) -> Result<(PathBuf, String), Error> {
-    let name = path.join("format");
-    match fs::read_to_string(&name) {
-        Ok(text) => Ok((name, text)),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            Err(Error::not_found(format!(
-                "there is no log in {}: the file `format` is missing; correct the path, or {REMEDY}",
-                path.display()
-            )))
-        }
-        Err(error) => Err(io_error("read", &name, &error)),
-    }
-}
-
 /// Returns the owner's raft id and the salt.
-fn parse_format(text: &str, name: &Path) -> Result<(u64, u64), Error> {
+fn read_format(path: &Path) -> Result<(u64, u64), Error> {
+    let name = path.join("format");
+    let text = fs::read_to_string(&name).map_err(|error| match error.kind() {
+        std::io::ErrorKind::NotFound => Error::not_found(format!(
+            "there is no log in {}: the file `format` is missing; correct the path, or {REMEDY}",
+            path.display()
+        )),
+        _ => io_error("read", &name, &error),
+    })?;
     let damaged = || {
         Error::internal(format!(
             "{} is not a log's format file; restore it from a backup",

@@ -136,6 +136,23 @@ class Dht22(unittest.TestCase):
                 self.assertEqual([reading.value for reading in readings], values)
                 self.assertIn(words, readings[0].reason)
 
+    def test_frost_is_read_in_both_codes(self) -> None:
+        for code, celsius in [
+            (0x80B5, -18.1),
+            (0xFF4B, -18.1),
+            (0xFFFF, -0.1),
+            (0xFE70, -40.0),
+            (0xFE6F, None),
+            (0x8191, None),
+        ]:
+            with self.subTest(hex(code)):
+                data = b"\x02\x58" + code.to_bytes(2)
+                values = self.read(pulses(data + bytes([sum(data) & 0xFF])))[0]
+                self.assertEqual(values[0], celsius)
+                with FakeBoard() as board:
+                    board.dht22s[4] = gpio.Climate(-(code & 0x7FFF) / 10, 60.0)
+                    self.assertEqual(plugin("dht22").poll()[0].value, celsius)
+
     def test_the_first_edges_do_not_matter(self) -> None:
         self.assertEqual(self.read(pulses(bytes.fromhex("028C015FEE"))[4:])[0], [35.1, 65.2])
 

@@ -19,6 +19,8 @@ ANSWER_US = 10_000
 BITS = 40
 #: The line is high for some 27 µs for a 0, and for 70 µs for a 1.
 ONE_US = 50
+#: The highest bit of the temperature, which is in tenths of a degree.
+SIGN = 0x8000
 
 #: What the sensor is made for. Anything else is no measurement.
 TEMPERATURE_C = (-40.0, 80.0)
@@ -31,6 +33,9 @@ def read_dht22(pin: int) -> tuple[float, float]:
         temperature, humidity = _decode(pin, gpio.edges(pin, WAKE_US, ANSWER_US))
     else:
         temperature, humidity = climate.celsius, climate.humidity_percent
+    # Some sensors send frost in two's complement. Read as sign and size, that lies near -3276.8.
+    if -SIGN / 10 < temperature < -SIGN / 20:
+        temperature = -(SIGN + round(temperature * 10)) / 10
     if not (0 <= humidity <= 100 and TEMPERATURE_C[0] <= temperature <= TEMPERATURE_C[1]):
         raise Broken(f"the sensor gave {temperature} °C and {humidity} %, which it cannot measure")
     return temperature, humidity
@@ -49,6 +54,6 @@ def _decode(pin: int, edges: list[gpio.Edge]) -> tuple[float, float]:
     if sum(data[:4]) & 0xFF != data[4]:
         raise Broken("the checksum is wrong")
     humidity = int.from_bytes(data[:2]) / 10
-    # The highest bit is the sign, and no part of a two's complement.
+    # Sign and size, as the data sheet says and the kernel's driver reads it.
     temperature = (int.from_bytes(data[2:4]) & 0x7FFF) / 10 * (-1 if data[2] & 0x80 else 1)
     return temperature, humidity

@@ -110,13 +110,25 @@ fn measure(folder: &Path) -> io::Result<Climate> {
             thousandths.map_err(|_| io::Error::other(format!("{name} has no number")));
         thousandths.map(|number| f64::from(number) / 1000.0)
     };
-    let celsius = value("in_temp_input")?;
+    let celsius = with_frost(value("in_temp_input")?);
     Ok(Climate { celsius, humidity_percent: value("in_humidityrelative_input")? })
+}
+
+/// Some sensors send frost in two's complement. The driver reads sign and size, so -18.1 becomes -3258.7.
+fn with_frost(celsius: f64) -> f64 {
+    let tenths = -32_768.0 - (celsius * 10.0).round();
+    if (-400.0..0.0).contains(&tenths) { tenths / 10.0 } else { celsius }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn frost_is_read_in_both_codes() {
+        let read = [-3258.7, -3276.7, -3236.8, -3236.7, -18.1, 21.5].map(with_frost);
+        assert_eq!(format!("{read:?}"), "[-18.1, -0.1, -40.0, -3236.7, -18.1, 21.5]");
+    }
 
     /// No ordinary file fails with `ETIMEDOUT`. The tests of the board make `EIO`.
     #[test]

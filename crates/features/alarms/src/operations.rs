@@ -9,7 +9,7 @@ use crate::shown::{
     AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmTrial, DeliveryShown,
     DeliveryState, is_finished,
 };
-use crate::{Alarms, api, receivers, words};
+use crate::{Alarms, api, words};
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, text::on_one_line, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Series;
@@ -98,7 +98,7 @@ async fn set(alarms: Arc<Alarms>, context: Context, input: SetInput) -> Result<A
         rule.condition.unit = unit(&alarms, context, series).await?;
     }
     for to in &rule.receivers {
-        receivers::check(&*alarms.receivers, to).await?;
+        alarms.receivers.check(to).await?;
     }
     let _changing = alarms.changing.lock().await;
     let (all, name) = (alarms.list(Freshness::Linearizable).await?.alarms, &rule.name);
@@ -227,9 +227,8 @@ async fn send_trial(
         Some(record) => &record.rule,
         None => find(&roster, &name)?.0.rule.as_ref().ok_or_else(|| unknown(&name))?,
     };
-    let (id, body) = words::trial(rule, alarms.actors.now_ms()?);
-    let sends =
-        rule.receivers.iter().map(|to| receivers::send(&*alarms.receivers, to, &name, &id, &body));
+    let body = words::trial(rule, alarms.actors.now_ms()?);
+    let sends = rule.receivers.iter().map(|to| alarms.receivers.send(to, &body));
     let shown = |(to, sent): (&String, Result<()>)| DeliveryShown {
         to: to.clone(),
         state: if sent.is_ok() { DeliveryState::Sent } else { DeliveryState::Failed },

@@ -5,7 +5,7 @@ use crate::Alarms;
 use crate::actors::Roster;
 use crate::data::{Delivery, Fate, Firing, Message, Notice, Rule, State};
 use crate::evaluator::REASON_CHARS_MAX;
-use crate::{receivers, words};
+use crate::words;
 use althing_operations::text::on_one_line;
 use althing_protocol::{Kind, Result};
 use althing_realm::Freshness;
@@ -92,8 +92,7 @@ impl NoticeSender {
         let mut failures = 0;
         loop {
             let Some(Pending { notice, body, rule }) = &self.next().await? else { return Ok(()) };
-            let Err(error) = receivers::send(&*alarms.receivers, to, name, &notice.id, body).await
-            else {
+            let Err(error) = alarms.receivers.send(to, body).await else {
                 self.record(notice, Fate::Sent, None).await;
                 failures = 0;
                 continue;

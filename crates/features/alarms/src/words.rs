@@ -95,17 +95,16 @@ pub(crate) fn body(name: &str, firing: &Firing, notice: &Notice) -> Value {
     })
 }
 
-/// A trial for a receiver, with its id.
-pub(crate) fn trial(tried: &Rule, at_ms: u64) -> (String, Value) {
+/// A trial for a receiver.
+pub(crate) fn trial(tried: &Rule, at_ms: u64) -> Value {
     let name = &tried.name;
     let id = format!("{name}-{at_ms}-trial");
     let text =
         format!("This is a trial of the alarm {name}. The real one comes when {}.", rule(tried));
-    let body = json!({
+    json!({
         "id": id, "alarm": name, "event": "trial", "text": text, "time": time(at_ms),
         "series": tried.condition.series,
-    });
-    (id, body)
+    })
 }
 
 pub(crate) fn time(ms: u64) -> String {

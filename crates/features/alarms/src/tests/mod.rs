@@ -6,7 +6,7 @@ mod refusals;
 
 use crate::actors::{self, DESCRIPTION};
 use crate::data::{Condition, Rule};
-use crate::{Alarms, Receivers};
+use crate::{Alarms, Receivers, receivers::credential};
 use althing_operations::text::encode_base64;
 use althing_protocol::{Error, Hash, Result, sys, v1};
 use althing_realm::{Freshness, Options, Realm, now_us};
@@ -40,28 +40,19 @@ struct Inbox {
 }
 
 impl Receivers for Inbox {
-    fn check_webhook<'a>(&'a self, credential: &'a str) -> BoxFuture<'a, Result<()>> {
-        let known = (credential != "nowhere").then_some(());
-        Box::pin(async move { known.ok_or_else(|| Error::not_found("credential nowhere")) })
+    fn check<'a>(&'a self, to: &'a str) -> BoxFuture<'a, Result<()>> {
+        let checked = match credential(to) {
+            Some("nowhere") => Err(Error::not_found("credential nowhere")),
+            None if *self.lacks_broker.lock().unwrap() => Err(Error::not_found("no broker")),
+            _ => Ok(()),
+        };
+        Box::pin(async { checked })
     }
 
-    fn check_broker(&self) -> BoxFuture<'_, Result<()>> {
-        let known = (!*self.lacks_broker.lock().unwrap()).then_some(());
-        Box::pin(async move { known.ok_or_else(|| Error::not_found("no broker")) })
-    }
-
-    fn post<'a>(
-        &'a self,
-        credential: &'a str,
-        id: &'a str,
-        body: &'a Value,
-    ) -> BoxFuture<'a, Result<()>> {
-        assert_eq!(body["id"], id);
-        self.publish(credential, body)
-    }
-
-    fn publish<'a>(&'a self, to: &'a str, body: &'a Value) -> BoxFuture<'a, Result<()>> {
+    fn send<'a>(&'a self, to: &'a str, body: &'a Value) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
+            let topic = format!("alarms/{}", body["alarm"].as_str().unwrap());
+            let to = credential(to).unwrap_or(&topic);
             if self.down.lock().unwrap().contains(to) {
                 return Err(Error::unavailable(format!("{to}: is down {}", "€".repeat(999))));
             }

@@ -26,12 +26,15 @@ impl Outbound {
     }
 
     /// Posts `body` to the address in the credential of this name. `id` becomes the header `Idempotency-Key`.
+    /// A credential with a format gets only the `text` of `body`.
     ///
     /// # Errors
     /// `unavailable` when another try may succeed. Any other error needs a person. No error has the address.
     pub async fn post(&self, credential: &str, id: &str, body: &Value) -> Result<()> {
-        let address = credentials::webhook(&self.capsules, credential).await?;
-        http::post(address, id, body).await.map_err(|e| e.at(format!("webhook {credential}")))
+        let (address, format) = credentials::webhook(&self.capsules, credential).await?;
+        http::post(address, format, id, body)
+            .await
+            .map_err(|e| e.at(format!("webhook {credential}")))
     }
 
     /// Checks that [`post`](Self::post) can use the credential of this name. Sends nothing.

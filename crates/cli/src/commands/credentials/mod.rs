@@ -12,6 +12,7 @@ use althing_outbound::credentials::{
         GetInput, ListInput, StoreInput,
     },
 };
+use althing_outbound::http::WebhookFormat;
 
 /// Keep passwords, API keys, webhooks and OAuth accounts, encrypted with the realm keys
 #[derive(Debug, clap::Subcommand)]
@@ -59,6 +60,10 @@ pub(crate) struct Store {
     /// The secret is an API key, which goes out bare in this header
     #[arg(long, value_name = "NAME", requires = "receivers")]
     header: Option<String>,
+    /// The service behind the webhook: ntfy, gotify, discord or slack [default: it takes JSON]
+    #[arg(long, value_name = "SERVICE", conflicts_with = "receivers")]
+    #[arg(value_parser = |name: &str| serde_json::from_value::<WebhookFormat>(name.to_lowercase().into()))]
+    format: Option<WebhookFormat>,
     /// Read the secret from this file
     #[arg(long)]
     file: Option<String>,
@@ -90,7 +95,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 async fn store(context: &Context, args: Store) -> Outcome {
-    let Store { name, receivers, user, api_key, header, file, surplus } = args;
+    let Store { name, receivers, user, api_key, header, format, file, surplus } = args;
     if !surplus.is_empty() {
         let refusal = "secret: other users can see a command line; leave the secret out, and type it at the prompt";
         return Err(Error::invalid(refusal).into());
@@ -106,8 +111,16 @@ async fn store(context: &Context, args: Store) -> Outcome {
     if is_password && secret.trim() != secret {
         context.out.note("the password begins or ends with a space, which is stored too");
     }
-    let input =
-        StoreInput { name, secret, receivers, user, api_key, header, ..StoreInput::default() };
+    let input = StoreInput {
+        name,
+        secret,
+        receivers,
+        user,
+        api_key,
+        header,
+        format,
+        ..StoreInput::default()
+    };
     show_done(context, &input.name, remote.transact(CREDENTIALS_STORE, &input).await?, "stored")
 }
 

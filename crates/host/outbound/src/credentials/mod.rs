@@ -131,7 +131,10 @@ async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Seal
     Err(Error::denied(format!("credential {name}: {fault}; run `{command}`")))
 }
 
-pub(crate) async fn webhook(capsules: &Arc<Capsules>, name: &str) -> Result<Url> {
+pub(crate) async fn webhook(
+    capsules: &Arc<Capsules>,
+    name: &str,
+) -> Result<(Url, Option<http::WebhookFormat>)> {
     if http::address(name).is_some() {
         return Err(Error::invalid(
             "webhook: is named by its address, which is a secret; run `althing credentials store NAME`, and give NAME",
@@ -139,7 +142,7 @@ pub(crate) async fn webhook(capsules: &Arc<Capsules>, name: &str) -> Result<Url>
     }
     let command = format!("althing credentials store {name}");
     let address = match &open(capsules, name, command).await? {
-        Sealed::Webhook { address } => http::address(address),
+        Sealed::Webhook { address, format } => http::address(address).map(|url| (url, *format)),
         _ => None,
     };
     address.ok_or_else(|| {

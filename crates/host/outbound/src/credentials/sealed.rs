@@ -1,6 +1,7 @@
 //! The keys of credentials, and their sealed values.
 
 use super::oauth::Grant;
+use crate::http::WebhookFormat;
 use crate::stored::{self, check_name};
 use althing_capsules::{Capsules, Change};
 use althing_protocol::{Error, Result};
@@ -22,6 +23,9 @@ pub(super) const CREDENTIALS_MAX: usize = 256;
 pub(super) enum Sealed {
     Webhook {
         address: String,
+        #[zeroize(skip)]
+        #[serde(skip_serializing_if = "Option::is_none")]
+        format: Option<WebhookFormat>,
     },
     Password {
         password: String,

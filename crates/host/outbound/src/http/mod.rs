@@ -27,6 +27,7 @@ pub use exchange::{Bounds, Request, Response, send};
 pub use guard::{Guard, Resolver};
 pub use operations::{Answer, operations};
 pub use reqwest::{Method, StatusCode, Url, header};
+pub use webhook::WebhookFormat;
 pub(crate) use webhook::post;
 
 /// Limits of the requests of clients and guests. Units come last.

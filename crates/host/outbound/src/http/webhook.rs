@@ -4,20 +4,71 @@ use super::{
     Method, Request, StatusCode, Url, exchange,
     header::{CONTENT_TYPE, HeaderValue},
 };
+use althing_operations::text::on_one_line;
 use althing_protocol::{Error, Result};
-use serde_json::Value;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use std::time::Duration;
 
 /// From the look-up of the host to the head of the answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(10);
+/// Discord refuses a longer message. Slack takes 3,000 characters.
+const TEXT_CHARS_MAX: usize = 2_000;
+/// ntfy turns a longer message into an attachment.
+const NTFY_BYTES_MAX: usize = 4_000;
+/// Gotify's app makes a sound from priority 4 on.
+const GOTIFY_PRIORITY: u8 = 5;
 
-/// Posts JSON. Only the status counts, so the body of the answer is never read.
-pub(crate) async fn post(address: Url, id: &str, body: &Value) -> Result<()> {
+/// A service that wants a notice in a form of its own.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum WebhookFormat {
+    Ntfy,
+    Gotify,
+    Discord,
+    Slack,
+}
+
+/// The media type and the body. A device may have chosen parts of the text, so no service gets it as markup.
+fn render(format: Option<WebhookFormat>, notice: &Value) -> (&'static str, String) {
+    let text = notice["text"].as_str().map_or_else(|| notice.to_string(), str::to_owned);
+    let line = |text: &str| on_one_line(text, TEXT_CHARS_MAX);
+    let body = match format {
+        None => notice.clone(),
+        Some(WebhookFormat::Ntfy) => {
+            let text = line(&text);
+            return ("text/plain", text[..text.floor_char_boundary(NTFY_BYTES_MAX)].to_owned());
+        }
+        Some(WebhookFormat::Gotify) => json!({"message": line(&text), "priority": GOTIFY_PRIORITY}),
+        Some(WebhookFormat::Discord) => {
+            let escape = |text: String, mark: char| text.replace(mark, &format!(r"\{mark}"));
+            let text = r"\*_~|`[]<>#@".chars().fold(text, escape).replace("://", r":\/\/");
+            json!({"content": line(&text), "allowed_mentions": {"parse": []}})
+        }
+        Some(WebhookFormat::Slack) => {
+            let text = line(&text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;"));
+            // Slack links a bare address in `text`. With a block, only the notification shows `text`.
+            let block = json!({"type": "section", "text": {"type": "plain_text", "text": text}});
+            json!({"text": text, "mrkdwn": false, "blocks": [block]})
+        }
+    };
+    ("application/json", body.to_string())
+}
+
+/// Only the status counts, so the body of the answer is never read.
+pub(crate) async fn post(
+    address: Url,
+    format: Option<WebhookFormat>,
+    id: &str,
+    notice: &Value,
+) -> Result<()> {
     let id = HeaderValue::from_str(id)
         .map_err(|_| Error::invalid("the id cannot stand in a header; use printable ASCII"))?;
-    let mut request =
-        Request { body: body.to_string().into(), ..Request::new(Method::POST, address) };
-    request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    let (media_type, body) = render(format, notice);
+    let mut request = Request { body: body.into(), ..Request::new(Method::POST, address) };
+    request.headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
     request.headers.insert("idempotency-key", id);
     let deadline = exchange::Deadline::after(ANSWER_WAIT);
     judge(exchange::begin(&request, None, deadline, "the stored address").await?.status())
@@ -28,6 +79,9 @@ fn judge(status: StatusCode) -> Result<()> {
         200..300 => Ok(()),
         300..400 => Err(Error::invalid(format!(
             "the server redirects ({status}), and the node follows no redirect; store the final address"
+        ))),
+        400 | 415 | 422 => Err(Error::invalid(format!(
+            "the server refuses the message ({status}); store the webhook with --format ntfy, gotify, discord or slack"
         ))),
         408 | 425 | 429 | 500.. => {
             Err(Error::unavailable(format!("the server answers {status}; look at the server")))

@@ -6,6 +6,7 @@ mod credentials;
 mod http;
 mod node;
 mod provider;
+mod services;
 mod webhooks;
 
 use althing_test_host::until_some as until;

@@ -46,6 +46,9 @@ pub struct StoreInput {
     pub api_key: bool,
     /// The secret is an API key, which a request carries bare in this header.
     pub header: Option<String>,
+    /// The service behind a webhook. Without one, the webhook gets the whole notice as JSON.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub format: Option<http::WebhookFormat>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
     pub sign: bool,
@@ -72,7 +75,7 @@ fn checked(input: StoreInput) -> Result<Sealed> {
     let is_key = api_key || header.is_some();
     if receivers.is_empty() && !is_key && user.is_none() && !is_own(&name) {
         return match http::address(&secret) {
-            Some(_) => Ok(Sealed::Webhook { address: secret }),
+            Some(_) => Ok(Sealed::Webhook { address: secret, format: input.format }),
             None => refused(
                 "the secret is no address like https://HOST/PATH; for a password, name its receiver with --for",
             ),
@@ -80,7 +83,9 @@ fn checked(input: StoreInput) -> Result<Sealed> {
     }
     let (receivers, header) =
         (check_receivers(&receivers)?, header.map(|it| it.to_ascii_lowercase()));
-    if !is_key {
+    if input.format.is_some() {
+        refused("only a webhook has a format; leave --format out")
+    } else if !is_key {
         Ok(Sealed::Password { password: secret, user, receivers })
     } else if user.is_some() {
         refused("an API key has no user; leave --user out")

@@ -5,7 +5,7 @@
 //! certificate, and the token names the keys that count. Only then the token is sent.
 
 use crate::http;
-use althing_protocol::{CertificateClaim, Error, PublicKey, Result};
+use althing_protocol::{CertificateClaim, Error, PublicKey, Result, tls_failure};
 use data_encoding::BASE64;
 use parking_lot::Mutex;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -116,8 +116,9 @@ impl Trust {
         address: &str,
         speaks: Speaks,
     ) -> Result<TlsStream<TcpStream>> {
-        let failed = |error: &dyn std::fmt::Display| {
-            Error::unavailable(format!("node at {address}: {error}"))
+        let failed = |error: &dyn std::error::Error| {
+            let words = tls_failure(error, "the node").unwrap_or_else(|| error.to_string());
+            Error::unavailable(format!("node at {address}: {words}"))
         };
         let name = ServerName::try_from(host.to_owned()).map_err(|error| failed(&error))?;
         let stream = TcpStream::connect(address).await.map_err(|error| failed(&error))?;

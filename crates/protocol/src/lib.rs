@@ -26,6 +26,7 @@ pub mod prefix;
 mod publish;
 mod strict;
 mod text;
+mod tls;
 
 /// The messages of `proto/althing/v1`.
 #[allow(missing_docs, clippy::doc_markdown, unreachable_pub)]
@@ -52,6 +53,7 @@ pub use need::{EXTENSION_ROLE, Need, is_prefix};
 pub use publish::ImageClaim;
 pub use strict::decode;
 pub use text::{file_error, read_text, text_of};
+pub use tls::tls_failure;
 
 /// The custom section of a component in which a contract says what its calls and queries take, as JSON.
 pub const DESCRIPTION_SECTION: &str = "althing:description";

@@ -90,7 +90,7 @@ struct Mailbox {
     /// Mark the fetched messages as read [default: nothing changes in the mailbox]
     #[arg(long)]
     mark_read: bool,
-    /// Trust only the issuers in this PEM file [default: the issuers that each machine trusts]
+    /// Trust only the servers and issuers in this PEM file [default: those of each machine]
     #[arg(long, value_name = "FILE")]
     ca: Option<String>,
     /// A server that owes an answer for this long counts as dead: 1s to 5m

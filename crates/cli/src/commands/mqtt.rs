@@ -60,7 +60,7 @@ struct Set {
     /// The credential with the user's password; see `althing credentials`
     #[arg(long, value_name = "NAME")]
     credential: Option<String>,
-    /// Trust only the issuers in this PEM file [default: the issuers that each machine trusts]
+    /// Trust only the servers and issuers in this PEM file [default: those of each machine]
     #[arg(long, value_name = "FILE")]
     ca: Option<String>,
     /// Publish below this topic [default: althing/ and the beginning of the realm's id]

@@ -1,8 +1,8 @@
 //! The settings of a fetch, and the stored form of an account that a node follows.
 
-use crate::imap;
 use althing_capsules::path;
 use althing_operations::{Context, text::shell_word};
+use althing_outbound::tls::check_certificates;
 use althing_outbound::{
     credentials::{self, Receiver},
     stored::check_name,
@@ -130,7 +130,7 @@ impl Source {
         if !self.since.as_deref().is_none_or(is_day) {
             return Err(Error::invalid("since: is no day; give YYYY-MM-DD, like 2025-01-31"));
         }
-        self.ca.as_deref().map(imap::issuers).transpose()?;
+        self.ca.iter().try_for_each(|pem| check_certificates(pem, CERTIFICATES_BYTES_MAX))?;
         check_range("timeout_s", self.timeout_s, 1..=300).map(|()| self)
     }
 

@@ -1,8 +1,8 @@
 //! One connection to the broker, and its failures in words.
 
 use crate::{Address, Broker, Mqtt, Trouble, settings::Settings, topic::check_topic};
-use althing_outbound::credentials;
-use althing_protocol::{Error, Result};
+use althing_outbound::{credentials, tls};
+use althing_protocol::{Error, Result, tls_failure};
 use althing_realm::blocking;
 use rumqttc::{
     AsyncClient, ConnectReturnCode, ConnectionError, Event, EventLoop, LastWill, MqttOptions,
@@ -75,20 +75,10 @@ async fn options(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<MqttOptions> 
     }
     if address.is_secure {
         let ca = broker.ca.clone();
-        options.set_transport(blocking(move || tls(ca)).await?);
+        let config = blocking(move || tls::config(ca.as_deref())).await?;
+        options.set_transport(Transport::tls_with_config(config.into()));
     }
     Ok(options)
-}
-
-fn tls(ca: Option<String>) -> Result<Transport> {
-    match ca {
-        Some(pem) => Ok(Transport::tls(pem.into_bytes(), None, None)),
-        None => Transport::try_tls_with_default_config().map_err(|error| {
-            Error::invalid(format!(
-                "certificates of the machine: {error}; name the issuer with --ca"
-            ))
-        }),
-    }
 }
 
 impl Sender {
@@ -176,8 +166,11 @@ fn broken(error: impl std::fmt::Display) -> Trouble {
 fn in_words(error: &ConnectionError) -> Trouble {
     use ConnectReturnCode::{BadUserNamePassword, NotAuthorized};
     use ConnectionError::{
-        ConnectionRefused, FlushTimeout, Io, MqttState, NetworkTimeout, NotConnAck, Tls,
+        ConnectionRefused, FlushTimeout, Io, MqttState, NetworkTimeout, NotConnAck,
     };
+    if let Some(words) = tls_failure(error, "--ca") {
+        return Error::unavailable(words).into();
+    }
     match error {
         ConnectionRefused(BadUserNamePassword | NotAuthorized) => Trouble::lasting(
             "The broker refuses the user or the password.",
@@ -186,11 +179,6 @@ fn in_words(error: &ConnectionError) -> Trouble {
         ConnectionRefused(code) => Trouble::passing(
             format!("The broker refuses the connection ({code:?})."),
             "Read the broker's log.",
-        ),
-        Tls(error) => Trouble::passing(
-            format!("TLS has failed: {error}."),
-            "Check that the port speaks TLS, and that its certificate names this host. If you made the \
-             certificate yourself, name its issuer with --ca.",
         ),
         MqttState(StateError::Deserialization(mqttbytes::Error::PayloadSizeLimitExceeded(
             bytes,

@@ -5,10 +5,10 @@ use crate::{
     input::{self, Inputs},
     topic::check_topic,
 };
+use althing_outbound::tls::check_certificates;
 use althing_outbound::{credentials, stored::quoted};
 use althing_protocol::{Error, Result, is_prefix};
 use althing_realm::{Freshness, View, kv};
-use rustls::pki_types::{CertificateDer, pem::PemObject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::ops::RangeInclusive;
@@ -47,7 +47,7 @@ impl Broker {
         check_base(&self.topic)?;
         check_base(&self.discovery)?;
         self.credential.as_deref().map(credentials::key).transpose()?;
-        self.ca.as_deref().map(check_certificates).transpose()?;
+        self.ca.iter().try_for_each(|pem| check_certificates(pem, CERTIFICATES_BYTES_MAX))?;
         let is_bad = |user: &str| user.len() > USER_BYTES_MAX || user.contains(char::is_control);
         let fault = if self.user.as_deref().is_some_and(is_bad) {
             format!("the user wants at most {USER_BYTES_MAX} bytes of plain text")
@@ -77,20 +77,6 @@ fn check_base(topic: &str) -> Result<()> {
         return Ok(());
     }
     Err(Error::invalid(format!("topic {}: must not begin with $ or end with /", quoted(topic))))
-}
-
-fn check_certificates(pem: &str) -> Result<()> {
-    let certificates = || CertificateDer::pem_slice_iter(pem.as_bytes());
-    let fault = if pem.len() > CERTIFICATES_BYTES_MAX {
-        format!("has more than {CERTIFICATES_BYTES_MAX} bytes")
-    } else if pem.contains("PRIVATE KEY") {
-        "has a private key, which would lie in the realm in the clear".to_owned()
-    } else if certificates().next().is_none() || certificates().any(|one| one.is_err()) {
-        "has no certificate in PEM".to_owned()
-    } else {
-        return Ok(());
-    };
-    Err(Error::invalid(format!("--ca: {fault}; give only the certificate of the broker's issuer")))
 }
 
 /// The entries that wrote the broker and its credential. If either changes, the holder connects anew.

@@ -18,5 +18,6 @@ pub mod events;
 pub mod http;
 mod outbound;
 pub mod stored;
+pub mod tls;
 
 pub use outbound::Outbound;

@@ -4,7 +4,7 @@ mod names;
 mod open;
 mod wire;
 
-pub(crate) use open::{issuers, open};
+pub(crate) use open::open;
 pub use wire::MESSAGE_BYTES_MAX;
 
 use althing_protocol::{Error, Result};

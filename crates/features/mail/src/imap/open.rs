@@ -6,23 +6,20 @@ use super::{
     wire::{Ending, Stream, Wire, broken, silent},
 };
 use crate::{
-    source::{CERTIFICATES_BYTES_MAX, Source, check_text},
+    source::{Source, check_text},
     status::Fault,
 };
 use althing_operations::text::{encode_base64, shell_word};
 use althing_outbound::{
     Outbound,
     credentials::{self, Receiver, Secret},
+    tls,
 };
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Error, Kind, Result, tls_failure};
 use althing_realm::blocking;
 use futures::FutureExt;
 use imap_proto::{Capability, Response};
-use rustls::{
-    ClientConfig, RootCertStore,
-    pki_types::{CertificateDer, ServerName, pem::PemObject},
-};
-use rustls_platform_verifier::BuilderVerifierExt;
+use rustls::pki_types::ServerName;
 use std::{net::SocketAddr, sync::Arc};
 use tokio::{net::TcpStream, time::timeout};
 use tokio_rustls::TlsConnector;
@@ -108,50 +105,13 @@ async fn secure(source: &Source, stream: Box<dyn Stream>) -> Result<Wire> {
     let name = ServerName::try_from(source.server()?.host)
         .map_err(|_| Error::invalid("address: no certificate can name this host; correct it"))?;
     let (ca, silence) = (source.ca.clone(), source.timeout());
-    let connector = TlsConnector::from(Arc::new(blocking(move || config(ca.as_deref())).await?));
+    let connector =
+        TlsConnector::from(Arc::new(blocking(move || tls::config(ca.as_deref())).await?));
     let secured = timeout(silence, connector.connect(name, stream)).await;
     let stream = secured.map_err(|_| silent(silence))?.map_err(|error| {
-        Error::unavailable(format!(
-            "TLS has failed ({error}); check that the port speaks TLS, and if you made the certificate yourself, name its issuer with --ca"
-        ))
+        tls_failure(&error, "--ca").map_or_else(|| broken(error), Error::unavailable)
     })?;
     Ok(Wire::new(Box::new(stream), silence))
-}
-
-/// Reads the machine's certificates. Blocks.
-fn config(ca: Option<&str>) -> Result<ClientConfig> {
-    #[expect(deprecated, reason = "the other provider needs cmake")]
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let builder =
-        ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
-    let builder = builder.map_err(|error| Error::internal(format!("TLS: {error}")))?;
-    let builder = match ca {
-        Some(pem) => builder.with_root_certificates(issuers(pem)?),
-        None => builder.with_platform_verifier().map_err(|error| {
-            Error::invalid(format!(
-                "certificates of the machine: {error}; name the issuer with --ca"
-            ))
-        })?,
-    };
-    Ok(builder.with_no_client_auth())
-}
-
-pub(crate) fn issuers(pem: &str) -> Result<RootCertStore> {
-    let fault = |fault: &str| {
-        Error::invalid(format!("ca: {fault}; give only the issuer's certificate, in PEM"))
-    };
-    if pem.len() > CERTIFICATES_BYTES_MAX {
-        return Err(fault(&format!("has more than {CERTIFICATES_BYTES_MAX} bytes")));
-    }
-    // The settings are not sealed.
-    if pem.contains("PRIVATE KEY") {
-        return Err(fault("has a private key"));
-    }
-    let mut issuers = RootCertStore::empty();
-    issuers.add_parsable_certificates(
-        CertificateDer::pem_slice_iter(pem.as_bytes()).map_while(Result::ok),
-    );
-    if issuers.is_empty() { Err(fault("has no certificate")) } else { Ok(issuers) }
 }
 
 async fn offers(wire: &mut Wire) -> Result<Offers> {

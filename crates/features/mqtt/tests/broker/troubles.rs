@@ -97,7 +97,7 @@ async fn tls_trusts_only_the_named_issuer() {
     fs::write(broker.path("key"), key.serialize_pem()).unwrap();
     broker.start().await;
     node.set(&broker, json!({})).await;
-    node.troubled("UnknownIssuer").await;
+    node.troubled("does not trust").await;
     node.set(&broker, json!({"ca": issuer.pem()})).await;
     node.connected().await;
 

@@ -94,10 +94,9 @@ impl Bucket {
     }
 
     fn failed(&self, error: &object_store::Error) -> Error {
-        Error::unavailable(format!(
-            "bucket {}: {error}; check the section [bucket] of the configuration",
-            self.url
-        ))
+        let words = althing_protocol::tls_failure(error, "the machine's certificates");
+        let other = || format!("{error}; check the section [bucket] of the configuration");
+        Error::unavailable(format!("bucket {}: {}", self.url, words.unwrap_or_else(other)))
     }
 
     fn found<T>(&self, result: object_store::Result<T>) -> Result<Option<T>> {

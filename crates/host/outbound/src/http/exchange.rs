@@ -5,7 +5,8 @@ use super::{
     body::Reader,
     header::{ACCEPT_ENCODING, HeaderMap, HeaderValue},
 };
-use althing_protocol::{Error, Result};
+use crate::tls;
+use althing_protocol::{Error, Result, tls_failure};
 use althing_realm::blocking;
 use reqwest::{Client, redirect::Policy};
 use std::{error::Error as StdError, io, net::SocketAddr, time::Duration};
@@ -116,38 +117,31 @@ pub(super) async fn begin(
 
 /// Each request has a client of its own, so no connection outlives the check of its address.
 fn client(url: &Url, pinned: Option<&[SocketAddr]>) -> Result<Client> {
-    // This fails only if the process has a provider already.
-    #[expect(deprecated, reason = "the other provider needs cmake")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    // Plain HTTP must work on a machine without certificates.
+    let tls = if url.scheme() == "https" { tls::config(None) } else { tls::trusting(Vec::new()) };
     let mut builder = Client::builder()
         .user_agent(concat!("althing/", env!("CARGO_PKG_VERSION")))
+        .tls_backend_preconfigured(tls?)
         .no_proxy()
         .redirect(Policy::none());
     if let Some((domain, addresses)) = url.domain().zip(pinned) {
         builder = builder.resolve_to_addrs(domain, addresses);
     }
-    // Plain HTTP must work on a machine without certificates.
-    if url.scheme() != "https" {
-        builder = builder.tls_certs_only([]);
-    }
-    builder.build().map_err(|_| {
-        Error::unavailable("this machine has no certificates for HTTPS; install ca-certificates")
-    })
+    builder.build().map_err(|error| Error::internal(format!("HTTP: {error}")))
 }
 
 /// The libraries' own words name the host, so this function only sorts them.
 fn failure(error: &reqwest::Error, address: &str) -> Error {
     let causes = || std::iter::successors(error.source(), |cause| (*cause).source());
-    let says = |words: &str| causes().any(|cause| cause.to_string().contains(words));
     let io = causes().filter_map(|cause| cause.downcast_ref::<io::Error>());
     let system = io.filter(|cause| cause.raw_os_error().is_some()).map(io::Error::kind).next();
     let reason = if error.is_builder() {
         return Error::invalid(format!("HTTP cannot carry this request; check {address}"));
-    } else if says("certificate") {
-        return Error::unavailable(
-            "this machine does not trust the server's certificate; add its issuer to the machine's certificates",
-        );
-    } else if says("dns error") {
+    } else if let Some(words) =
+        causes().find_map(|it| tls_failure(it, "the machine's certificates"))
+    {
+        return Error::unavailable(words);
+    } else if causes().any(|cause| cause.to_string().contains("dns error")) {
         "the name of the host is unknown".to_owned()
     } else if let Some(kind) = system {
         kind.to_string()

@@ -7,6 +7,7 @@ mod http;
 mod node;
 mod provider;
 mod services;
+mod tls;
 mod webhooks;
 
 use althing_test_host::until_some as until;

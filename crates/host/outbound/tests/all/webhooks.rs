@@ -72,3 +72,16 @@ async fn a_failure_says_whether_to_try_again_and_hides_the_address() {
     drop(server);
     check(&post(&node).await.unwrap_err(), Kind::Unavailable, "connection refused");
 }
+
+#[tokio::test]
+async fn a_port_without_tls_is_named_in_plain_words() {
+    let (node, listener) = (Node::new().await, TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let address = format!("https://{}/sesame", listener.local_addr().unwrap());
+    node.call(STORE, json!({"name": "hook", "secret": address})).await;
+    tokio::spawn(async move {
+        let mut stream = listener.accept().await.unwrap().0;
+        stream.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n").await.unwrap();
+        stream.read_to_end(&mut Vec::new()).await
+    });
+    check(&post(&node).await.unwrap_err(), Kind::Unavailable, "does not answer in TLS");
+}

@@ -27,7 +27,7 @@ async fn a_secret_goes_only_to_a_server_with_the_right_certificate() {
 
     let secure = format!("imaps://{host}:3993");
     log_in(&machine, &secure, "sesame");
-    http.try_call(FETCH, input(&secure, json!({}))).refused(503, "UnknownIssuer");
+    http.try_call(FETCH, input(&secure, json!({}))).refused(503, "does not trust");
     assert!(!server.log().contains("Login"));
     let trusting = |address| input(address, json!({"ca": issuer.pem()}));
     let guest = machine.guest(&["--grant", "node/*", "--grant", "sys/get|put"]);

@@ -1,0 +1,28 @@
+//! Failures of TLS in plain words.
+
+/// The reason and the remedy, if TLS has caused `error`. Neither repeats a name of the server.
+/// `trusted` is the place where a person gives certificates.
+pub fn tls_failure(error: &dyn std::error::Error, trusted: &str) -> Option<String> {
+    // Each library wraps the error of rustls in its own way, but all of them show it in `Debug`.
+    let names = format!("{error:?}");
+    let has = |marks: &[&str]| marks.iter().any(|mark| names.contains(mark));
+    let words = if has(&["(UnknownIssuer", "(CaUsedAsEndEntity", "(BadSignature"]) {
+        &format!(
+            "the node does not trust the server's certificate; add it or its issuer to {trusted}"
+        )
+    } else if has(&["Certificate(Expired", "Certificate(NotValidYet"]) {
+        "the server's certificate has expired or is not valid yet; renew it, or set the clock"
+    } else if has(&["(NotValidForName"]) {
+        "the server's certificate lacks this host in its subjectAltName; use a name that it has, or make \
+         one with `openssl req -addext subjectAltName=DNS:HOST`"
+    } else if has(&["InvalidCertificate("]) {
+        "the server's certificate is not fit for a server; make one of X.509 version 3, with a subjectAltName"
+    } else if has(&["AlertReceived(", "PeerIncompatible(", "PeerMisbehaved("]) {
+        "the server does not agree on TLS; let it offer TLS 1.3, and demand no certificate of clients"
+    } else if has(&["InvalidMessage(", "tls handshake eof"]) {
+        "the server does not answer in TLS; check the port and the scheme of the address"
+    } else {
+        return None;
+    };
+    Some(words.to_owned())
+}

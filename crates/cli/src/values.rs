@@ -2,7 +2,7 @@
 
 use althing_node::api::realm::{Nothing, REALM_STATUS};
 use althing_packaging::write_if_changed;
-use althing_protocol::{Error, Result, text_of};
+use althing_protocol::{Error, Result, parser_words, text_of};
 pub(crate) use althing_protocol::{file_error, read_text};
 use serde_json::Value;
 use std::{
@@ -73,10 +73,8 @@ impl Source {
     pub(crate) fn read_json(&self, bytes_max: usize) -> Result<Value> {
         let text = self.read_text(bytes_max)?;
         serde_json::from_str(&text).map_err(|e| {
-            Error::invalid(format!(
-                "{}: not JSON: {e}; a text needs quotes: '\"text\"'",
-                self.name()
-            ))
+            let (name, e) = (self.name(), parser_words(&text, e));
+            Error::invalid(format!("{name}: not JSON: {e}; a text needs quotes: '\"text\"'"))
         })
     }
 

@@ -1,6 +1,6 @@
 //! What can be chosen about a node: one TOML file, then the environment, then flags.
 
-use althing_protocol::{Error, Result, limits, text_of};
+use althing_protocol::{Error, Result, limits, parser_words, text_of};
 use althing_realm::Elsewhere;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -295,7 +295,8 @@ fn read(path: &Path, required: bool) -> Result<String> {
 impl Overrides {
     fn apply(&self, path: &Path, text: &str) -> Result<Settings> {
         let refused = |error: toml::de::Error| {
-            Error::invalid(format!("configuration {}: {error}", path.display()))
+            let words = parser_words(text, error);
+            Error::invalid(format!("configuration {}: {words}", path.display()))
         };
         // Typed first: its errors name the line.
         toml::from_str::<Settings>(text).map_err(refused)?;

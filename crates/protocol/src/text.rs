@@ -2,6 +2,7 @@
 
 use crate::{Error, Result};
 use std::{
+    fmt::Display,
     fs,
     io::{self, ErrorKind},
     path::Path,
@@ -56,6 +57,40 @@ pub fn file_error(path: impl AsRef<Path>, error: &io::Error) -> Error {
     }
 }
 
+/// The words of a parser that has refused the typed `text`. They also name a character that web pages and word
+/// processors put in, because the refused line looks right.
+pub fn parser_words(text: &str, error: impl Display) -> String {
+    let null = "cannot deserialize null into string; use Option<String>";
+    let words = error.to_string().replace(null, "the value is missing; write one, or \"\"");
+    let number = |rest: &str| rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok();
+    let blamed: Option<usize> = words.split("line ").skip(1).find_map(number);
+    // A parser of YAML may stumble in a later line. There, a string or a comment may have any character.
+    let suspects = text.lines().zip(1..).filter_map(|(line, at)| {
+        let is_blamed = blamed == Some(at);
+        let mut looked_at = line.chars().take_while(|c| is_blamed || !"\"'#".contains(*c));
+        Some((!is_blamed, at, looked_at.find_map(lookalike)?))
+    });
+    let Some((_, line, found)) = suspects.min() else { return words };
+    let gap = if words.contains('\n') { "\n" } else { "; " };
+    format!("{}{gap}line {line} has {found}", words.trim_end())
+}
+
+/// The name of the character, and the remedy. U+2019 is left out, because it is also the apostrophe.
+fn lookalike(c: char) -> Option<String> {
+    let (name, remedy) = match c {
+        '\u{a0}' | '\u{202f}' => ("a no-break space", "type a plain space"),
+        '“' | '”' | '„' | '‘' | '‚' => ("curly quotes", "type straight quotes (\")"),
+        '\u{ad}'
+        | '\u{200b}'..='\u{200f}'
+        | '\u{2028}'..='\u{202e}'
+        | '\u{2060}'..='\u{206f}'
+        | '\u{feff}' => ("an invisible character", "delete it"),
+        _ if c.is_whitespace() && !c.is_ascii() => ("an unusual space", "type a plain space"),
+        _ => return None,
+    };
+    Some(format!("{name}, U+{:04X}; {remedy}", u32::from(c)))
+}
+
 fn utf8(bytes: Vec<u8>) -> Result<String, String> {
     let text = String::from_utf8(bytes).map_err(|error| {
         let at = error.utf8_error().valid_up_to();
@@ -104,6 +139,18 @@ mod tests {
             let error = text_of("notes.txt", bytes.to_vec()).unwrap_err().message;
             assert!(error.starts_with("notes.txt: is not in UTF-8"), "{error}");
             assert!(error.contains(words) && error.ends_with("save it again as UTF-8"), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_character_that_looks_right_is_named() {
+        for (text, named) in [
+            ("a\nb =\u{a0}1", "; line 2 has a no-break space, U+00A0; type a plain space"),
+            ("a\u{2003}\nb = \"c”", "; line 2 has curly quotes, U+201D; type straight quotes (\")"),
+            ("\u{200b}a: 1\nb", "; line 1 has an invisible character, U+200B; delete it"),
+            ("# “a”\nKüche = Ada’s\nc = \"1\u{a0}m\"", ""),
+        ] {
+            assert_eq!(parser_words(text, "wrong at line 2"), format!("wrong at line 2{named}"));
         }
     }
 

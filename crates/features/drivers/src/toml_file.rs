@@ -1,6 +1,7 @@
 //! Small TOML files that people edit while the node runs. An error has one line, for a list and a page.
 
 use althing_operations::text::on_one_line;
+use althing_protocol::parser_words;
 use serde::de::DeserializeOwned;
 use std::path::Path;
 
@@ -18,7 +19,7 @@ pub(crate) fn parse<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, S
         let quote = text.lines().nth(line - 1).unwrap_or_default().trim().replace('\t', " ");
         let quote = on_one_line(&quote, QUOTE_CHARS_MAX);
         let cause = on_one_line(&cause(error.message()), CAUSE_CHARS_MAX);
-        format!("{}, line {line} (`{quote}`): {cause}", path.display())
+        parser_words(text, format!("{}, line {line} (`{quote}`): {cause}", path.display()))
     })
 }
 

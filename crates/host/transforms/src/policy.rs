@@ -4,7 +4,7 @@ use crate::{
     Placement, Verification,
     limits::{ARGS_BYTES_MAX, MEMORY_PAGES_MAX, TRANSFORMS_MAX},
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, parser_words};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, path::Path, time::Duration};
@@ -138,15 +138,16 @@ impl Policy {
     /// # Errors
     /// `invalid`, with the line and the field.
     pub fn parse(text: &str) -> Result<Self> {
-        let policy: Option<Self> = serde_saphyr::from_str(text)
-            .map_err(|error| Error::invalid(error.to_string().trim_start_matches("error: ")))?;
+        let policy: Option<Self> = serde_saphyr::from_str(text).map_err(|error| {
+            Error::invalid(parser_words(text, error).trim_start_matches("error: "))
+        })?;
         // A file that is empty by accident must not switch off the transforms of a prefix.
         let policy = policy.ok_or_else(|| {
             Error::invalid(
                 "policy: is empty; for a policy without transforms, write `transform: []`",
             )
         })?;
-        policy.check()?;
+        policy.check().map_err(|it| Error::new(it.kind, parser_words(text, it.message)))?;
         Ok(policy)
     }
 

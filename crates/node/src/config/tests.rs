@@ -150,3 +150,11 @@ fn a_file_that_was_named_must_be_there() {
     assert_eq!(Config::load(dir.path(), &overrides).unwrap_err().kind, Kind::NotFound);
     assert!(Config::load(dir.path(), &Overrides::default()).is_ok());
 }
+
+#[test]
+fn text_from_a_web_page_is_refused_with_its_character() {
+    let space = refusal("[http]\nlisten\u{a0}= \"127.0.0.1:0\"\n", &[], &[]);
+    assert!(space.contains("line 2 has a no-break space, U+00A0"), "{space}");
+    let quotes = refusal("[http]\nlisten = “127.0.0.1:0”\n", &[], &[]);
+    assert!(quotes.contains("line 2 has curly quotes"), "{quotes}");
+}

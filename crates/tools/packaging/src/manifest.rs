@@ -1,6 +1,6 @@
 //! `althing.toml`: the name, version and limits of a package.
 
-use althing_protocol::{Error, ProgramId, Result, file_error, text_of, v1};
+use althing_protocol::{Error, ProgramId, Result, file_error, parser_words, text_of, v1};
 use serde::{Deserialize, de::DeserializeOwned};
 use std::{
     fs,
@@ -140,7 +140,7 @@ fn read_with<T>(path: &Path, parse: impl FnOnce(&str) -> Result<T>) -> Result<T>
 }
 
 fn from_toml<T: DeserializeOwned>(text: &str) -> Result<T> {
-    toml::from_str(text).map_err(|e| Error::invalid(e.to_string()))
+    toml::from_str(text).map_err(|e| Error::invalid(parser_words(text, e)))
 }
 
 fn extension_key(manifest: &toml::Table) -> Option<&'static str> {

@@ -1,7 +1,7 @@
 //! `tests/*.toml`.
 
 use super::compare::Extent;
-use althing_protocol::{Error, Result, read_text};
+use althing_protocol::{Error, Result, parser_words, read_text};
 use serde::Deserialize;
 use serde_json::Value;
 use std::{
@@ -106,7 +106,8 @@ impl Scenario {
     }
 
     fn parse(path: &Path, text: &str) -> Result<Self> {
-        let written: Written = toml::from_str(text).map_err(|e| Error::invalid(e.to_string()))?;
+        let written: Written =
+            toml::from_str(text).map_err(|e| Error::invalid(parser_words(text, e)))?;
         let mut names = BTreeSet::from([OPERATOR]);
         for name in &written.signers {
             let valid = !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric());

@@ -16,7 +16,7 @@ use crate::{
     prelude::*,
     values::{self, Source},
 };
-use althing_protocol::{json, limits};
+use althing_protocol::{json, limits, parser_words};
 use serde::de::IgnoredAny;
 
 /// Spawn actors, send them messages, look into their history
@@ -96,6 +96,7 @@ fn message(source: &Source) -> Result<Value> {
     let text = source.read_text(limits::INSTRUCTION_BYTES_MAX)?;
     // Where in the text it is no JSON at all, this says.
     serde_json::from_str::<IgnoredAny>(&text).map_err(|e| {
+        let e = parser_words(&text, e);
         Error::invalid(format!("message: not JSON: {e}; a text needs quotes: '\"text\"'"))
     })?;
     json::parse("message", text.as_bytes())

@@ -4,7 +4,7 @@ use super::{blocking, here, tools};
 use crate::{prelude::*, values::unless_missing};
 use althing_client::shell_word;
 use althing_packaging::Project;
-use althing_protocol::text_of;
+use althing_protocol::{parser_words, text_of};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -31,7 +31,7 @@ pub(super) fn permission(project: &Project) -> Result<Option<String>> {
 
 /// `text` without its lines of comments. An owner copies the text, so it must grant nothing to other plugins.
 fn section(name: &str, text: &str) -> Result<String, String> {
-    let file: Table = toml::from_str(text).map_err(|error| error.to_string())?;
+    let file: Table = toml::from_str(text).map_err(|error| parser_words(text, error))?;
     let plugins = file.get("plugins").and_then(toml::Value::as_table);
     let is_own = |all: &Table| all.len() == 1 && all.get(name).is_some_and(toml::Value::is_table);
     if file.len() > 1 || !plugins.is_some_and(is_own) {

@@ -4,7 +4,7 @@ use super::{catalogue, duration_us};
 use crate::{prelude::*, values::Source};
 use althing_capsules::path;
 use althing_operations::jobs::JobWork;
-use althing_protocol::{json, limits::JOB_SPEC_BYTES_MAX};
+use althing_protocol::{json, limits::JOB_SPEC_BYTES_MAX, parser_words};
 use serde_json::Map;
 
 /// A file may have indents, and two bytes a character.
@@ -103,6 +103,7 @@ pub(super) fn note_no_place(out: Output, work: &JobWork) {
 fn object(source: &Source) -> Result<Map<String, Value>> {
     let text = source.read_text(ARGUMENTS_BYTES_MAX)?;
     let arguments = serde_json::from_str(&text).map_err(|e| {
+        let e = parser_words(&text, e);
         Error::invalid(format!(
             "arguments: are no JSON object ({e}); write them like '{{\"size\": 256}}', and name \
              capsules with --input"

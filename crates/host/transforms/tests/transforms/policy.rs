@@ -154,3 +154,15 @@ fn both_spellings_of_a_trigger_are_taken_and_one_is_written() {
         assert_eq!(json!(policy)["transform"][0]["trigger"], written);
     }
 }
+
+#[test]
+fn a_slip_that_looks_right_is_named() {
+    for (text, words) in [
+        ("compression:\u{a0}lz4\ndedupe: true\n", "line 1 has a no-break space"),
+        ("compression: “lz4”\n", "line 1 has curly quotes"),
+        ("transform:\n- name: a\n  image: file://a\n  args:\n    width:\n", "the value is missing"),
+    ] {
+        let error = Policy::parse(text).unwrap_err().message;
+        assert!(error.contains(words) && !error.contains("Option<"), "{error}");
+    }
+}

@@ -2,7 +2,7 @@
 
 use super::super::compare::Extent;
 use althing_operations::actor::canonical;
-use althing_protocol::{ActorId, Error, Result, json, limits, read_text};
+use althing_protocol::{ActorId, Error, Result, json, limits, parser_words, read_text};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use serde_saphyr::Spanned;
@@ -151,7 +151,7 @@ impl Scenario {
 
     fn parse(path: &Path, text: &str) -> Result<Self> {
         let written: Written =
-            serde_saphyr::from_str(text).map_err(|e| Error::invalid(e.to_string()))?;
+            serde_saphyr::from_str(text).map_err(|e| Error::invalid(parser_words(text, e)))?;
         let mut actors = BTreeMap::new();
         for (id, actor) in written.actors {
             let id = ActorId::new(id)?.to_string();

@@ -12,7 +12,7 @@ use crate::{
 use althing_operations::text::{encode_base64, shell_word};
 use althing_outbound::{
     Outbound,
-    credentials::{self, Receiver, Secret},
+    credentials::{self, CredentialKind, CredentialSecret, Receiver},
     tls,
 };
 use althing_protocol::{Error, Kind, Result, tls_failure};
@@ -42,8 +42,10 @@ pub(crate) async fn open(
         credentials::secret_for(outbound, &source.credential, &source.address).boxed().await;
     let secret =
         secret.map_err(|error| Fault { needs_login: error.kind != Kind::Unavailable, error })?;
-    let user =
-        secret.user().ok_or_else(|| refusal(source, &secret, "the credential names no user"))?;
+    let user = secret
+        .user
+        .as_deref()
+        .ok_or_else(|| refusal(source, &secret, "the credential names no user"))?;
     check_text("user of the credential", user)?;
     let mut wire = connect(source, checked).await?;
     if let Ending::Refused(words) = log_in(&mut wire, user, &secret).await? {
@@ -62,12 +64,12 @@ pub(crate) async fn open(
     Ok(Session { wire, user: user.to_owned(), can_idle })
 }
 
-fn refusal(source: &Source, secret: &Secret, reason: &str) -> Fault {
+fn refusal(source: &Source, secret: &CredentialSecret, reason: &str) -> Fault {
     let Source { credential, address, .. } = source;
-    let user = secret.user().map_or_else(|| "USER".to_owned(), shell_word);
-    let command = match secret {
-        Secret::Token { user: Some(_), .. } => format!("connect {credential}"),
-        Secret::Token { .. } => format!("connect {credential} --user {user}"),
+    let user = secret.user.as_deref().map_or_else(|| "USER".to_owned(), shell_word);
+    let command = match secret.kind {
+        CredentialKind::Oauth if secret.user.is_some() => format!("connect {credential}"),
+        CredentialKind::Oauth => format!("connect {credential} --user {user}"),
         _ => format!("store {credential} --for {address} --user {user}"),
     };
     let error = Error::denied(format!("{reason}; run `althing credentials {command}`"));
@@ -131,16 +133,16 @@ async fn offers(wire: &mut Wire) -> Result<Offers> {
 }
 
 /// PLAIN comes before LOGIN, because only PLAIN has a rule for letters beyond ASCII.
-async fn log_in(wire: &mut Wire, user: &str, secret: &Secret) -> Result<Ending> {
-    let text = secret.text();
+async fn log_in(wire: &mut Wire, user: &str, secret: &CredentialSecret) -> Result<Ending> {
+    let text = secret.secret.as_str();
     if text.contains(['\r', '\n', '\0', '\x01']) {
         return Err(Error::invalid(
             "the secret has a control character; store the credential again",
         ));
     }
     wire.secrets.extend([quoted(text), text.to_owned()].map(Zeroizing::new));
-    let (mechanism, answer) = match secret {
-        Secret::Token { .. } => ("XOAUTH2", format!("user={user}\x01auth=Bearer {text}\x01\x01")),
+    let (mechanism, answer) = match secret.kind {
+        CredentialKind::Oauth => ("XOAUTH2", format!("user={user}\x01auth=Bearer {text}\x01\x01")),
         _ if offers(wire).await?.plain => ("PLAIN", format!("\0{user}\0{text}")),
         _ => {
             let command = Zeroizing::new(format!("LOGIN {} {}", quoted(user), quoted(text)));

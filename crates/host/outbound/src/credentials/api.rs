@@ -1,8 +1,8 @@
 //! The operations on credentials, with their inputs and outputs.
 
 pub use super::{
-    CredentialList,
-    operations::{ConnectInput, CredentialSecret, DeleteInput, GetInput, ListInput, StoreInput},
+    CredentialList, CredentialSecret,
+    operations::{ConnectInput, DeleteInput, GetInput, ListInput, StoreInput},
 };
 pub use althing_capsules::Concluded;
 

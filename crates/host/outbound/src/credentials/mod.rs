@@ -26,11 +26,10 @@ mod tokens;
 pub(crate) use keeper::run;
 pub(crate) use needs::needs;
 pub use oauth::{Login, OauthClient};
-pub use operations::CredentialSecret;
 pub use receiver::{Receiver, check_receivers};
 pub(crate) use refresh::Refreshes;
 pub use sealed::key;
-pub use secret::Secret;
+pub use secret::CredentialSecret;
 pub use shown::{Credential, CredentialKind, CredentialList, CredentialState, list};
 
 use crate::{Outbound, broker::Address, http, stored};
@@ -84,9 +83,13 @@ pub fn is_own(name: &str) -> bool {
 ///
 /// # Errors
 /// `denied` for another receiver, `conflict` in the state `reconnect`, `unavailable` if a later try may succeed.
-pub async fn secret_for(outbound: &Arc<Outbound>, name: &str, receiver: &str) -> Result<Secret> {
+pub async fn secret_for(
+    outbound: &Arc<Outbound>,
+    name: &str,
+    receiver: &str,
+) -> Result<CredentialSecret> {
     let sealed = open_for(&outbound.capsules, name, &receiver::of_address(receiver)?).await?;
-    Ok(secret::of(outbound, name, &sealed).await?.0)
+    secret::of(outbound, name, &sealed).await
 }
 
 /// Checks that the credential exists and names `receiver`. Refreshes nothing.

@@ -1,71 +1,50 @@
 //! A secret on its way to a receiver.
 
-use super::{refresh, sealed::Sealed};
+use super::{CredentialKind, refresh, sealed::Sealed};
 use crate::{
     Outbound,
     http::header::{HeaderName, HeaderValue},
 };
 use althing_protocol::{Error, Result};
 use data_encoding::BASE64;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use zeroize::ZeroizeOnDrop;
 
 const AUTHORIZATION: &str = "authorization";
 
-/// The plain text of a credential. It has no `Debug`, so no log can show it.
-#[derive(ZeroizeOnDrop)]
-pub enum Secret {
-    /// A password.
-    Password {
-        /// The user, if the credential names one.
-        user: Option<String>,
-        /// The secret.
-        password: String,
-    },
-    /// A key for an HTTP API.
-    ApiKey {
-        /// The header that takes the bare key. Without one, the key is a bearer token.
-        header: Option<String>,
-        /// The secret.
-        key: String,
-    },
-    /// An access token of OAuth 2 that has not expired.
-    Token {
-        /// The user, if the credential names one. XOAUTH2 needs the user.
-        user: Option<String>,
-        /// The secret.
-        token: String,
-    },
+/// The secret of a credential. It has no `Debug`, so no log can show it.
+#[derive(Serialize, Deserialize, JsonSchema, ZeroizeOnDrop)]
+pub struct CredentialSecret {
+    /// The name of the credential.
+    pub name: String,
+    /// `password`, `api-key` or `oauth`.
+    #[zeroize(skip)]
+    pub kind: CredentialKind,
+    /// The password, the key or the access token. No operation gives a refresh token.
+    pub secret: String,
+    /// The user that goes with the password or the token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+    /// The header that takes the API key, unless the key is a bearer token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub header: Option<String>,
+    /// The end of the access token, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires_us: Option<u64>,
 }
 
-impl Secret {
-    /// The password, key or token alone.
-    pub fn text(&self) -> &str {
-        match self {
-            Self::Password { password: text, .. }
-            | Self::ApiKey { key: text, .. }
-            | Self::Token { token: text, .. } => text,
-        }
-    }
-
-    /// The user of a password or of a token.
-    pub fn user(&self) -> Option<&str> {
-        match self {
-            Self::Password { user, .. } | Self::Token { user, .. } => user.as_deref(),
-            Self::ApiKey { .. } => None,
-        }
-    }
-
+impl CredentialSecret {
     /// The header that carries the secret in HTTP, marked as sensitive. None if no header can hold the secret.
     pub fn header(&self) -> Option<(HeaderName, HeaderValue)> {
-        let (name, value) = match self {
-            Self::Password { user, password } => {
-                (AUTHORIZATION, basic(user.as_deref().unwrap_or_default(), password))
+        let Self { kind, secret, user, header, .. } = self;
+        let (name, value) = match (kind, header) {
+            (CredentialKind::Password, _) => {
+                (AUTHORIZATION, basic(user.as_deref().unwrap_or_default(), secret))
             }
-            Self::ApiKey { header: Some(header), key } => (header.as_str(), key.clone()),
-            Self::ApiKey { .. } | Self::Token { .. } => {
-                (AUTHORIZATION, format!("Bearer {}", self.text()))
-            }
+            (_, Some(header)) => (header.as_str(), secret.clone()),
+            (_, None) => (AUTHORIZATION, format!("Bearer {secret}")),
         };
         let mut value = HeaderValue::try_from(value).ok()?;
         value.set_sensitive(true);
@@ -78,26 +57,29 @@ pub(super) fn basic(user: &str, password: &str) -> String {
     format!("Basic {}", BASE64.encode(format!("{user}:{password}").as_bytes()))
 }
 
-/// The secret of a credential, and the end of an access token in microseconds since the Unix epoch.
+/// An access token near its end is refreshed first.
 pub(super) async fn of(
     outbound: &Arc<Outbound>,
     name: &str,
     sealed: &Sealed,
-) -> Result<(Secret, Option<u64>)> {
-    match sealed {
+) -> Result<CredentialSecret> {
+    let (kind, secret, user, header, expires_us) = match sealed {
         Sealed::Password { user, password, .. } => {
-            Ok((Secret::Password { user: user.clone(), password: password.clone() }, None))
+            (CredentialKind::Password, password.clone(), user.clone(), None, None)
         }
         Sealed::ApiKey { header, key, .. } => {
-            Ok((Secret::ApiKey { header: header.clone(), key: key.clone() }, None))
+            (CredentialKind::ApiKey, key.clone(), None, header.clone(), None)
         }
         Sealed::Oauth(grant) => {
             let tokens = refresh::fresh(outbound, name, grant).await?;
             let token = tokens.access_token.clone();
-            Ok((Secret::Token { user: grant.user.clone(), token }, tokens.expires_us))
+            (CredentialKind::Oauth, token, grant.user.clone(), None, tokens.expires_us)
         }
-        Sealed::Webhook { .. } => Err(Error::invalid(format!(
-            "credential {name}: is a webhook, whose address no caller reads; name a password, an API key or an account"
-        ))),
-    }
+        Sealed::Webhook { .. } => {
+            return Err(Error::invalid(format!(
+                "credential {name}: is a webhook, whose address no caller reads; name a password, an API key or an account"
+            )));
+        }
+    };
+    Ok(CredentialSecret { name: name.to_owned(), kind, secret, user, header, expires_us })
 }

@@ -98,7 +98,7 @@ impl Journey {
         let (header, value) = secret.header().ok_or_else(|| {
             Error::invalid(format!("credential {name}: cannot stand in a header; store it again"))
         })?;
-        self.echo.watch(secret.text());
+        self.echo.watch(&secret.secret);
         if let Some(encoded) = String::from_utf8_lossy(value.as_bytes()).strip_prefix("Basic ") {
             self.echo.watch(encoded.trim_end_matches('='));
         }

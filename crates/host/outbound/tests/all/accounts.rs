@@ -14,7 +14,7 @@ use futures::future::join_all;
 use serde_json::{Value, json};
 
 async fn token(node: &Node) -> Result<String> {
-    Ok(secret_for(&node.outbound, "work", RECEIVER).await?.text().to_owned())
+    Ok(secret_for(&node.outbound, "work", RECEIVER).await?.secret.clone())
 }
 
 async fn shown(node: &Node) -> Value {

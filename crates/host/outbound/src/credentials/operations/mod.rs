@@ -7,7 +7,7 @@ pub use connect::ConnectInput;
 pub use store::StoreInput;
 
 use super::{
-    CredentialKind, CredentialList, NODE, Secret, api, get_need, is_own, key, need, own_prefix,
+    CredentialList, CredentialSecret, NODE, api, get_need, is_own, key, need, own_prefix,
     sealed::{self, OWN},
     secret, shown,
 };
@@ -160,26 +160,6 @@ pub struct GetInput {
     pub name: String,
 }
 
-/// The secret of a credential. It has no `Debug`, so no log can show it.
-#[derive(Serialize, Deserialize, JsonSchema)]
-pub struct CredentialSecret {
-    /// The name of the credential.
-    pub name: String,
-    /// `password`, `api-key` or `oauth`.
-    pub kind: CredentialKind,
-    /// The password, the key or the access token. No operation gives a refresh token.
-    pub secret: String,
-    /// The user that goes with the password or the token.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub user: Option<String>,
-    /// The header that takes the API key, unless the key is a bearer token.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub header: Option<String>,
-    /// The end of the access token, in microseconds since the Unix epoch.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub expires_us: Option<u64>,
-}
-
 async fn get(
     outbound: Arc<Outbound>,
     _: Context,
@@ -187,12 +167,5 @@ async fn get(
 ) -> Result<CredentialSecret> {
     let sealed =
         sealed::open(&outbound.capsules, &name, "althing credentials --help".into()).await?;
-    let (secret, expires_us) = secret::of(&outbound, &name, &sealed).await?;
-    let (kind, header) = match &secret {
-        Secret::Password { .. } => (CredentialKind::Password, None),
-        Secret::ApiKey { header, .. } => (CredentialKind::ApiKey, header.clone()),
-        Secret::Token { .. } => (CredentialKind::Oauth, None),
-    };
-    let (user, secret) = (secret.user().map(str::to_owned), secret.text().to_owned());
-    Ok(CredentialSecret { name, kind, secret, user, header, expires_us })
+    secret::of(&outbound, &name, &sealed).await
 }

@@ -7,7 +7,7 @@ use crate::input::{SetInput, UNIT_CHARS_MAX, check_name};
 use crate::needs::{record::Record, store::RECORDS_MAX};
 use crate::shown::{
     AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmTrial, DeliveryShown,
-    DeliveryState, is_finished,
+    DeliveryState, Hindrance, is_finished,
 };
 use crate::{Alarms, api, words};
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, text::on_one_line, with};
@@ -124,8 +124,8 @@ async fn set(alarms: Arc<Alarms>, context: Context, input: SetInput) -> Result<A
 async fn set_on_series(alarms: &Alarms, rule: Rule) -> Result<AlarmShown> {
     let actors = &alarms.actors;
     let roster = actors.roster(Freshness::Linearizable).await?;
-    if let Some(hindrance) = actors.hindrance(&roster) {
-        return Err(hindrance.refusal());
+    if let Some(Hindrance { reason, command }) = actors.hindrance(&roster) {
+        return Err(Error::conflict(format!("alarms: {reason}; run: {command}")));
     }
     let (roster, name) = (sweep(alarms, &roster).await?, rule.name.clone());
     let message = Message::Set { rule, at_ms: actors.now_ms()? };

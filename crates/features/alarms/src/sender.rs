@@ -7,16 +7,15 @@ use crate::data::{Delivery, Fate, Firing, Message, Notice, Rule, State};
 use crate::evaluator::REASON_CHARS_MAX;
 use crate::words;
 use althing_operations::text::on_one_line;
-use althing_protocol::{Kind, Result};
+use althing_protocol::{Backoff, Kind, Result};
 use althing_realm::Freshness;
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
-/// The pause after the first failure. It doubles with each further one.
-const PAUSE: Duration = Duration::from_secs(1);
-const PAUSE_MAX: Duration = Duration::from_secs(300);
+/// The pauses after failures in a row.
+const PAUSES: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(300));
 /// After so many failures in a row, the realm learns the reason, and a person is told.
 const FAILURES_TOLD: u32 = 3;
 /// If the rule no longer names a receiver, a notice for that receiver is tried for so long.
@@ -57,10 +56,6 @@ impl NoticeSenders {
         });
         self.0.insert(key, AbortOnDropHandle::new(task));
     }
-
-    pub(crate) fn dismiss(&mut self) {
-        self.0.clear();
-    }
 }
 
 /// The deliveries that an alarm owes, oldest first.
@@ -89,15 +84,16 @@ impl NoticeSender {
     /// Ends when the receiver is owed nothing.
     async fn run(&self) -> Result<()> {
         let Self { alarms, name, to, .. } = self;
-        let mut failures = 0;
+        let (mut failures, mut pauses) = (0, PAUSES);
         loop {
             let Some(Pending { notice, body, rule }) = &self.next().await? else { return Ok(()) };
             let Err(error) = alarms.receivers.send(to, body).await else {
                 self.record(notice, Fate::Sent, None).await;
-                failures = 0;
+                (failures, pauses) = (0, PAUSES);
                 continue;
             };
             failures += 1;
+            let pause = pauses.pause();
             let reason = on_one_line(&error.message, REASON_CHARS_MAX);
             if is_given_up(rule.as_ref(), notice, to, alarms.actors.now_ms()?) {
                 self.record(notice, Fate::Dropped, Some(reason)).await;
@@ -115,7 +111,7 @@ impl NoticeSender {
                 );
                 self.record(notice, Fate::Owed, Some(reason)).await;
             }
-            sleep(pause(failures)).await;
+            sleep(pause).await;
         }
     }
 
@@ -146,7 +142,8 @@ impl NoticeSender {
         let delivery = Delivery { to: self.to.clone(), fate, reason };
         let tried = Message::Tried { id: notice.id.clone(), delivery: delivery.clone() };
         let Self { alarms, name, .. } = self;
-        for failures in 1.. {
+        let mut pauses = PAUSES;
+        loop {
             let recorded = match self.outbox {
                 Outbox::Actor => alarms.actors.tell(name, &tried).await,
                 Outbox::Key => {
@@ -154,7 +151,7 @@ impl NoticeSender {
                 }
             };
             match recorded {
-                Err(error) if error.kind != Kind::NotFound => sleep(pause(failures)).await,
+                Err(error) if error.kind != Kind::NotFound => sleep(pauses.pause()).await,
                 _ => return,
             }
         }
@@ -166,10 +163,6 @@ fn is_given_up(rule: Option<&Rule>, notice: &Notice, to: &String, now_ms: u64) -
     !is_named && now_ms.saturating_sub(notice.at_ms) >= ORPHAN_MS
 }
 
-fn pause(failures: u32) -> Duration {
-    PAUSE.saturating_mul(2_u32.saturating_pow(failures - 1)).min(PAUSE_MAX)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -177,10 +170,9 @@ mod tests {
 
     #[test]
     fn pauses_double_up_to_five_minutes() {
-        assert_eq!(
-            [1, 2, 3, 9, 10, u32::MAX].map(|n| pause(n).as_secs()),
-            [1, 2, 4, 256, 300, 300]
-        );
+        let mut pauses = PAUSES;
+        let seconds = [(); 11].map(|()| pauses.pause().as_secs());
+        assert_eq!(seconds, [1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300]);
     }
 
     #[test]

@@ -3,7 +3,6 @@
 use crate::actors::Roster;
 use crate::data::{Delivery, Fate, Notice, Rule, State};
 use crate::{receivers, sender, words};
-use althing_protocol::Error;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -156,10 +155,6 @@ impl AlarmList {
 impl Hindrance {
     pub(crate) fn new(reason: &str, command: impl Into<String>) -> Self {
         Self { reason: reason.into(), command: command.into() }
-    }
-
-    pub(crate) fn refusal(&self) -> Error {
-        Error::conflict(format!("alarms: {}; run: {}", self.reason, self.command))
     }
 }
 

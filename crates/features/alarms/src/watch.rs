@@ -51,7 +51,7 @@ impl WatchState {
         let roster = actors.roster(Freshness::Local).await?;
         self.evaluators.retain(|name, _| roster.state(name).is_some_and(|state| !state.removed));
         if roster.alarms.is_empty() || actors.hindrance(&roster).is_some() {
-            senders.dismiss();
+            *senders = NoticeSenders::default();
             return Ok(());
         }
         senders.dispatch(alarms, &roster);

@@ -1,6 +1,6 @@
 //! One connection to the broker, and its failures in words.
 
-use crate::{Address, Broker, Mqtt, Trouble, settings::Settings, topic::check_topic};
+use crate::{Broker, Mqtt, Trouble, parse_broker, settings::Settings, topic::check_topic};
 use althing_outbound::{credentials, tls};
 use althing_protocol::{Error, Result, tls_failure};
 use althing_realm::blocking;
@@ -59,7 +59,7 @@ pub(crate) async fn open(
 }
 
 async fn options(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<MqttOptions> {
-    let address: Address = broker.address.parse()?;
+    let address = parse_broker(&broker.address)?;
     let mut options = MqttOptions::new(id, (address.host.clone(), address.port));
     options.set_keep_alive(KEEP_ALIVE_S).set_read_batch_size(READ_PACKETS_MAX);
     options.set_max_packet_size(PACKET_BYTES_MAX, PACKET_BYTES_MAX);
@@ -73,7 +73,7 @@ async fn options(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<MqttOptions> 
         (Some(user), None) => _ = options.set_username(user),
         (None, _) => {}
     }
-    if address.is_secure {
+    if address.scheme == "mqtts" {
         let ca = broker.ca.clone();
         let config = blocking(move || tls::config(ca.as_deref())).await?;
         options.set_transport(Transport::tls_with_config(config.into()));

@@ -41,4 +41,4 @@ pub use mqtt::Mqtt;
 pub use settings::{Broker, CERTIFICATES_BYTES_MAX};
 pub use status::{State, Status, Trouble};
 
-use althing_outbound::broker::Address;
+use althing_outbound::broker::parse_broker;

@@ -1,7 +1,7 @@
 //! Sets the broker and the inputs, and shows their state.
 
 use crate::{
-    Address, Broker, Input, Mqtt, Status, api, input,
+    Broker, Input, Mqtt, Status, api, input, parse_broker,
     settings::{BROKER, Settings},
     status,
 };
@@ -135,7 +135,7 @@ async fn show(mqtt: Arc<Mqtt>, context: Context, _: Nothing) -> Result<Status> {
 
 async fn set(mqtt: Arc<Mqtt>, context: Context, input: SetInput) -> Result<Concluded> {
     let SetInput { address, user, credential, ca, topic, discovery, lease_s, sign } = input;
-    let address: Address = address.parse()?;
+    let address = parse_broker(&address)?;
     let broker = Broker {
         address: address.to_string(),
         user,

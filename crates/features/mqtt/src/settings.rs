@@ -1,12 +1,12 @@
 //! The settings of the broker, as they lie in the realm.
 
 use crate::{
-    Address, Mqtt,
+    Mqtt,
     input::{self, Inputs},
+    parse_broker,
     topic::check_topic,
 };
-use althing_outbound::tls::check_certificates;
-use althing_outbound::{credentials, stored::quoted};
+use althing_outbound::{credentials, stored::quoted, tls::check_certificates};
 use althing_protocol::{Error, Result, is_prefix};
 use althing_realm::{Freshness, View, kv};
 use schemars::JsonSchema;
@@ -43,7 +43,7 @@ pub struct Broker {
 
 impl Broker {
     pub(crate) fn check(&self) -> Result<()> {
-        let address: Address = self.address.parse()?;
+        let address = parse_broker(&self.address)?;
         check_base(&self.topic)?;
         check_base(&self.discovery)?;
         self.credential.as_deref().map(credentials::key).transpose()?;
@@ -53,7 +53,7 @@ impl Broker {
             format!("the user wants at most {USER_BYTES_MAX} bytes of plain text")
         } else if self.credential.is_some() && self.user.is_none() {
             "MQTT sends no password without a user; add --user".to_owned()
-        } else if self.ca.is_some() && !address.is_secure {
+        } else if self.ca.is_some() && address.scheme != "mqtts" {
             "certificates are for TLS; write mqtts://".to_owned()
         } else if self.topic == self.discovery {
             "the realm and Home Assistant would share one status; choose another --topic".to_owned()

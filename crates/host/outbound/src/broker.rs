@@ -1,41 +1,23 @@
 //! The address of an MQTT broker, as a receiver of a credential.
 
+use crate::credentials::{HOST_BYTES_MAX, Receiver};
 use althing_protocol::{Error, Result};
-use std::{fmt, net::Ipv6Addr, str::FromStr};
+use std::net::Ipv6Addr;
 
-const HOST_BYTES_MAX: usize = 253;
-
-/// `mqtt://HOST:PORT` or `mqtts://HOST:PORT`. Two spellings of one address are equal.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Address {
-    /// Whether the broker speaks TLS.
-    pub is_secure: bool,
-    /// An address of IPv6 has no brackets here.
-    pub host: String,
-    /// The usual port of the scheme, if the address names none.
-    pub port: u16,
+/// Reads `mqtt://HOST[:PORT]` or `mqtts://HOST[:PORT]`. The text may have a password in it, so no error repeats it.
+pub fn parse_broker(text: &str) -> Result<Receiver> {
+    let fault = match text.contains('@') {
+        true => "has a user in it; use --user, and `althing credentials store` for the password",
+        false => "wants mqtt://HOST[:PORT], or mqtts://HOST[:PORT] for TLS",
+    };
+    parse(&text.to_ascii_lowercase())
+        .ok_or_else(|| Error::invalid(format!("address of the broker: {fault}")))
 }
 
-impl FromStr for Address {
-    type Err = Error;
-
-    /// The text may have a password in it, so no error repeats the text.
-    fn from_str(text: &str) -> Result<Self> {
-        let fault = match text.contains('@') {
-            true => {
-                "has a user in it; use --user, and `althing credentials store` for the password"
-            }
-            false => "wants mqtt://HOST[:PORT], or mqtts://HOST[:PORT] for TLS",
-        };
-        parse(&text.to_ascii_lowercase())
-            .ok_or_else(|| Error::invalid(format!("address of the broker: {fault}")))
-    }
-}
-
-fn parse(text: &str) -> Option<Address> {
-    let (is_secure, usual_port, rest) = match text.split_once("://")? {
-        ("mqtt", rest) => (false, 1883, rest),
-        ("mqtts", rest) => (true, 8883, rest),
+fn parse(text: &str) -> Option<Receiver> {
+    let (scheme, usual_port, rest) = match text.split_once("://")? {
+        ("mqtt", rest) => ("mqtt", 1883, rest),
+        ("mqtts", rest) => ("mqtts", 8883, rest),
         _ => return None,
     };
     let rest = rest.strip_suffix('/').unwrap_or(rest);
@@ -49,18 +31,7 @@ fn parse(text: &str) -> Option<Address> {
         None if (1..=HOST_BYTES_MAX).contains(&host.len()) && host.bytes().all(fits) => host.into(),
         None => return None,
     };
-    Some(Address { is_secure, host, port })
-}
-
-impl fmt::Display for Address {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (scheme, Self { host, port, .. }) =
-            (if self.is_secure { "mqtts" } else { "mqtt" }, self);
-        match host.contains(':') {
-            true => write!(f, "{scheme}://[{host}]:{port}"),
-            false => write!(f, "{scheme}://{host}:{port}"),
-        }
-    }
+    Some(Receiver { scheme, host, port })
 }
 
 #[cfg(test)]
@@ -77,7 +48,7 @@ mod tests {
             ("mqtt://[0::1]", "mqtt://[::1]:1883"),
             ("mqtt://[::1]:7", "mqtt://[::1]:7"),
         ] {
-            assert_eq!(text.parse::<Address>().unwrap().to_string(), plain);
+            assert_eq!(parse_broker(text).unwrap().to_string(), plain);
         }
     }
 
@@ -87,9 +58,9 @@ mod tests {
         for text in
             ["nas", "http://nas", "mqtt://", "mqtt://nas:0", "mqtt://nas/a", "mqtt://::1", &long]
         {
-            assert!(text.parse::<Address>().is_err(), "{text}");
+            assert!(parse_broker(text).is_err(), "{text}");
         }
-        let message = "mqtt://me:sesame@nas".parse::<Address>().unwrap_err().message;
+        let message = parse_broker("mqtt://me:sesame@nas").unwrap_err().message;
         assert!(message.contains("--user") && !message.contains("sesame"), "{message}");
     }
 
@@ -100,8 +71,8 @@ mod tests {
         for _ in 0..20_000 {
             let rest =
                 (0..chance.random_range(0..6)).map(|_| parts[chance.random_range(0..parts.len())]);
-            if let Ok(address) = format!("mqtt://{}", rest.collect::<String>()).parse::<Address>() {
-                assert_eq!(address.to_string().parse(), Ok(address));
+            if let Ok(address) = parse_broker(&format!("mqtt://{}", rest.collect::<String>())) {
+                assert_eq!(parse_broker(&address.to_string()), Ok(address));
                 parsed += 1;
             }
         }

@@ -16,10 +16,3 @@ pub struct Announcement {
     /// The publisher's JSON.
     pub payload: Value,
 }
-
-impl Announcement {
-    /// An event of the node itself. The node publishes it in the transaction that makes it true.
-    pub fn of_node(topic: &str, payload: Value) -> Self {
-        Self { topic: topic.into(), publisher: "node".into(), payload }
-    }
-}

@@ -26,13 +26,14 @@ mod tokens;
 pub(crate) use keeper::run;
 pub(crate) use needs::needs;
 pub use oauth::{Login, OauthClient};
+pub(crate) use receiver::HOST_BYTES_MAX;
 pub use receiver::{Receiver, check_receivers};
 pub(crate) use refresh::Refreshes;
 pub use sealed::key;
 pub use secret::CredentialSecret;
 pub use shown::{Credential, CredentialKind, CredentialList, CredentialState, list};
 
-use crate::{Outbound, broker::Address, http, stored};
+use crate::{Outbound, http, stored};
 use althing_capsules::{Capsules, Change};
 use althing_protocol::{Error, Need, Result};
 use althing_realm::Freshness;
@@ -159,7 +160,7 @@ pub(crate) async fn webhook(
 ///
 /// # Errors
 /// `not-found`, `invalid` or `denied`, with the command that stores the password.
-pub async fn password(capsules: &Arc<Capsules>, name: &str, to: &Address) -> Result<String> {
+pub async fn password(capsules: &Arc<Capsules>, name: &str, to: &Receiver) -> Result<String> {
     match &open_for(capsules, name, &to.to_string()).await? {
         Sealed::Password { password, .. } => Ok(password.clone()),
         _ => Err(Error::denied(format!(

@@ -2,14 +2,14 @@
 //!
 //! An address may have a password in it, so no error repeats the address.
 
-use crate::broker::Address;
+use crate::broker::parse_broker;
 use althing_protocol::{Error, Result};
 use reqwest::Url;
 use std::{fmt, str::FromStr};
 
 /// Receivers of one credential.
 const RECEIVERS_MAX: usize = 16;
-const HOST_BYTES_MAX: usize = 253;
+pub(crate) const HOST_BYTES_MAX: usize = 253;
 const USUAL_PORTS: [(&str, u16); 4] = [("https", 443), ("http", 80), ("imaps", 993), ("imap", 143)];
 
 /// The normal forms of the receivers that a person or an extension names.
@@ -30,7 +30,7 @@ pub fn check_receivers(texts: &[String]) -> Result<Vec<String>> {
 
 fn named(text: &str) -> Result<String> {
     if text.to_ascii_lowercase().starts_with("mqtt") && text.contains("://") {
-        return text.parse::<Address>().map(|address| address.to_string());
+        return parse_broker(text).map(|address| address.to_string());
     }
     text.parse::<Receiver>().map(|receiver| receiver.to_string())
 }
@@ -40,10 +40,10 @@ pub(super) fn of_address(text: &str) -> Result<String> {
     Receiver::of(text).map(|receiver| receiver.to_string()).ok_or_else(malformed)
 }
 
-/// A server of HTTP or IMAP. Two spellings of one server are equal.
+/// A server of HTTP, IMAP or MQTT. Two spellings of one server are equal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receiver {
-    /// `https`, `http`, `imaps` or `imap`.
+    /// `https`, `http`, `imaps`, `imap`, `mqtts` or `mqtt`.
     pub scheme: &'static str,
     /// In ASCII and lower case. An address of IPv6 has no brackets here.
     pub host: String,

@@ -239,7 +239,9 @@ async fn keep(
     let mut change = seal(&outbound.capsules, &key, next).await?.expect(&key, Some(now.revision));
     if let Some(Failure { reason, retry_us: None, .. }) = &next.failure {
         let payload = json!({"name": name, "reason": reason, "command": connect_command(name)});
-        let event = Announcement::of_node(RECONNECT_TOPIC, payload);
+        // The event is in the transaction that makes it true.
+        let event =
+            Announcement { topic: RECONNECT_TOPIC.into(), publisher: "node".into(), payload };
         change = change.put(events::KEY, stored::encode(&event)?);
     }
     outbound.capsules.commit_as_node(change).await

@@ -41,7 +41,7 @@ pub mod placement;
 mod report;
 mod signature;
 mod state;
-mod wasi;
+pub mod wasi;
 
 pub use actor::{ActorLimits, Next, Sent, Turn};
 pub use call::{Call, Export, Finished};
@@ -59,7 +59,6 @@ pub use image::Image;
 pub use inspect::{Inspection, Kind, inspect, inspect_under};
 pub use options::{Allocation, Backend, EngineOptions, Reservation};
 pub use report::{Function, Import, Report, report};
-pub use wasi::{canonical as wasi_interface, refusal as wasi_refusal};
 
 /// Limits of the sandbox itself. They belong to the semantics: a node that allowed more would
 /// arrive at another outcome.

@@ -3,38 +3,21 @@
 //! A guest's output is split into log lines, which share one limit with `log.log`. A write is never refused, so a guest
 //! behaves the same whether its log is full or not.
 
-use super::{Entered, State, broken, clocks::Pollable, interface, nothing::Absent, price};
+use super::{
+    Closed, Entered, InputStream, OutputStream, STDERR, STDOUT, State, StreamError, broken,
+    clocks::Pollable, interface, price,
+};
 use crate::Level;
 use althing_protocol::limits::GUEST_LOG_BYTES_MAX;
 use std::mem;
 use wasmtime::{
     Result, StoreContextMut,
-    component::{ComponentType, Linker, LinkerInstance, Lower, Resource, ResourceType, WasmList},
+    component::{Linker, LinkerInstance, Resource, ResourceType, WasmList},
 };
 
 /// The size that `check-write` permits. `write` accepts more, but `write-zeroes` does not.
 const PERMIT_BYTES: u64 = 64 << 10;
-
-/// The only input stream is stdin, which is always closed.
-pub(super) enum InputStream {}
-/// The resource's representation is `STDOUT` or `STDERR`.
-pub(super) enum OutputStream {}
-
 const STDIN: u32 = 0;
-const STDOUT: u32 = 1;
-const STDERR: u32 = 2;
-
-#[derive(ComponentType, Lower)]
-#[component(variant)]
-enum StreamError {
-    #[component(name = "last-operation-failed")]
-    #[expect(dead_code, reason = "part of the type; writing never fails")]
-    LastOperationFailed(Resource<Absent>),
-    #[component(name = "closed")]
-    Closed,
-}
-
-type Closed<T> = std::result::Result<T, StreamError>;
 
 /// A line that has no newline yet.
 #[derive(Default)]

@@ -15,6 +15,7 @@ mod cli;
 mod clocks;
 mod nothing;
 mod random;
+mod types;
 
 use crate::{fault::Broken, imports::Entered, limits, state::State};
 use std::borrow::Cow;
@@ -24,7 +25,8 @@ use wasmtime::{
 };
 
 pub(crate) use cli::flush;
-pub use nothing::refusal;
+pub use nothing::{define_stubs, stub_value};
+pub use types::{Absent, Closed, InputStream, OutputStream, STDERR, STDOUT, StreamError};
 
 /// Packages of preview 2, of any version 0.2.
 const PACKAGES: &[&str] = &["cli", "clocks", "filesystem", "http", "io", "random", "sockets"];
@@ -52,13 +54,17 @@ pub fn canonical(name: &str) -> Option<String> {
 pub(crate) fn define(linker: &mut Linker<State>, component: &Component) -> Result<()> {
     // Defines a stub for every import first. The real implementations then shadow their stubs.
     linker.allow_shadowing(true);
-    nothing::define(linker, component)?;
+    define_stubs(linker, component, nothing::call)?;
     clocks::define(linker)?;
     random::define(linker)?;
     cli::define(linker)
 }
 
-fn interface<'a>(linker: &'a mut Linker<State>, name: &str) -> Result<LinkerInstance<'a, State>> {
+/// The place for the functions of an interface like `io/poll`.
+pub fn interface<'a, T: 'static>(
+    linker: &'a mut Linker<T>,
+    name: &str,
+) -> Result<LinkerInstance<'a, T>> {
     linker.instance(&format!("wasi:{name}@0.2.0"))
 }
 

@@ -3,25 +3,30 @@
 //! Each stub is derived from the return type of the imported function. A list or an option is empty, a result is an
 //! error, and a resource has only stubs as methods. A function with any other return type stops the call.
 
-use super::{Entered, State, broken, canonical, price};
+use super::{Absent, Entered, State, broken, canonical, price};
 use crate::state::Phase;
 use wasmtime::{
     Result, StoreContextMut,
     component::{
         Component, Linker, Resource, ResourceAny, ResourceType, Type, Val,
-        types::{ComponentItem, ResultType},
+        types::{ComponentFunc, ComponentItem, ResultType},
     },
 };
-
-/// A resource whose methods are all stubs.
-pub(super) enum Absent {}
 
 /// Cases of errors that say "there is no such thing here", best first.
 const REFUSALS: &[&str] =
     &["unsupported", "not-supported", "not-permitted", "access-denied", "HTTP-request-denied"];
 
-/// Defines stubs for every WASI interface that `component` imports.
-pub(super) fn define(linker: &mut Linker<State>, component: &Component) -> Result<()> {
+/// Defines stubs for every WASI interface that `component` imports. Each stub gives `call` its name and its type.
+pub fn define_stubs<T: 'static>(
+    linker: &mut Linker<T>,
+    component: &Component,
+    call: impl Fn(StoreContextMut<'_, T>, &str, ComponentFunc, &[Val], &mut [Val]) -> Result<()>
+    + Copy
+    + Send
+    + Sync
+    + 'static,
+) -> Result<()> {
     let engine = linker.engine().clone();
     // A resource that several interfaces use is defined only in the first.
     let mut resources = Vec::new();
@@ -41,7 +46,7 @@ pub(super) fn define(linker: &mut Linker<State>, component: &Component) -> Resul
                 ComponentItem::ComponentFunc(_) => {
                     let name = format!("{name} {function}");
                     instance.func_new(function, move |store, ty, args, results| {
-                        call(store, &name, args, ty.results().zip(results))
+                        call(store, &name, ty, args, results)
                     })?;
                 }
                 _ => {}
@@ -51,11 +56,12 @@ pub(super) fn define(linker: &mut Linker<State>, component: &Component) -> Resul
     Ok(())
 }
 
-fn call<'a>(
+pub(super) fn call(
     store: StoreContextMut<'_, State>,
     name: &str,
+    ty: ComponentFunc,
     args: &[Val],
-    results: impl Iterator<Item = (Type, &'a mut Val)>,
+    results: &mut [Val],
 ) -> Result<()> {
     if store.data().phase == Phase::Starting {
         return Err(broken(format!(
@@ -67,8 +73,8 @@ fn call<'a>(
     for arg in args {
         take(&mut on, arg)?;
     }
-    for (ty, result) in results {
-        let Some(value) = nothing(&mut on, &ty)? else {
+    for (ty, result) in ty.results().zip(results) {
+        let Some(value) = stub_value(&mut on.store, &ty)? else {
             return Err(broken(format!("called {name}, which is not offered")));
         };
         *result = value;
@@ -94,14 +100,17 @@ fn take(on: &mut Entered<'_>, value: &Val) -> Result<()> {
 }
 
 /// A stub's return value of type `ty`, if the type has a suitable value.
-fn nothing(on: &mut Entered<'_>, ty: &Type) -> Result<Option<Val>> {
+pub fn stub_value<T: 'static>(
+    store: &mut StoreContextMut<'_, T>,
+    ty: &Type,
+) -> Result<Option<Val>> {
     Ok(match ty {
         Type::Option(_) => Some(Val::Option(None)),
         Type::List(_) => Some(Val::List(Vec::new())),
         Type::Result(result) => refusal(result).map(|error| Val::Result(Err(error))),
         Type::Own(resource) if *resource == ResourceType::host::<Absent>() => {
             let object = Resource::<Absent>::new_own(0);
-            Some(Val::Resource(ResourceAny::try_from_resource(object, &mut on.store)?))
+            Some(Val::Resource(ResourceAny::try_from_resource(object, store)?))
         }
         _ => None,
     })
@@ -109,7 +118,7 @@ fn nothing(on: &mut Entered<'_>, ty: &Type) -> Result<Option<Val>> {
 
 /// The error payload that a stub returns for `result`. The outer `None` means that no error case is suitable.
 #[allow(clippy::option_option)]
-pub fn refusal(result: &ResultType) -> Option<Option<Box<Val>>> {
+fn refusal(result: &ResultType) -> Option<Option<Box<Val>>> {
     let value = match result.err() {
         None => return Some(None),
         Some(Type::Enum(error)) => Val::Enum(choose(error.names())?),

@@ -2,14 +2,13 @@
 //! no socket, and a guest is told so.
 
 mod clocks;
-mod nothing;
 mod streams;
 
 use crate::State;
-use althing_sandbox::wasi_interface;
+use althing_sandbox::wasi::{canonical, define_stubs, interface, stub_value};
 use wasmtime::{
-    Result,
-    component::{Component, Linker, LinkerInstance, ResourceTableError},
+    Result, StoreContextMut,
+    component::{Component, Linker, ResourceTableError, Val, types::ComponentFunc},
 };
 
 /// Chance that a guest can ask for at once, in bytes.
@@ -20,22 +19,30 @@ pub(crate) fn define<T: Send + 'static>(
     component: &Component,
 ) -> Result<()> {
     let ty = component.component_type();
-    if !ty.imports(&linker.engine().clone()).any(|(name, _)| wasi_interface(name).is_some()) {
+    if !ty.imports(&linker.engine().clone()).any(|(name, _)| canonical(name).is_some()) {
         return Ok(());
     }
     // First everything that it imports as what is not there, then what is there over it.
     linker.allow_shadowing(true);
-    nothing::define(linker, component)?;
+    define_stubs(linker, component, stub)?;
     clocks::define(linker)?;
     streams::define(linker)?;
     random(linker)
 }
 
-fn interface<'a, T: 'static>(
-    linker: &'a mut Linker<State<T>>,
+/// A result that can be empty is empty, and one that can fail fails. Any other result stops the guest.
+fn stub<T: 'static>(
+    mut store: StoreContextMut<'_, T>,
     name: &str,
-) -> Result<LinkerInstance<'a, State<T>>> {
-    linker.instance(&format!("wasi:{name}@0.2.0"))
+    ty: ComponentFunc,
+    _: &[Val],
+    results: &mut [Val],
+) -> Result<()> {
+    let refused = || wasmtime::Error::msg(format!("called {name}: there is no such thing here"));
+    for (ty, result) in ty.results().zip(results) {
+        *result = stub_value(&mut store, &ty)?.ok_or_else(refused)?;
+    }
+    Ok(())
 }
 
 fn handles(error: ResourceTableError) -> wasmtime::Error {

@@ -1,32 +1,18 @@
 //! Standard streams: stdin is at its end, stdout and stderr are lines of the guest's log.
 
-use super::{clocks::Pollable, interface, nothing::Absent};
+use super::clocks::Pollable;
 use crate::{Level, State};
+use althing_sandbox::wasi::{
+    Closed, InputStream, OutputStream, STDERR, STDOUT, StreamError, interface,
+};
 use wasmtime::{
     Result, StoreContextMut,
-    component::{ComponentType, Linker, LinkerInstance, Lower, Resource, ResourceType, WasmList},
+    component::{Linker, LinkerInstance, Resource, ResourceType, WasmList},
 };
 
 /// What a guest may write at once.
 const PERMIT_BYTES: u64 = 64 << 10;
-/// Streams are told apart by their representation.
-const STDOUT: u32 = 1;
-const STDERR: u32 = 2;
 
-pub(super) enum InputStream {}
-pub(super) enum OutputStream {}
-
-#[derive(ComponentType, Lower)]
-#[component(variant)]
-enum StreamError {
-    #[component(name = "last-operation-failed")]
-    #[expect(dead_code, reason = "part of the type; writing never fails")]
-    LastOperationFailed(Resource<Absent>),
-    #[component(name = "closed")]
-    Closed,
-}
-
-type Closed<T> = std::result::Result<T, StreamError>;
 type Store<'a, T> = StoreContextMut<'a, State<T>>;
 type In = Resource<InputStream>;
 type Out = Resource<OutputStream>;

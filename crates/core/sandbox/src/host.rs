@@ -316,6 +316,18 @@ pub enum Level {
     Error,
 }
 
+impl Level {
+    /// Its name in the worlds.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Debug => "debug",
+            Self::Info => "info",
+            Self::Warn => "warn",
+            Self::Error => "error",
+        }
+    }
+}
+
 /// Why a host function failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum HostError {

@@ -123,7 +123,7 @@ impl Card {
         let Status { shown, interval, reaches, .. } = self.status.lock().clone();
         let line = |line: Line| LineShown {
             time_us: line.time_us,
-            level: line.level.to_string(),
+            level: line.level.name().to_owned(),
             message: line.text,
         };
         PluginShown {

@@ -74,6 +74,6 @@ pub struct LogLine {
 
 impl From<Line> for LogLine {
     fn from(Line { time_us, level, text }: Line) -> Self {
-        Self { time_us, level: level.to_string(), text }
+        Self { time_us, level: level.name().to_owned(), text }
     }
 }

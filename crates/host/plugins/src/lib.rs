@@ -22,11 +22,12 @@ mod state;
 mod stop;
 mod wasi;
 
+pub use althing_sandbox::Level;
 pub use bounds::Bounds;
 pub use clock::{Clock, Ticking};
 pub use engine::{Engine, Program};
 pub use guest::{Ended, Guest, Run};
-pub use lines::{Level, Line, Lines, now_us};
+pub use lines::{Line, Lines, now_us};
 pub use link::interface_name;
 pub use state::State;
 pub use stop::Stop;

@@ -1,43 +1,12 @@
 //! The last lines that a guest has logged.
 
 use crate::limits::{LINE_BYTES_MAX, LINES_MAX};
+use althing_sandbox::Level;
 use parking_lot::Mutex;
 use std::{
     collections::VecDeque,
-    fmt,
     time::{SystemTime, UNIX_EPOCH},
 };
-use wasmtime::component::{ComponentType, Lift};
-
-/// How much a line matters. Guests pass it as the `level` of their world.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ComponentType, Lift)]
-#[component(enum)]
-#[repr(u8)]
-pub enum Level {
-    /// For the author.
-    #[component(name = "debug")]
-    Debug,
-    /// Usual.
-    #[component(name = "info")]
-    Info,
-    /// Something that may need a look.
-    #[component(name = "warn")]
-    Warn,
-    /// Something that failed.
-    #[component(name = "error")]
-    Error,
-}
-
-impl fmt::Display for Level {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Debug => "debug",
-            Self::Info => "info",
-            Self::Warn => "warn",
-            Self::Error => "error",
-        })
-    }
-}
 
 /// A line of a guest's log.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -70,15 +70,6 @@ pub(super) fn halt(error: state::StateError) -> HostError {
     HostError::Halt(sandbox::Halt::new(format!("state: {error}")))
 }
 
-fn level_name(level: Level) -> &'static str {
-    match level {
-        Level::Debug => "debug",
-        Level::Info => "info",
-        Level::Warn => "warn",
-        Level::Error => "error",
-    }
-}
-
 impl sandbox::Host for ContractHost {
     fn db_get(&mut self, key: &[u8]) -> Result<Option<Arc<[u8]>>, HostError> {
         let key = self.key(key)?;
@@ -209,7 +200,7 @@ impl sandbox::Host for ContractHost {
             index: self.call.index,
             program: self.call.program.clone(),
             actor: None,
-            level: level_name(level),
+            level: level.name(),
             text: text.to_owned(),
         });
     }

@@ -3,7 +3,7 @@
 use crate::config::Settings;
 use crate::names;
 use althing_context::NodeContext;
-use althing_drivers::{self as drivers, Drivers};
+use althing_drivers::Drivers;
 use althing_protocol::Result;
 use althing_spokes::{Command, Obey, Options, Spokes};
 use std::path::Path;
@@ -20,19 +20,12 @@ pub(crate) fn start(
     drivers: Option<&Arc<Drivers>>,
 ) -> Result<Arc<Spokes>> {
     let obey = drivers.map(Arc::clone).map(|drivers| -> Obey {
-        Arc::new(move |command: &Command| drivers.obey(&for_board(command)))
+        Arc::new(move |command: &Command| match *command {
+            Command::Beep { frequency_hz, duration_ms } => drivers.beep(frequency_hz, duration_ms),
+            Command::Fan { speed } => drivers.hold_fan(speed),
+            Command::Led { index, colour } => drivers.hold_led(index, colour),
+        })
     });
     let (role, name) = (settings.cluster.role(dir)?, names::wish(&settings.node.labels));
     Ok(Spokes::new(node, Options { role, name, obey }))
-}
-
-fn for_board(command: &Command) -> drivers::Command {
-    match *command {
-        Command::Beep { frequency_hz, duration_ms } => {
-            drivers::Command::Beep { frequency_hz, duration_ms }
-        }
-        Command::Fan { speed: Some(speed) } => drivers::Command::Fan { speed },
-        Command::Fan { speed: None } => drivers::Command::FanAuto,
-        Command::Led { index, colour } => drivers::Command::Led { index, colour },
-    }
 }

@@ -6,59 +6,37 @@ use althing_protocol::{Error, Result};
 use parking_lot::Mutex;
 use std::sync::Arc;
 
-/// An order to the board of this machine.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Command {
+/// Commands may wait for a bus, so they are not for an async task. A command that fails has no effect.
+///
+/// The errors are `not-found` when the board lacks the device, `invalid` for a value that the device does not take,
+/// and `unavailable` when the device fails.
+impl Drivers {
     /// Sounds the buzzer.
-    Beep {
-        /// The pitch.
-        frequency_hz: u32,
-        /// The length.
-        duration_ms: u32,
-    },
-    /// Holds the fan at one speed.
-    Fan {
-        /// From 0, off, to 1.
-        speed: f64,
-    },
-    /// Gives the fan back to the plugins.
-    FanAuto,
-    /// Holds an LED at one colour.
-    Led {
-        /// Counted from 0.
-        index: u8,
-        /// Red, green and blue. None gives the LED back to the plugins.
-        colour: Option<[u8; 3]>,
-    },
+    pub fn beep(&self, frequency_hz: u32, duration_ms: u32) -> Result<()> {
+        self.shared.options.board.beep(frequency_hz, duration_ms).map_err(failed("buzzer"))
+    }
+
+    /// Holds the fan at a speed from 0, off, to 1. None gives the fan back to the plugins.
+    pub fn hold_fan(&self, speed: Option<f64>) -> Result<()> {
+        let fan = &self.shared.fan;
+        speed.map_or_else(|| fan.release(), |speed| fan.hold(speed)).map_err(failed("fan"))
+    }
+
+    /// Holds an LED, counted from 0, at a colour of red, green and blue. None gives the LED back to the plugins.
+    pub fn hold_led(&self, index: u8, colour: Option<[u8; 3]>) -> Result<()> {
+        let colour = colour.map(|[red, green, blue]| Colour { red, green, blue });
+        self.shared.lights.hold(index.into(), colour).map_err(failed("LEDs"))
+    }
 }
 
-impl Drivers {
-    /// Carries out `command`. It may wait for a bus, so it is not for an async task.
-    ///
-    /// # Errors
-    /// `not-found` when the board lacks the device, `invalid` for a value that the device does not take,
-    /// `unavailable` when the device fails. The command has no effect then.
-    pub fn obey(&self, command: &Command) -> Result<()> {
-        let shared = &self.shared;
-        let (device, done) = match *command {
-            Command::Beep { frequency_hz, duration_ms } => {
-                ("buzzer", shared.options.board.beep(frequency_hz, duration_ms))
-            }
-            Command::Fan { speed } => ("fan", shared.fan.hold(speed)),
-            Command::FanAuto => ("fan", shared.fan.release()),
-            Command::Led { index, colour } => {
-                let colour = colour.map(|[red, green, blue]| Colour { red, green, blue });
-                ("LEDs", shared.lights.hold(index.into(), colour))
-            }
-        };
-        done.map_err(|fault| {
-            let text = format!("{device}: {fault}");
-            match fault {
-                Fault::Absent(_) => Error::not_found(text),
-                Fault::Invalid(_) => Error::invalid(text),
-                Fault::NoAnswer | Fault::Stuck | Fault::Broken(_) => Error::unavailable(text),
-            }
-        })
+fn failed(device: &'static str) -> impl Fn(Fault) -> Error {
+    move |fault| {
+        let text = format!("{device}: {fault}");
+        match fault {
+            Fault::Absent(_) => Error::not_found(text),
+            Fault::Invalid(_) => Error::invalid(text),
+            Fault::NoAnswer | Fault::Stuck | Fault::Broken(_) => Error::unavailable(text),
+        }
     }
 }
 

@@ -40,7 +40,6 @@ mod shown;
 mod toml_file;
 mod world;
 
-pub use command::Command;
 pub use drivers::{Drivers, Options};
 pub use machine::Machine;
 pub use operations::{Device, Devices, FaultOutput, operations};

@@ -1,7 +1,6 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{INTERVAL, Machine, counter, says};
-use althing_drivers::Command;
 use althing_protocol::Kind;
 
 /// A plugin that does `action` at each poll.
@@ -36,21 +35,21 @@ fn a_command_holds_against_plugins_until_it_is_taken_back() {
     let source = doing("leds.set(0, (255, 0, 0)); fan.set(0.25)");
     let permitted = ("permission.toml", "[plugins.a]\nallow_leds = [0]\nallow_fan = true");
     let machine = Machine::with(&[("a.py", &source), permitted], INTERVAL);
-    let obey = |command| machine.drivers.obey(&command);
+    let drivers = &machine.drivers;
     let now = || (machine.board.leds()[0].red, machine.board.fan_speed());
     machine.wait("the plugin", || now() == (255, 0.25));
-    obey(Command::Led { index: 0, colour: Some([7, 0, 0]) }).unwrap();
-    obey(Command::Fan { speed: 1.0 }).unwrap();
+    drivers.hold_led(0, Some([7, 0, 0])).unwrap();
+    drivers.hold_fan(Some(1.0)).unwrap();
     assert_eq!(now(), (7, 1.0));
     machine.fresh("a", "n");
     machine.next("a", "n");
     assert_eq!(now(), (7, 1.0));
-    obey(Command::Led { index: 0, colour: None }).unwrap();
-    obey(Command::FanAuto).unwrap();
+    drivers.hold_led(0, None).unwrap();
+    drivers.hold_fan(None).unwrap();
     assert_eq!(now(), (255, 0.25));
 
-    obey(Command::Beep { frequency_hz: 440, duration_ms: 50 }).unwrap();
+    drivers.beep(440, 50).unwrap();
     assert_eq!(machine.board.last_beep().unwrap().frequency_hz, 440);
-    assert_eq!(obey(Command::Led { index: 8, colour: None }).unwrap_err().kind, Kind::NotFound);
-    assert_eq!(obey(Command::Fan { speed: f64::NAN }).unwrap_err().kind, Kind::Invalid);
+    assert_eq!(drivers.hold_led(8, None).unwrap_err().kind, Kind::NotFound);
+    assert_eq!(drivers.hold_fan(Some(f64::NAN)).unwrap_err().kind, Kind::Invalid);
 }

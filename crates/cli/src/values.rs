@@ -2,7 +2,7 @@
 
 use althing_node::api::realm::{Nothing, REALM_STATUS};
 use althing_packaging::write_if_changed;
-use althing_protocol::{Error, Result, parser_words, text_of};
+use althing_protocol::{Error, Result, if_exists, parser_words, text_of};
 pub(crate) use althing_protocol::{file_error, read_text};
 use serde_json::Value;
 use std::{
@@ -90,10 +90,7 @@ impl Source {
 
 /// The result of some work on the file at `path`; none if the file is missing.
 pub(crate) fn unless_missing<T>(path: &Path, done: io::Result<T>) -> Result<Option<T>> {
-    match done {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        done => done.map(Some).map_err(|error| file_error(path, &error)),
-    }
+    if_exists(done).map_err(|error| file_error(path, &error))
 }
 
 /// As [`write_if_changed`], and makes the folders above `path`.

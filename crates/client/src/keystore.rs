@@ -6,7 +6,7 @@
 //! # public key 64 hexadecimal digits
 //! ```
 
-use althing_protocol::{Error, PublicKey, Result, SecretKey, text_of};
+use althing_protocol::{Error, PublicKey, Result, SecretKey, if_exists, text_of};
 use data_encoding::HEXLOWER;
 use etcetera::BaseStrategy;
 use rand::{TryRng, rngs::SysRng};
@@ -202,10 +202,8 @@ impl Keystore {
         // The session and the outbox belong to the key, not to the name.
         for ending in ["session", "outbox"] {
             let from = path.with_extension(ending);
-            match fs::rename(&from, self.path(former)?.with_extension(ending)) {
-                Err(e) if e.kind() != io::ErrorKind::NotFound => return Err(failed(&from, &e)),
-                _ => {}
-            }
+            let moved = fs::rename(&from, self.path(former)?.with_extension(ending));
+            if_exists(moved).map_err(|e| failed(&from, &e))?;
         }
         fs::rename(self.path(successor)?, &path).map_err(|e| failed(&path, &e))?;
         fs::File::open(&self.dir).and_then(|dir| dir.sync_all()).map_err(|e| failed(&self.dir, &e))

@@ -1,7 +1,7 @@
 //! The data directory: where what lies, who may read it, and that one process holds it.
 
 use althing_client::Keystore;
-use althing_protocol::{Error, Result, SecretKey};
+use althing_protocol::{Error, Result, SecretKey, if_exists};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
@@ -171,10 +171,7 @@ pub(crate) fn remove(path: &Path) -> Result<()> {
 
 /// The result of an access to `path`. None if `path` does not exist.
 pub(crate) fn unless_missing<T>(done: io::Result<T>, verb: &str, path: &Path) -> Result<Option<T>> {
-    match done {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        done => done.map(Some).map_err(failed(verb, path)),
-    }
+    if_exists(done).map_err(failed(verb, path))
 }
 
 pub(crate) fn failed<'a>(verb: &'a str, path: &'a Path) -> impl Fn(io::Error) -> Error + 'a {

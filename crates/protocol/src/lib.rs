@@ -52,7 +52,7 @@ pub use member::{NODE_ROLE, check_address, check_labels};
 pub use need::{EXTENSION_ROLE, Need, is_prefix};
 pub use publish::ImageClaim;
 pub use strict::decode;
-pub use text::{file_error, parser_words, read_text, text_of};
+pub use text::{file_error, if_exists, parser_words, read_text, text_of};
 pub use tls::tls_failure;
 
 /// The custom section of a component in which a contract says what its calls and queries take, as JSON.

@@ -57,6 +57,14 @@ pub fn file_error(path: impl AsRef<Path>, error: &io::Error) -> Error {
     }
 }
 
+/// The result of an access to a file or folder; none if it is not there.
+pub fn if_exists<T>(done: io::Result<T>) -> io::Result<Option<T>> {
+    match done {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        done => done.map(Some),
+    }
+}
+
 /// The words of a parser that has refused the typed `text`. They also name a character that web pages and word
 /// processors put in, because the refused line looks right.
 pub fn parser_words(text: &str, error: impl Display) -> String {

@@ -5,7 +5,7 @@
 
 use crate::values::file_error;
 use althing_operations::task::{spawn, spawn_blocking};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, if_exists};
 use std::{
     fs::{self, File, Permissions, TryLockError},
     io::{self, Write as _},
@@ -76,10 +76,7 @@ async fn lock(dir: &Path) -> Result<File> {
 
 /// Writes only the files that have changed. If the owner has taken the token out of `data`, the copy goes too.
 fn copy(data: &Path, dir: &Path) -> io::Result<()> {
-    let read = |path: &Path| match fs::read(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        read => read.map(Zeroizing::new).map(Some),
-    };
+    let read = |path: &Path| if_exists(fs::read(path).map(Zeroizing::new));
     for name in FILES {
         let target = dir.join(name);
         match read(&data.join(name))? {

@@ -10,7 +10,7 @@
 
 use super::record::{self, Command, FILE_BYTES_MAX, Head};
 use crate::keystore::failed;
-use althing_protocol::{Error, RealmId, Result};
+use althing_protocol::{Error, RealmId, Result, if_exists};
 use std::{
     fs::{self, DirBuilder, File, OpenOptions, TryLockError},
     io::{self, Read, Write},
@@ -201,8 +201,5 @@ fn bytes_of(path: &Path) -> Result<Option<Vec<u8>>> {
 
 /// None if `path` does not exist.
 fn present<T>(result: io::Result<T>, path: &Path) -> Result<Option<T>> {
-    match result {
-        Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(None),
-        other => other.map(Some).map_err(|e| failed(path, &e)),
-    }
+    if_exists(result).map_err(|e| failed(path, &e))
 }

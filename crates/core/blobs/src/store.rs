@@ -6,10 +6,10 @@ use crate::{
     error::At,
     owners::Owners,
 };
-use althing_protocol::{Error, Hash, limits};
+use althing_protocol::{Error, Hash, if_exists, limits};
 use std::{
     fs::{self, File},
-    io::{self, Read, Seek, SeekFrom, Write},
+    io::{Read, Seek, SeekFrom, Write},
     path::Path,
     sync::{Mutex, MutexGuard, PoisonError},
     time::SystemTime,
@@ -39,11 +39,7 @@ impl Blobs {
     /// Size of a blob in bytes, if it is here and whole.
     pub fn size(&self, hash: &Hash) -> Result<Option<u64>, BlobError> {
         let path = self.dir.whole(hash);
-        match fs::metadata(&path) {
-            Ok(metadata) => Ok(Some(metadata.len())),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error).at(&path),
-        }
+        if_exists(fs::metadata(&path).map(|metadata| metadata.len())).at(&path)
     }
 
     /// Stores `bytes`; they are on disk when this returns.
@@ -107,11 +103,7 @@ impl Blobs {
         bytes_max: usize,
     ) -> Result<Option<(u64, Vec<u8>)>, BlobError> {
         let path = self.dir.whole(hash);
-        let mut file = match File::open(&path) {
-            Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(error).at(&path),
-        };
+        let Some(mut file) = if_exists(File::open(&path)).at(&path)? else { return Ok(None) };
         let size = file.metadata().at(&path)?.len();
         file.seek(SeekFrom::Start(offset)).at(&path)?;
         let mut bytes = Vec::new();
@@ -133,11 +125,9 @@ impl Blobs {
     pub fn touch(&self, hash: &Hash) -> Result<bool, BlobError> {
         let _writing = self.writing();
         let path = self.dir.whole(hash);
-        match File::options().append(true).open(&path) {
-            Ok(file) => file.set_modified(SystemTime::now()).at(&path).map(|()| true),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
-            Err(error) => Err(error).at(&path),
-        }
+        let opened = if_exists(File::options().append(true).open(&path)).at(&path)?;
+        let Some(file) = opened else { return Ok(false) };
+        file.set_modified(SystemTime::now()).at(&path).map(|()| true)
     }
 
     /// Gives a verified file its place, durably. The caller holds [`Self::writing`].

@@ -9,7 +9,7 @@ use crate::{
     tables,
     view::{Base, Layers},
 };
-use althing_protocol::Hash;
+use althing_protocol::{Hash, if_exists};
 use arc_swap::ArcSwap;
 use redb::{Database, StorageBackend};
 use std::{
@@ -345,12 +345,7 @@ fn staging(path: &Path) -> PathBuf {
 
 /// Removes the staging file that a crash during creation left behind.
 fn remove_leftover(staging: &Path) -> Result<(), StateError> {
-    match fs::remove_file(staging) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => {
-            Err(StateError::io(staging)(error))
-        }
-        _ => Ok(()),
-    }
+    if_exists(fs::remove_file(staging)).map(drop).map_err(StateError::io(staging))
 }
 
 /// Makes a rename durable.

@@ -9,9 +9,11 @@ mod methods;
 mod types;
 
 use crate::Tools;
-use althing_protocol::{DESCRIPTION_SECTION, Result, file_error, limits::DESCRIPTION_BYTES_MAX};
+use althing_protocol::{
+    DESCRIPTION_SECTION, Result, file_error, if_exists, limits::DESCRIPTION_BYTES_MAX,
+};
 use methods::Described;
-use std::{fs, io::ErrorKind, ops::Range, path::Path};
+use std::{fs, ops::Range, path::Path};
 use wasm_encoder::{ComponentSection as _, CustomSection};
 use wasmparser::{Parser, Payload};
 
@@ -25,11 +27,7 @@ const HEADER_BYTES: usize = 8;
 /// The JSON that a tool left in `made`, if it left any.
 pub(crate) fn read(made: &Path) -> Result<Option<Vec<u8>>> {
     let file = made.join(FILE);
-    match fs::read(&file) {
-        Ok(json) => Ok(Some(json)),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(file_error(&file, &error)),
-    }
+    if_exists(fs::read(&file)).map_err(|error| file_error(&file, &error))
 }
 
 /// Removes the text of a contract's enums from its core module, and converts the text to JSON. If the contract cannot

@@ -4,7 +4,7 @@
 //! the component, in `NAME.inputs`.
 
 use crate::{Project, project::write_if_changed};
-use althing_protocol::{Error, Hash, Result, file_error};
+use althing_protocol::{Error, Hash, Result, file_error, if_exists};
 use std::{fs, path::Path};
 use walkdir::{DirEntry, WalkDir};
 
@@ -36,10 +36,7 @@ pub(crate) fn unless_fresh(
         return Ok(());
     }
     // An interrupted build must not leave the old hash beside a new component.
-    fs::remove_file(&kept).or_else(|e| match e.kind() {
-        std::io::ErrorKind::NotFound => Ok(()),
-        _ => Err(file_error(&kept, &e)),
-    })?;
+    if_exists(fs::remove_file(&kept)).map_err(|e| file_error(&kept, &e))?;
     tell(&format!("building {}, in {}", project.name(), project.language().title()));
     let world = build()?;
     let mark = format!("{world} {}", inputs(project, tools, world)?);

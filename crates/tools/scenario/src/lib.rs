@@ -17,7 +17,7 @@ mod run;
 pub use file::Scenario;
 pub use run::{Deployment, Done, Report, run};
 
-use althing_protocol::{Result, file_error};
+use althing_protocol::{Result, file_error, if_exists};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -26,14 +26,9 @@ use std::{
 /// The files of a folder with one of these endings, by name; none when there is no folder.
 fn files(dir: &Path, endings: &[&str]) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
-    match fs::read_dir(dir) {
-        Ok(entries) => {
-            for entry in entries {
-                files.push(entry.map_err(|e| file_error(dir, &e))?.path());
-            }
-        }
-        Err(e) if e.kind() == std::io::ErrorKind::NotFound => {}
-        Err(e) => return Err(file_error(dir, &e)),
+    let failed = |e: std::io::Error| file_error(dir, &e);
+    for entry in if_exists(fs::read_dir(dir)).map_err(failed)?.into_iter().flatten() {
+        files.push(entry.map_err(failed)?.path());
     }
     files.retain(|file| file.extension().is_some_and(|own| endings.iter().any(|it| own == *it)));
     files.sort();

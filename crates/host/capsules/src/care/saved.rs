@@ -4,9 +4,9 @@ use crate::{
     Options,
     chunk::{self, Link},
     record::Record,
-    store::{LocalChunks, Part, failed, found},
+    store::{LocalChunks, Part, failed},
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, if_exists};
 use althing_realm::{Realm, blocking};
 use std::{
     collections::HashSet,
@@ -29,7 +29,7 @@ pub(super) fn links(dirs: &[PathBuf]) -> Result<HashSet<Link>> {
     let mut all = HashSet::new();
     for dir in dirs {
         let failed = failed(dir);
-        for entry in found(fs::read_dir(dir)).map_err(failed)?.into_iter().flatten() {
+        for entry in if_exists(fs::read_dir(dir)).map_err(failed)?.into_iter().flatten() {
             let file = entry.map_err(failed)?.path();
             if file.extension().is_some_and(|ending| ending == "snapshot") {
                 let records = records(&file).map_err(|error| {

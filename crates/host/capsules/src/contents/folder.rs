@@ -3,8 +3,8 @@
 //! The file `entry` in a directory has the index of the last entry that opened the capsule. The directory's time of
 //! change is the time of the last use.
 
-use crate::store::{Part, failed, found, read_part, write_whole};
-use althing_protocol::{Hash, Result};
+use crate::store::{Part, failed, read_part, write_whole};
+use althing_protocol::{Hash, Result, if_exists};
 use parking_lot::Mutex;
 use std::{
     fs::{self, File},
@@ -57,7 +57,7 @@ impl Folder {
     pub(super) fn touch(&self, id: &Hash) -> Result<()> {
         let _using = self.using.lock();
         let touched = File::open(self.of(id)).and_then(|dir| dir.set_modified(SystemTime::now()));
-        self.checked(found(touched).map(drop))
+        self.checked(if_exists(touched).map(drop))
     }
 
     /// Notes durably that the entry `index` opens the capsule.
@@ -70,7 +70,7 @@ impl Folder {
     }
 
     fn entry(&self, id: &Hash) -> Result<Option<u64>> {
-        let text = self.checked(found(fs::read(self.of(id).join(ENTRY))))?;
+        let text = self.checked(if_exists(fs::read(self.of(id).join(ENTRY))))?;
         Ok(text.and_then(|text| String::from_utf8(text).ok()?.parse().ok()))
     }
 
@@ -86,12 +86,13 @@ impl Folder {
     /// Gives a file of the local store a second name here, which costs no space. [`flush`](Self::flush) makes it durable.
     pub(super) fn link(&self, id: &Hash, name: &Hash, shelved: &Path) -> io::Result<()> {
         fs::create_dir_all(self.of(id))?;
-        found(fs::remove_file(self.file(id, name)))?;
+        if_exists(fs::remove_file(self.file(id, name)))?;
         fs::hard_link(shelved, self.file(id, name))
     }
 
     pub(super) fn flush(&self, id: &Hash) -> Result<()> {
-        let flush = |dir: &Path| found(File::open(dir).and_then(|dir| dir.sync_all())).map(drop);
+        let flush =
+            |dir: &Path| if_exists(File::open(dir).and_then(|dir| dir.sync_all())).map(drop);
         self.checked(flush(&self.of(id)).and_then(|()| flush(&self.dir)))
     }
 
@@ -99,7 +100,7 @@ impl Folder {
     pub(super) fn stamp(&self, id: &Hash) -> Result<u64> {
         let mut stamp = 0_u64;
         for (name, file) in self.checked(named_by_hashes(&self.of(id)))? {
-            let Some(file) = self.checked(found(file.metadata()))? else { continue };
+            let Some(file) = self.checked(if_exists(file.metadata()))? else { continue };
             let facts = format!("{name} {} {} {}", file.len(), file.mtime(), file.mtime_nsec());
             let hash = Hash::of(facts.as_bytes()).0;
             stamp ^= u64::from_le_bytes(std::array::from_fn(|at| hash[at]));
@@ -123,7 +124,7 @@ impl Folder {
     /// Deletes the capsule, unless it is needed by now.
     pub(super) fn remove(&self, id: &Hash, first_kept: u64) -> Result<()> {
         let leaving = self.dir.join(LEAVING);
-        let delete = || self.checked(found(fs::remove_dir_all(&leaving)).map(drop));
+        let delete = || self.checked(if_exists(fs::remove_dir_all(&leaving)).map(drop));
         delete()?;
         let using = self.using.lock();
         if self.need(id, first_kept)? == Need::Nothing {
@@ -136,7 +137,7 @@ impl Folder {
 }
 
 fn named_by_hashes(dir: &Path) -> io::Result<impl Iterator<Item = (Hash, fs::DirEntry)> + use<>> {
-    let entries = found(fs::read_dir(dir))?.into_iter().flatten().flatten();
+    let entries = if_exists(fs::read_dir(dir))?.into_iter().flatten().flatten();
     Ok(entries.filter_map(|entry| Some((entry.file_name().to_str()?.parse().ok()?, entry))))
 }
 

@@ -2,13 +2,13 @@
 
 use super::{PART_BYTES_MAX, Part, disk_id};
 use crate::layout::Form;
-use althing_protocol::{Error, Hash, Result};
+use althing_protocol::{Error, Hash, Result, if_exists};
 use bytes::Bytes;
 use rustix::fs::{Advice, fadvise};
 use std::{
     collections::BTreeSet,
     fs::{self, File},
-    io::{self, ErrorKind, Read, Write},
+    io::{self, Read, Write},
     path::{Path, PathBuf},
 };
 use tempfile::NamedTempFile;
@@ -41,7 +41,7 @@ impl Disk {
     /// The forms that this disk may have. They are few, so the search for a chunk's shards lists no large folder.
     fn all_forms(&self) -> io::Result<Vec<Form>> {
         let mut forms = vec![Form::Copy];
-        for entry in found(fs::read_dir(self.dir.join("shards")))?.into_iter().flatten() {
+        for entry in if_exists(fs::read_dir(self.dir.join("shards")))?.into_iter().flatten() {
             forms.extend(Form::of_shard(&entry?.file_name().to_string_lossy()));
         }
         Ok(forms)
@@ -58,7 +58,7 @@ impl Disk {
     }
 
     pub(super) fn clear_scratch(&self) -> Result<()> {
-        found(fs::remove_dir_all(self.scratch())).map(drop).map_err(failed(&self.dir))
+        if_exists(fs::remove_dir_all(self.scratch())).map(drop).map_err(failed(&self.dir))
     }
 
     /// A file that goes when it is dropped.
@@ -139,18 +139,18 @@ impl Disk {
     }
 
     pub(crate) fn remove(&self, part: Part) -> Result<()> {
-        found(fs::remove_file(self.file(part))).map(drop).map_err(failed(&self.dir))
+        if_exists(fs::remove_file(self.file(part))).map(drop).map_err(failed(&self.dir))
     }
 
     pub(crate) fn list(&self) -> io::Result<Vec<(Part, u64)>> {
         let mut all = Vec::new();
         for form in self.all_forms()? {
             for folder in (0..=u8::MAX).map(|first| self.root(form).join(format!("{first:02x}"))) {
-                for entry in found(fs::read_dir(folder))?.into_iter().flatten() {
+                for entry in if_exists(fs::read_dir(folder))?.into_iter().flatten() {
                     let entry = entry?;
                     if let Ok(name) = entry.file_name().to_string_lossy().parse() {
                         let part = Part { name, form };
-                        all.extend(found(entry.metadata())?.map(|file| (part, file.len())));
+                        all.extend(if_exists(entry.metadata())?.map(|file| (part, file.len())));
                     }
                 }
             }
@@ -161,7 +161,7 @@ impl Disk {
 
 /// The bytes of `file`, if they are `part`. Reads no more than the size of the largest part.
 pub(crate) fn read_part(file: &Path, part: Part) -> io::Result<Option<Vec<u8>>> {
-    let Some(file) = found(File::open(file))? else { return Ok(None) };
+    let Some(file) = if_exists(File::open(file))? else { return Ok(None) };
     let length = file.metadata()?.len().min(PART_BYTES_MAX as u64);
     let mut bytes = Vec::with_capacity(length as usize);
     file.take(length).read_to_end(&mut bytes)?;
@@ -170,14 +170,6 @@ pub(crate) fn read_part(file: &Path, part: Part) -> io::Result<Option<Vec<u8>>> 
 
 pub(crate) fn failed(path: &Path) -> impl Fn(io::Error) -> Error + Copy {
     move |error| Error::unavailable(format!("{}: {error}; check this disk", path.display()))
-}
-
-/// None for a file or folder that is not there.
-pub(crate) fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        result => result.map(Some),
-    }
 }
 
 /// Makes a folder and the folders above it, so that they survive a power cut.

@@ -3,8 +3,8 @@
 //! A folder that is a link or a mount point gets a random id: in `FOLDER/id`, and beside the folder in `FOLDER.id`.
 //! A plain folder needs none, because no mount brings its chunks back.
 
-use super::{failed, found, write_whole};
-use althing_protocol::{Error, Result};
+use super::{failed, write_whole};
+use althing_protocol::{Error, Result, if_exists};
 use parking_lot::Mutex;
 use std::{fs, os::unix::fs::MetadataExt as _, path::Path};
 
@@ -31,7 +31,7 @@ pub fn accept_disk(dir: &Path) -> Result<()> {
     }
     let note = dir.with_extension(ID);
     if is_other_disk(dir) {
-        found(fs::remove_file(&note)).map(drop).map_err(failed(&note))
+        if_exists(fs::remove_file(&note)).map(drop).map_err(failed(&note))
     } else {
         Ok(())
     }

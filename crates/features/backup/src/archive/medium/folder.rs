@@ -2,7 +2,7 @@
 
 use super::{Group, Medium, Object, Reserve, failed, flush_folder, read_range};
 use crate::archive::{Place, Plan};
-use althing_protocol::Result;
+use althing_protocol::{Result, if_exists};
 use std::{
     fs::{self, DirBuilder, File, TryLockError},
     io::{self, ErrorKind, Write},
@@ -64,13 +64,6 @@ fn create(path: &Path) -> io::Result<File> {
     File::options().write(true).create_new(true).mode(0o600).open(path)
 }
 
-fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        result => result.map(Some),
-    }
-}
-
 impl Medium for Folder {
     fn place(&self) -> &Place {
         &self.place
@@ -79,9 +72,11 @@ impl Medium for Folder {
     fn list(&self, group: Group) -> Result<Vec<Object>> {
         let folder = self.path.join(group.name());
         let mut objects = Vec::new();
-        for entry in found(fs::read_dir(&folder)).map_err(failed(&folder))?.into_iter().flatten() {
+        for entry in
+            if_exists(fs::read_dir(&folder)).map_err(failed(&folder))?.into_iter().flatten()
+        {
             let entry = entry.map_err(failed(&folder))?;
-            let metadata = found(fs::metadata(entry.path())).map_err(failed(&folder))?;
+            let metadata = if_exists(fs::metadata(entry.path())).map_err(failed(&folder))?;
             if let (Ok(name), Some(file)) = (entry.file_name().into_string(), metadata)
                 && file.is_file()
             {
@@ -107,7 +102,7 @@ impl Medium for Folder {
 
     fn remove(&self, group: Group, name: &str) -> Result<()> {
         let path = self.file(group, name);
-        let was_there = found(fs::remove_file(&path)).map_err(failed(&path))?.is_some();
+        let was_there = if_exists(fs::remove_file(&path)).map_err(failed(&path))?.is_some();
         // After a power cut, a manifest must not come back without its packs.
         if was_there && group == Group::Backups {
             flush_folder(&self.path.join(group.name())).map_err(failed(&path))?;
@@ -130,7 +125,9 @@ impl Medium for Folder {
 
     fn is_running(&self, run: &str) -> Result<bool> {
         let path = self.file(Group::Running, run);
-        let Some(file) = found(File::open(&path)).map_err(failed(&path))? else { return Ok(false) };
+        let Some(file) = if_exists(File::open(&path)).map_err(failed(&path))? else {
+            return Ok(false);
+        };
         match file.try_lock_shared() {
             Ok(()) => Ok(false),
             Err(TryLockError::WouldBlock) => Ok(true),

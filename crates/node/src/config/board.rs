@@ -2,7 +2,7 @@
 
 use althing_board::linux::{self, Buses, LedChip, Strip, Wiring};
 use althing_board::{Linux, Simulated, check};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, limits::within};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -231,13 +231,6 @@ fn file(key: &str, path: &Path) -> Result<PathBuf> {
         return Ok(path.to_owned());
     }
     Err(Error::invalid(format!("{key} {path:?}: is no full path; name the device's file in /dev")))
-}
-
-fn within(key: &str, value: u32, range: RangeInclusive<u32>) -> Result<()> {
-    if range.contains(&value) {
-        return Ok(());
-    }
-    Err(Error::invalid(format!("{key} {value}: use {} to {}", range.start(), range.end())))
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
 //! A scenario of actors, as it is written in YAML.
 
 use super::super::compare::Extent;
-use althing_operations::actor::canonical;
+use althing_operations::{actor::canonical, present};
 use althing_protocol::{ActorId, Error, Result, json, limits, parser_words, read_text};
-use serde::{Deserialize, Deserializer};
+use serde::Deserialize;
 use serde_json::Value;
 use serde_saphyr::Spanned;
 use std::{
@@ -116,11 +116,6 @@ struct WrittenStep {
     fails: Option<String>,
     logs: Option<Vec<String>>,
     letters: Option<Vec<Letter>>,
-}
-
-/// `null` is JSON too, and another thing than nothing at all.
-fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
-    Value::deserialize(deserializer).map(Some)
 }
 
 impl Scenario {

@@ -1,9 +1,7 @@
 //! The operation that lists all operations, itself included.
 
 use crate::tokens::PROGRAM;
-use althing_operations::{
-    Descriptor, Descriptors, GrantNeeded, Need, Nothing, Operation, Registry,
-};
+use althing_operations::{Descriptor, Descriptors, Need, Nothing, Operation, Registry};
 use althing_protocol::{Error, Result};
 use std::sync::{Arc, OnceLock};
 
@@ -24,11 +22,10 @@ pub(crate) fn registry(
 }
 
 fn list(listed: Arc<OnceLock<Vec<Arc<Descriptor>>>>) -> Operation {
-    Operation::query(
+    Operation::needing(
         Descriptors::LIST,
         "Lists all operations of this node: schemas of input and output, and the grant each needs.",
-        GrantNeeded::new(PROGRAM, METHOD),
-        |_: &Nothing| Ok(Need::new(PROGRAM, METHOD)),
+        Need::new(PROGRAM, METHOD),
         move |_, _: Nothing| {
             let copies =
                 listed.get().map(|all| all.iter().map(|one| Descriptor::clone(one)).collect());

@@ -3,7 +3,7 @@
 use crate::api;
 use althing_capsules::Capsules;
 use althing_operations::{
-    Context, GrantNeeded, Need, Nothing, Operation,
+    Context, Need, Nothing, Operation,
     jobs::{JobType, JobTypes},
     with,
 };
@@ -22,11 +22,10 @@ const LISTED_MAX: usize = 1_024;
 type Offers = [(v1::JobOffer, bool)];
 
 pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
-    Operation::query(
+    Operation::needing(
         api::JOBS_TYPES,
         "Lists the job types, with the schemas of their arguments and the labels of their workers.",
-        GrantNeeded::new(SYS, jobs::READ),
-        |_: &Nothing| Ok(Need::new(SYS, jobs::READ)),
+        Need::new(SYS, jobs::READ),
         with(capsules, types),
     )
 }

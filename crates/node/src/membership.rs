@@ -2,7 +2,7 @@
 
 use crate::api;
 use crate::tokens::PROGRAM;
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, task::spawn, with};
+use althing_operations::{Context, Need, Nothing, Operation, task::spawn, with};
 use althing_protocol::{Error, Result};
 use althing_realm::Realm;
 use schemars::JsonSchema;
@@ -20,11 +20,10 @@ pub struct Left {
 }
 
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    vec![Operation::local_action(
+    vec![Operation::needing(
         api::NODE_LEAVE,
         "Ends this node's membership, and its realm here with it.",
-        GrantNeeded::new(PROGRAM, METHOD),
-        |_: &Nothing| Ok(Need::new(PROGRAM, METHOD)),
+        Need::new(PROGRAM, METHOD),
         with(realm, leave),
     )]
 }

@@ -7,7 +7,7 @@ use crate::api;
 use crate::callers::Callers;
 use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
 use crate::visitors;
-use althing_operations::{GrantNeeded, Need, Operation};
+use althing_operations::{Need, Operation};
 use althing_operations::{Nothing, text::on_one_line};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result, SYS};
 use althing_realm::{Freshness, MemberShown, Realm, blocking};
@@ -49,11 +49,10 @@ impl Named {
 
 pub(crate) fn operations(realm: &Arc<Realm>, callers: &Arc<Callers>) -> Vec<Operation> {
     let (realm, callers) = (Arc::clone(realm), Arc::clone(callers));
-    vec![Operation::query(
+    vec![Operation::needing(
         api::NAME_LIST,
         "Lists the names that this node knows for public keys.",
-        GrantNeeded::new(SYS, METHOD),
-        |_: &Nothing| Ok(Need::new(SYS, METHOD)),
+        Need::new(SYS, METHOD),
         move |_, _: Nothing| list(Arc::clone(&realm), Arc::clone(&callers)),
     )]
 }

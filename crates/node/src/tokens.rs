@@ -88,11 +88,10 @@ pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Oper
             named("token_revoke"),
             with(callers, revoke),
         ).example(json!({"name": "phone"})),
-        Operation::query(
+        Operation::needing(
             api::TOKEN_LIST,
             "Lists the tokens that this node takes.",
-            GrantNeeded::new(PROGRAM, "token_list"),
-            |_: &Nothing| Ok(Need::new(PROGRAM, "token_list")),
+            Need::new(PROGRAM, "token_list"),
             move |context, _: Nothing| {
                 let (callers, realm) = (Arc::clone(&for_list), Arc::clone(&realm));
                 async move {

@@ -80,6 +80,29 @@ impl Operation {
         action
     }
 
+    /// A query or a local action, as its name says, that needs the same grant for every input.
+    pub fn needing<I, O, F>(
+        name: impl Into<Op<I, O>>,
+        summary: &str,
+        need: Need,
+        run: impl Fn(Context, I) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        I: DeserializeOwned + JsonSchema + Send + 'static,
+        O: Serialize + JsonSchema + 'static,
+        F: Future<Output = Result<O>> + Send + 'static,
+    {
+        let op: Op<I, O> = name.into();
+        let at = if need.path.is_empty() { "" } else { " at " };
+        let method = format!("{}{at}{}", need.method, need.path.escape_ascii());
+        let grant = GrantNeeded::new(&need.program, method);
+        let need = move |_: &I| Ok(need.clone());
+        match op.name().starts_with("action:") {
+            true => Self::local_action::<I, Need, O, F>(op, summary, grant, need, run),
+            false => Self::query::<I, Need, O, F>(op, summary, grant, need, run),
+        }
+    }
+
     /// A replicated action: `plan` makes instructions of the input, `render` makes the output of
     /// their outcomes. `render` sees successes only.
     pub fn action<I, O>(

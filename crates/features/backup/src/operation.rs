@@ -4,7 +4,7 @@ use crate::{
     Backups, Request, Taken, api,
     archive::{Place, RETRY_TIME, S3},
 };
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -32,11 +32,10 @@ pub struct TakeInput {
 
 /// `operator` is the name of the caller on the node's own machine. `to` and `s3` come from the node's settings.
 pub fn operation(backups: &Arc<Backups>, operator: &'static str, to: String, s3: S3) -> Operation {
-    Operation::local_action(
+    Operation::needing(
         api::BACKUP_TAKE,
         "Writes a backup of the realm to a file or folder of this node's machine, or to a bucket.",
-        GrantNeeded::new(SYS, METHOD),
-        |_: &TakeInput| Ok(Need::new(SYS, METHOD)),
+        Need::new(SYS, METHOD),
         with(backups, move |backups, context: Context, input: TakeInput| {
             take(backups, input.request(context.caller.name == operator, &to, &s3))
         }),

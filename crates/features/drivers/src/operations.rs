@@ -7,7 +7,7 @@ use crate::{
     shown::PluginShown,
 };
 use althing_board::simulated::DeviceFault;
-use althing_operations::{GrantNeeded, Need, Nothing, Operation, with};
+use althing_operations::{Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -58,18 +58,16 @@ pub struct Device {
 pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
     let shared = Arc::new(drivers.map(|drivers| Arc::clone(&drivers.shared)));
     vec![
-        Operation::query(
+        Operation::needing(
             api::DEVICE_LIST,
             "Shows the board of the machine that answers, its devices and its plugins.",
-            GrantNeeded::new(SYS, "status"),
-            |_: &Nothing| Ok(Need::new(SYS, "status")),
+            Need::new(SYS, "status"),
             with(&shared, |it, _, _| ready(Ok(it.as_deref().map(devices).unwrap_or_default()))),
         ),
-        Operation::local_action(
+        Operation::needing(
             api::BOARD_FAULT,
             "Makes a device of the simulated board fail, or mends it.",
-            GrantNeeded::new(PROGRAM, "board_fault"),
-            |_: &FaultInput| Ok(Need::new(PROGRAM, "board_fault")),
+            Need::new(PROGRAM, "board_fault"),
             with(&shared, |shared, _, input| ready(fault(shared.as_deref(), input))),
         )
         .example(json!({"device": "bme680", "fault": "unplugged"})),

@@ -58,11 +58,10 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
             with(mail, disconnect),
         )
         .example(json!({"account": "home"})),
-        Operation::query(
+        Operation::needing(
             api::MAIL_ACCOUNTS,
             "Lists the mail accounts, with their states and the time when mail was last seen.",
-            GrantNeeded::new(SYS, "list at /.althing/mail"),
-            |_: &Nothing| Ok(Need::new(SYS, "list").at("/.althing/mail")),
+            Need::new(SYS, "list").at("/.althing/mail"),
             with(mail, accounts),
         ),
     ];

@@ -29,7 +29,7 @@ pub use needs::away;
 pub use spoke::{HubAddress, HubOptions};
 
 use althing_context::{Feature, NeedKinds, Needs, NodeContext, Urgency};
-use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation};
+use althing_operations::{Freshness, Need, Nothing, Operation};
 use althing_protocol::{Result, SYS};
 use althing_readings::transfer;
 use althing_realm::{Realm, blocking};
@@ -141,11 +141,10 @@ impl Feature for Spokes {
             CommandStore { realm: Arc::clone(&self.node.realm), secret: self.node.key.clone() };
         let mut all = commands::operations(&Arc::new(store));
         all.push(
-            Operation::query(
+            Operation::needing(
                 api::SPOKE_LIST,
                 "Lists the spokes of this realm, and tells how this node reaches its own hub.",
-                GrantNeeded::new(SYS, "status"),
-                |_: &Nothing| Ok(Need::new(SYS, "status")),
+                Need::new(SYS, "status"),
                 althing_operations::with(&self, |spokes, context, _: Nothing| async move {
                     spokes.standing(context.read).await
                 }),

@@ -14,14 +14,13 @@ use crate::{
     config::Settings,
     features::NodeFeatures,
     house::{self, House, Reader},
-    names,
     reach::{Reach, Tls},
     tokens::PROGRAM,
 };
 use althing_backup::schedule::Status;
 use althing_capsules::Capsules;
 use althing_context::Features;
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
+use althing_operations::{Context, Need, Nothing, Operation, with};
 use althing_protocol::{PublicKey, Result, SYS};
 use althing_realm::{Examined, Freshness, Realm, blocking, now_us};
 use schemars::JsonSchema;
@@ -75,18 +74,16 @@ pub(crate) fn operations(
         probed: Arc::default(),
     });
     vec![
-        Operation::query(
+        Operation::needing(
             api::DOCTOR_CHECK,
             "Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup.",
-            GrantNeeded::new(SYS, names::METHOD),
-            |_: &Nothing| Ok(house::need()),
+            house::need(),
             with(&doctor, Doctor::diagnose),
         ),
-        Operation::local_action(
+        Operation::needing(
             api::NODE_ACCEPT_CLOCK,
             "Notes that this machine's clock is right, though the log's clock is ahead of it.",
-            GrantNeeded::new(PROGRAM, ACCEPT),
-            |_: &Nothing| Ok(Need::new(PROGRAM, ACCEPT)),
+            Need::new(PROGRAM, ACCEPT),
             with(realm, |realm: Arc<Realm>, _, _: Nothing| {
                 blocking(move || Ok(ClockAccepted { lead_us: realm.accept_clock()? }))
             }),

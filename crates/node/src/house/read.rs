@@ -6,7 +6,7 @@ use crate::features::NodeFeatures;
 use crate::names;
 use crate::observer::Observer;
 use althing_context::{NeedReport, Urgency};
-use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation, with};
+use althing_operations::{Freshness, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::{Silence, Silences};
 use althing_realm::{MemberList, Realm, Status, blocking, now_us};
@@ -30,11 +30,10 @@ pub(crate) fn need() -> Need {
 }
 
 pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
-    vec![Operation::query(
+    vec![Operation::needing(
         api::HOUSE_SHOW,
         "Says in words whether anything needs a person, and how the machines are.",
-        GrantNeeded::new(SYS, names::METHOD),
-        |_: &Nothing| Ok(need()),
+        need(),
         with(reader, |reader: Arc<Reader>, _, _: Nothing| async move { reader.now().await }),
     )]
 }

@@ -7,7 +7,7 @@
 use super::{admitted::Admitted, refusal::Refusal};
 use crate::host::Host;
 use althing_drivers::Drivers;
-use althing_operations::{Authority, GrantNeeded, Need, Operation};
+use althing_operations::{Authority, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::blocking;
 use axum::extract::{Path, State};
@@ -81,11 +81,10 @@ pub struct PageOutput {
 
 pub(crate) fn operations(tickets: &Arc<Tickets>, drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
     let (tickets, drivers) = (Arc::clone(tickets), drivers.cloned());
-    let operation = Operation::local_action(
+    let operation = Operation::needing(
         "action:plugin.page.v1",
         "Renders the page of a plugin, and gives the address at which a browser's frame shows it, once.",
-        GrantNeeded::new(SYS, "status"),
-        |_: &PageInput| Ok(need()),
+        need(),
         move |_, input: PageInput| {
             let (tickets, drivers) = (Arc::clone(&tickets), drivers.clone());
             async move {

@@ -27,19 +27,17 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
             with(ai, classify),
         )
         .example(json!({"text": "Rye bread 3.40, butter 2.45", "labels": ["food", "travel"]})),
-        Operation::query(
+        Operation::needing(
             api::AI_GENERATE_EMBEDDING,
             "Turns a text into numbers. Texts of similar meaning get similar numbers.",
-            GrantNeeded::new(NODE, EMBED),
-            |_: &EmbedInput| Ok(Need::new(NODE, EMBED)),
+            Need::new(NODE, EMBED),
             with(ai, embed),
         )
         .example(json!({"text": "Rye bread"})),
-        Operation::query(
+        Operation::needing(
             api::AI_PROVIDERS,
             "Says where a text with a prompt would go. Sends nothing to the endpoint.",
-            GrantNeeded::new(NODE, PROMPT),
-            |_: &Nothing| Ok(Need::new(NODE, PROMPT)),
+            Need::new(NODE, PROMPT),
             with(ai, providers),
         )
         .example(json!({})),

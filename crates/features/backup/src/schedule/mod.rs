@@ -16,7 +16,7 @@ use crate::{
     recovery,
 };
 use althing_context::{Feature, NeedKinds, Needs, RunningNode, Urgency};
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
+use althing_operations::{Context, Need, Nothing, Operation, with};
 use althing_protocol::{Result, SYS};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
@@ -83,11 +83,10 @@ impl Feature for Schedule {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
-        vec![Operation::query(
+        vec![Operation::needing(
             api::BACKUP_STATUS,
             "Shows the last good backup of the realm, and the state of the schedule.",
-            GrantNeeded::new(SYS, "status"),
-            |_: &Nothing| Ok(Need::new(SYS, "status")),
+            Need::new(SYS, "status"),
             with(&self, show),
         )]
     }

@@ -1,7 +1,7 @@
 //! Queries about extensions.
 
 use crate::{Audit, Extension, Extensions, Logs, api, peer_service::Question};
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, Need, Operation, with};
 use althing_protocol::{Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,28 +10,25 @@ use std::sync::Arc;
 
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        Operation::needing(
             api::EXTENSION_LIST,
             "Lists the extensions, with their states, instances, lags, versions and grants.",
-            GrantNeeded::new(SYS, "programs"),
-            |_: &ListInput| Ok(Need::new(SYS, "programs")),
+            Need::new(SYS, "programs"),
             with(extensions, list),
         ),
-        Operation::query(
+        Operation::needing(
             api::EXTENSION_AUDIT,
             "Gives the last calls of an extension, from the journal of the node that runs it.",
-            GrantNeeded::new(SYS, "log_read"),
-            |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
+            Need::new(SYS, "log_read"),
             with(extensions, |this, _, InstanceInput { name, member }| async move {
                 this.ask::<Audit>(&name, member, Question::Audit).await
             }),
         )
         .example(json!({"name": "receipts"})),
-        Operation::query(
+        Operation::needing(
             api::EXTENSION_LOGS,
             "Gives the last lines that an extension logged on the node that runs it.",
-            GrantNeeded::new(SYS, "log_read"),
-            |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
+            Need::new(SYS, "log_read"),
             with(extensions, |this, _, InstanceInput { name, member }| async move {
                 this.ask::<Logs>(&name, member, Question::Logs).await
             }),

@@ -14,8 +14,8 @@ pub use stage::{Signature, StageInput};
 
 use crate::{Extension, Extensions, record::Record};
 use althing_capsules::{path::RESERVED, write_need};
-use althing_operations::{Context, Freshness, GrantNeeded, Op, Operation, with};
-use althing_protocol::{Result, SYS};
+use althing_operations::{Context, Freshness, Op, Operation, with};
+use althing_protocol::Result;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -69,10 +69,9 @@ impl Extensions {
         O: Serialize + JsonSchema + 'static,
         F: Future<Output = Result<O>> + Send + 'static,
     {
-        let grant = GrantNeeded::new(SYS, format!("put at {RESERVED}"));
-        let need = |_: &I| Ok(write_need(RESERVED, false));
         let run = move |extensions, context, input| run(Owner { extensions, context }, input);
-        Operation::local_action(op, summary, grant, need, with(self, run)).example(example)
+        let need = write_need(RESERVED, false);
+        Operation::needing(op, summary, need, with(self, run)).example(example)
     }
 }
 

@@ -18,7 +18,7 @@ mod tests;
 mod tnef;
 
 use althing_capsules::{Capsules, Upload, WHOLE, collect, path::SCRATCH};
-use althing_operations::{Context, GrantNeeded, Need, Operation, task::spawn_blocking, text, with};
+use althing_operations::{Context, Need, Operation, task::spawn_blocking, text, with};
 use althing_protocol::{Error, Hash, Result};
 use head::Head;
 use message::{File, Message};
@@ -44,11 +44,10 @@ pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     let parser =
         Parser { capsules: Arc::clone(capsules), turns: Arc::new(Semaphore::new(AT_ONCE_MAX)) };
     vec![
-        Operation::query(
+        Operation::needing(
             "query:mail.parse.v1",
             "Gives the headers, the text and the attachments of a mail.",
-            GrantNeeded::new("node", "mail_parse"),
-            |_: &ParseInput| Ok(Need::new("node", "mail_parse")),
+            Need::new("node", "mail_parse"),
             with(&Arc::new(parser), parse),
         )
         .example(json!({"path": "/receipts/order.eml"})),

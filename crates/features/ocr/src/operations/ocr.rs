@@ -6,7 +6,7 @@ use crate::{
     service::{Question, need},
 };
 use althing_capsules::{Upload, collect, path::SCRATCH};
-use althing_operations::{Context, GrantNeeded, Operation, text, with};
+use althing_operations::{Context, Operation, text, with};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,11 +14,10 @@ use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operation(ocr: &Arc<Ocr>) -> Operation {
-    Operation::query(
+    Operation::needing(
         api::AI_OCR,
         "Reads the text of a picture or PDF, in rows as printed.",
-        GrantNeeded::new("node", "ocr"),
-        |_: &OcrInput| Ok(need()),
+        need(),
         with(ocr, read),
     )
     .example(json!({"path": "/receipts/bakery.jpg"}))

@@ -81,11 +81,10 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
             with(capsules, remove),
         )
         .example(json!({"path": "/photos/a.jpg"})),
-        Operation::local_action(
+        Operation::needing(
             api::CAPSULE_CONFIRM,
             "Ends a change that the client has signed. Success says that the node kept the chunks until now.",
-            on_sys("sessions"),
-            |_: &ConfirmInput| Ok(need("sessions", "")),
+            need("sessions", ""),
             with(capsules, confirm),
         ).example(json!({"ticket": "ab".repeat(32)})),
     ]

@@ -37,11 +37,10 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             with(capsules, explain),
         )
         .example(json!({"path": "/photos/a.jpg"})),
-        Operation::query(
+        Operation::needing(
             api::PLACEMENT_TEST,
             "Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too.",
-            on_sys("stage"),
-            |_: &TestInput| Ok(need("stage", "")),
+            need("stage", ""),
             with(capsules, test),
         )
         .example(json!({"image": "ab".repeat(32), "prefix": "/photos/"})),

@@ -23,18 +23,16 @@ const REPORT_WAIT: Duration = Duration::from_secs(3);
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        Operation::needing(
             api::CAPSULE_STATUS,
             "Says which members keep capsules, and how far their copies are.",
-            on_sys("status"),
-            |_: &Nothing| Ok(need("status", "")),
+            need("status", ""),
             with(capsules, status),
         ),
-        Operation::query(
+        Operation::needing(
             api::CAPSULE_HEALTH,
             "Says whether all capsules are whole, names those that are not, and gives the progress of repairs.",
-            on_sys("status"),
-            |_: &Nothing| Ok(need("status", "")),
+            need("status", ""),
             with(capsules, health),
         ),
         Operation::local_action(
@@ -54,11 +52,10 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &VerifyInput| Ok(need("verify", &path::rooted(&input.prefix))),
             with(capsules, verify),
         ),
-        Operation::local_action(
+        Operation::needing(
             api::CAPSULE_GC,
             "Has every member delete the chunks that no capsule and no saved snapshot needs.",
-            on_sys("gc"),
-            |_: &Nothing| Ok(need("gc", "")),
+            need("gc", ""),
             with(capsules, collect),
         ),
     ]

@@ -3,10 +3,11 @@
 pub(crate) mod extension;
 
 use crate::{
-    signature::Signature,
+    signature,
     values::{file_error, file_head},
 };
 use althing_client::shell_word;
+use althing_operations::sys::Signature;
 use althing_packaging::{ManifestFile, is_extension, is_task};
 use althing_protocol::{Error, Hash, ImageClaim, ProgramId, Result, limits, v1::Manifest};
 use std::{fs, path::Path};
@@ -37,7 +38,7 @@ impl Package {
         signature: Option<&Path>,
     ) -> Result<Self> {
         let mut package = Self::unsigned(file, manifest, program)?;
-        package.signature = Signature::find(file, signature, package.claim())?;
+        package.signature = signature::find(file, signature, package.claim())?;
         Ok(package)
     }
 

@@ -1,6 +1,7 @@
 //! A publisher's signature of an image, in a file beside the component.
 
 use crate::values::{self, Source};
+use althing_operations::sys::Signature;
 use althing_protocol::{Error, ImageClaim, Result, SecretKey, v1};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use serde::{Deserialize, Serialize};
@@ -27,92 +28,83 @@ struct Written {
     signature: String,
 }
 
-/// As `action:program.stage.v1` takes it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Signature {
-    pub publisher: String,
-    pub signature: String,
-}
-
 /// Where the signature of the component `file` is looked for.
 pub(crate) fn beside(file: &Path) -> PathBuf {
     file.with_extension("sig")
 }
 
-impl Signature {
-    /// Reads the signature that is `named`, else the signature beside the component `file`, if there is one.
-    pub(crate) fn find(
-        file: &Path,
-        named: Option<&Path>,
-        claim: ImageClaim<'_>,
-    ) -> Result<Option<Self>> {
-        let beside = beside(file);
-        let path = named.or_else(|| beside.exists().then_some(beside.as_path()));
-        path.map(|path| Self::read(path, claim)).transpose()
-    }
+/// Reads the signature that is `named`, else the signature beside the component `file`, if there is one.
+pub(crate) fn find(
+    file: &Path,
+    named: Option<&Path>,
+    claim: ImageClaim<'_>,
+) -> Result<Option<Signature>> {
+    let beside = beside(file);
+    let path = named.or_else(|| beside.exists().then_some(beside.as_path()));
+    path.map(|path| read(path, claim)).transpose()
+}
 
-    /// Reads the signature at `path`, which must be one of `claim`.
-    ///
-    /// # Errors
-    /// `not-found` for a missing file, `invalid` for one that is cut short or says something else,
-    /// `denied` when the publisher did not sign that.
-    pub(crate) fn read(path: &Path, claim: ImageClaim<'_>) -> Result<Self> {
-        let refused = |reason: &str| {
-            Error::invalid(format!(
-                "signature {}: {reason}; sign the component again with `althing sign`, or remove \
+/// Reads the signature at `path`, which must be one of `claim`.
+///
+/// # Errors
+/// `not-found` for a missing file, `invalid` for one that is cut short or says something else,
+/// `denied` when the publisher did not sign that.
+pub(crate) fn read(path: &Path, claim: ImageClaim<'_>) -> Result<Signature> {
+    let refused = |reason: &str| {
+        Error::invalid(format!(
+            "signature {}: {reason}; sign the component again with `althing sign`, or remove \
                  the file",
-                path.display()
-            ))
-        };
-        let text = Source::File(path.display().to_string()).read_text(FILE_BYTES_MAX)?;
-        let written: Written = serde_json::from_str(&text)
-            .map_err(|e| refused(&format!("is cut short or no signature: {e}")))?;
-        if written.format != FORMAT {
-            return Err(refused(&format!("has format {}, not {FORMAT}", written.format)));
-        }
-        let image = claim.image.to_string();
-        for (what, signed, own) in [
-            ("program", written.program.as_str(), claim.program),
-            ("image", &written.image, &image),
-            ("version", &written.version, claim.version),
-        ] {
-            if signed != own {
-                return Err(refused(&format!("is of {what} {signed:?}, the package has {own:?}")));
-            }
-        }
-        let hex = |text: &str| {
-            HEXLOWER_PERMISSIVE
-                .decode(text.as_bytes())
-                .map_err(|e| refused(&format!("is not hexadecimal: {e}")))
-        };
-        let (publisher, signature) = (hex(&written.publisher)?, hex(&written.signature)?);
-        claim.verify(&v1::ImageSignature { publisher, signature }).map_err(|e| Error {
-            message: format!("signature {}: {}", path.display(), e.message),
-            ..e
-        })?;
-        Ok(Self { publisher: written.publisher, signature: written.signature })
+            path.display()
+        ))
+    };
+    let text = Source::File(path.display().to_string()).read_text(FILE_BYTES_MAX)?;
+    let written: Written = serde_json::from_str(&text)
+        .map_err(|e| refused(&format!("is cut short or no signature: {e}")))?;
+    if written.format != FORMAT {
+        return Err(refused(&format!("has format {}, not {FORMAT}", written.format)));
     }
+    let image = claim.image.to_string();
+    for (what, signed, own) in [
+        ("program", written.program.as_str(), claim.program),
+        ("image", &written.image, &image),
+        ("version", &written.version, claim.version),
+    ] {
+        if signed != own {
+            return Err(refused(&format!("is of {what} {signed:?}, the package has {own:?}")));
+        }
+    }
+    let hex = |text: &str| {
+        HEXLOWER_PERMISSIVE
+            .decode(text.as_bytes())
+            .map_err(|e| refused(&format!("is not hexadecimal: {e}")))
+    };
+    let (publisher, signature) = (hex(&written.publisher)?, hex(&written.signature)?);
+    claim.verify(&v1::ImageSignature { publisher, signature }).map_err(|e| Error {
+        message: format!("signature {}: {}", path.display(), e.message),
+        ..e
+    })?;
+    Ok(Signature { publisher: written.publisher, signature: written.signature })
+}
 
-    /// Signs `claim`, and writes that to `path`: the whole of it, or nothing.
-    pub(crate) fn write(path: &Path, key: &SecretKey, claim: ImageClaim<'_>) -> Result<Self> {
-        let signed = claim.sign(key);
-        let hex = |bytes: &[u8]| HEXLOWER_PERMISSIVE.encode(bytes);
-        let written = Written {
-            format: FORMAT,
-            program: claim.program.to_owned(),
-            version: claim.version.to_owned(),
-            image: claim.image.to_string(),
-            publisher: hex(&signed.publisher),
-            signature: hex(&signed.signature),
-        };
-        let mut text = serde_json::to_string_pretty(&written)
-            .map_err(|e| Error::internal(format!("signature: not printable as JSON: {e}")))?;
-        text.push('\n');
-        let temp = path.with_extension("sig.new");
-        fs::write(&temp, text).map_err(|e| values::file_error(&temp, &e))?;
-        fs::rename(&temp, path).map_err(|e| values::file_error(path, &e))?;
-        Ok(Self { publisher: written.publisher, signature: written.signature })
-    }
+/// Signs `claim`, and writes that to `path`: the whole of it, or nothing.
+pub(crate) fn write(path: &Path, key: &SecretKey, claim: ImageClaim<'_>) -> Result<Signature> {
+    let signed = claim.sign(key);
+    let hex = |bytes: &[u8]| HEXLOWER_PERMISSIVE.encode(bytes);
+    let written = Written {
+        format: FORMAT,
+        program: claim.program.to_owned(),
+        version: claim.version.to_owned(),
+        image: claim.image.to_string(),
+        publisher: hex(&signed.publisher),
+        signature: hex(&signed.signature),
+    };
+    let mut text = serde_json::to_string_pretty(&written)
+        .map_err(|e| Error::internal(format!("signature: not printable as JSON: {e}")))?;
+    text.push('\n');
+    let temp = path.with_extension("sig.new");
+    fs::write(&temp, text).map_err(|e| values::file_error(&temp, &e))?;
+    fs::rename(&temp, path).map_err(|e| values::file_error(path, &e))?;
+    Ok(Signature { publisher: written.publisher, signature: written.signature })
 }
 
 #[cfg(test)]
@@ -131,10 +123,10 @@ mod tests {
         let path = dir.path().join("counter.sig");
         let image = Hash::of(b"component");
         let claim = ImageClaim { program: "counter", image: &image, version: "1" };
-        Signature::write(&path, &key(1), claim).unwrap();
+        write(&path, &key(1), claim).unwrap();
         let text = fs::read_to_string(&path).unwrap();
         fs::write(&path, change(&text)).unwrap();
-        Signature::read(&path, claim)
+        read(&path, claim)
     }
 
     #[test]

@@ -11,7 +11,7 @@ use althing_node::{
 };
 use althing_operations::{
     api::{PROGRAM_ACTIVATE, PROGRAM_STAGE},
-    sys::{ActivateInput, Done, Signature, StageInput},
+    sys::{ActivateInput, Done, StageInput},
 };
 use althing_sandbox::Kind;
 use serde::Serialize;
@@ -281,15 +281,11 @@ async fn stage(remote: &Remote, package: &Package, staged: Option<&Image>) -> Re
     if staged.is_some_and(|info| is_of(info, package) && info.publisher.as_ref() == signer) {
         return Ok(());
     }
-    let signature = package
-        .signature
-        .clone()
-        .map(|it| Signature { publisher: it.publisher, signature: it.signature });
     let input = StageInput {
         program: package.program.to_string(),
         image: package.hash.to_string(),
         manifest: package.manifest.clone(),
-        signature,
+        signature: package.signature.clone(),
     };
     remote.send(PROGRAM_STAGE, &input).await.map(drop)
 }

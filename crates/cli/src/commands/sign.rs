@@ -4,7 +4,7 @@ use super::inspect;
 use crate::{
     package::{Package, extension},
     prelude::*,
-    signature::{Signature, beside},
+    signature::{self, beside},
     values::file_error,
 };
 use althing_packaging::{Plugin, is_extension};
@@ -93,7 +93,7 @@ fn sign_package(context: &Context, args: &Sign, image: &[u8]) -> Outcome {
 fn sign_claim(context: &Context, args: &Sign, claim: ImageClaim<'_>) -> Outcome {
     let key = key(context)?;
     let out = args.out.clone().unwrap_or_else(|| beside(&args.file));
-    let signature = Signature::write(&out, &key, claim)?;
+    let signature = signature::write(&out, &key, claim)?;
     let (program, version) = (claim.program.to_owned(), claim.version.to_owned());
     let image = claim.image.to_string();
     let document = json!({

@@ -1,7 +1,8 @@
 //! The package of an extension: the files of a program's package, with another manifest.
 
-use crate::{signature::Signature, values::Source};
+use crate::values::Source;
 use althing_extensions::Manifest;
+use althing_operations::sys::Signature;
 use althing_packaging::{Plugin, read_manifest};
 use althing_protocol::{Error, Hash, ImageClaim, Result, limits::IMAGE_BYTES_MAX};
 use std::path::Path;

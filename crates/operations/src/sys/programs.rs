@@ -107,7 +107,7 @@ pub struct StageInput {
 
 /// A publisher's signature over the program's id, the image and the version, as `althing sign`
 /// makes it.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Signature {
     /// The publisher's public key, in hexadecimal.

@@ -2,7 +2,7 @@
 
 use crate::{
     commands::build::component, package::extension::Package, prelude::*, shipped::ShippedPackages,
-    signature::Signature,
+    signature,
 };
 use std::path::{Path, PathBuf};
 
@@ -29,7 +29,7 @@ impl Files {
     pub(super) async fn package(&self, context: &Context, source: &Path) -> Result<Package> {
         let file = component(context, ShippedPackages::EXTENSIONS, source).await?;
         let mut package = Package::unsigned(&file, self.manifest.as_deref(), self.name.as_deref())?;
-        package.signature = Signature::find(&file, self.signature.as_deref(), package.claim())?;
+        package.signature = signature::find(&file, self.signature.as_deref(), package.claim())?;
         Ok(package)
     }
 }

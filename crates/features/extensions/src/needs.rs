@@ -39,12 +39,6 @@ pub(crate) fn need(extension: &Extension) -> Option<Need> {
     } else {
         return None;
     };
-    Some(Need {
-        id: format!("extension-{name}"),
-        title: format!("The extension {name} {title}"),
-        reason: reason.into(),
-        since_us: None,
-        remedy: remedy.into(),
-        command: Some(format!("althing extension {command}")),
-    })
+    let (id, title) = (format!("extension-{name}"), format!("The extension {name} {title}"));
+    Some(Need::new(id, title, reason, remedy).command(format!("althing extension {command}")))
 }

@@ -19,7 +19,7 @@ mod tnef;
 
 use althing_capsules::{Capsules, Upload, WHOLE, collect, path::SCRATCH};
 use althing_operations::{Context, Need, Operation, task::spawn_blocking, text, with};
-use althing_protocol::{Error, Hash, Result};
+use althing_protocol::{Error, Hash, Result, limits};
 use head::Head;
 use message::{File, Message};
 use schemars::JsonSchema;
@@ -202,9 +202,7 @@ async fn load(
 impl Piece {
     fn of<'a>(&self, bytes: &'a [u8]) -> Result<&'a [u8]> {
         let length = self.length.unwrap_or(PIECE_BYTES_MAX);
-        if !(1..=PIECE_BYTES_MAX).contains(&length) {
-            return Err(Error::invalid(format!("length {length}: use 1 to {PIECE_BYTES_MAX}")));
-        }
+        limits::within("length", length, 1..=PIECE_BYTES_MAX)?;
         let within = |offset: u64| offset.min(bytes.len() as u64) as usize;
         Ok(&bytes[within(self.offset)..within(self.offset.saturating_add(length))])
     }

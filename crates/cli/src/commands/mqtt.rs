@@ -91,6 +91,19 @@ struct Add {
     /// The time between two messages; after three such times the reading is stale [default: 1h]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     every: Option<Duration>,
+    /// The number that a word stands for, such as single=1; may be repeated
+    #[arg(long, value_name = "WORD=NUMBER", value_parser = word_and_number)]
+    map: Vec<(String, f64)>,
+}
+
+fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
+    let pair = text.rsplit_once('=').and_then(|(word, number)| {
+        Some((
+            word.trim().to_owned(),
+            number.trim().parse().ok().filter(|it: &f64| it.is_finite())?,
+        ))
+    });
+    pair.ok_or("wants WORD=NUMBER, such as single=1")
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
@@ -102,12 +115,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             remote.transact(MQTT_OFF, &OffInput::default()).await,
             "broker: none is set now".to_owned(),
         ),
-        Some(Command::Add(Add { name, topic, field, unit, every })) => {
+        Some(Command::Add(Add { name, topic, field, unit, every, map })) => {
             let done = format!(
                 "input {name}: added; `althing readings list {NODE}` shows its next message"
             );
-            let interval_s = every.map(seconds);
-            let input = AddInput { name, topic, field, unit, interval_s, sign: false };
+            let (interval_s, map) = (every.map(seconds), map.into_iter().collect());
+            let input = AddInput { name, topic, field, unit, interval_s, map, sign: false };
             (remote.transact(MQTT_ADD, &input).await, done)
         }
         Some(Command::Remove { name }) => {
@@ -173,12 +186,17 @@ fn in_words(status: &Status, holder: Option<String>) -> String {
         ("command", trouble.and_then(|trouble| trouble.command.clone())),
     ];
     let lines = Vec::from_iter(lines.into_iter().filter_map(|(name, text)| Some((name, text?))));
-    let inputs =
-        table(&["INPUT", "TOPIC", "FIELD", "UNIT", "EVERY"], status.inputs.iter().map(row), "");
+    let inputs = table(
+        &["INPUT", "TOPIC", "FIELD", "UNIT", "EVERY", "MAP"],
+        status.inputs.iter().map(row),
+        "",
+    );
     format!("{}\n\n{inputs}", fields(&lines))
 }
 
 fn row((name, input): (&String, &Input)) -> Vec<String> {
-    let Input { topic, field, unit, interval_s } = input.clone();
-    vec![name.clone(), topic, field.unwrap_or_default(), unit, output::duration(interval_s.into())]
+    let Input { topic, field, unit, interval_s, map } = input.clone();
+    let map = Vec::from_iter(map.iter().map(|(word, number)| format!("{word}={number}"))).join(" ");
+    let every = output::duration(interval_s.into());
+    vec![name.clone(), topic, field.unwrap_or_default(), unit, every, map]
 }

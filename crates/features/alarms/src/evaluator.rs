@@ -71,6 +71,11 @@ impl Sight {
     }
 }
 
+/// Whether `reading` has a value beyond a limit of `condition`.
+pub(crate) fn is_beyond(reading: &Reading, condition: &Condition) -> bool {
+    matches!(Sight::of(Some(reading), condition), Sight::Beyond(..))
+}
+
 /// Watches for one alarm.
 #[derive(Debug)]
 pub(crate) struct RuleEvaluator {

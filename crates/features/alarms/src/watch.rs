@@ -2,11 +2,11 @@
 
 use crate::actors::Roster;
 use crate::data::State;
-use crate::evaluator::{Now, RuleEvaluator};
+use crate::evaluator::{Now, RuleEvaluator, is_beyond};
 use crate::{Alarms, sender::NoticeSenders};
 use althing_protocol::{Error, Kind, Result};
 use althing_readings::Reading;
-use althing_realm::{Freshness, blocking};
+use althing_realm::{Freshness, View, blocking};
 use futures::future::join_all;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
@@ -39,15 +39,18 @@ struct WatchState {
     evaluators: BTreeMap<String, RuleEvaluator>,
     /// For each waiting alarm: the time that its timer has, and when this node set the timer.
     timers: BTreeMap<String, (u64, u64)>,
+    /// For each series: the time of its newest reading at the last look.
+    seen_us: BTreeMap<String, u64>,
 }
 
 impl WatchState {
     fn new() -> Self {
-        Self { began: Instant::now(), evaluators: BTreeMap::new(), timers: BTreeMap::new() }
+        let (evaluators, timers, seen_us) = Default::default();
+        Self { began: Instant::now(), evaluators, timers, seen_us }
     }
 
     async fn look(&mut self, alarms: &Arc<Alarms>, senders: &mut NoticeSenders) -> Result<()> {
-        let actors = &alarms.actors;
+        let (actors, seen_us) = (&alarms.actors, std::mem::take(&mut self.seen_us));
         let roster = actors.roster(Freshness::Local).await?;
         self.evaluators.retain(|name, _| roster.state(name).is_some_and(|state| !state.removed));
         if roster.alarms.is_empty() || actors.hindrance(&roster).is_some() {
@@ -55,7 +58,9 @@ impl WatchState {
             return Ok(());
         }
         senders.dispatch(alarms, &roster);
-        let readings = readings(alarms, &roster).await?;
+        let (view, watched) = (actors.realm.view(Freshness::Local).await?, Arc::clone(&roster));
+        let (readings, seen_us) = blocking(move || readings(&view, &watched, &seen_us)).await?;
+        self.seen_us = seen_us;
         let now =
             Now { watched_ms: self.began.elapsed().as_millis() as u64, log_ms: actors.now_ms()? };
         let mut news = Vec::new();
@@ -96,23 +101,28 @@ impl WatchState {
     }
 }
 
-/// The newest reading for each alarm whose series has one.
-async fn readings(alarms: &Alarms, roster: &Arc<Roster>) -> Result<BTreeMap<String, Reading>> {
-    let (view, roster) = (alarms.actors.realm.view(Freshness::Local).await?, Arc::clone(roster));
-    blocking(move || {
-        let mut readings = BTreeMap::new();
-        for (name, state) in roster.states() {
-            if let Some(series) =
-                state.rule.as_ref().and_then(|it| it.condition.series.parse().ok())
-            {
-                readings.extend(
-                    althing_readings::reading(&view, &series)?.map(|it| (name.clone(), it)),
-                );
+/// The reading that decides for each alarm whose series has one, and the next `seen_us`. Blocks.
+fn readings(
+    view: &View,
+    roster: &Roster,
+    seen_us: &BTreeMap<String, u64>,
+) -> Result<(BTreeMap<String, Reading>, BTreeMap<String, u64>)> {
+    let (mut readings, mut newest_us) = (BTreeMap::new(), BTreeMap::new());
+    for (name, state) in roster.states() {
+        let Some(rule) = &state.rule else { continue };
+        let Ok(series) = rule.condition.series.parse() else { continue };
+        let Some(newest) = althing_readings::reading(view, &series)? else { continue };
+        newest_us.insert(newest.series.clone(), newest.time_us);
+        // Without a wait, a value counts even if the next one came before this look.
+        let brief = match seen_us.get(&newest.series) {
+            Some(&us) if rule.for_ms == 0 && us < newest.time_us => {
+                newest.find_since(view, us, |past| is_beyond(past, &rule.condition))?
             }
-        }
-        Ok(readings)
-    })
-    .await
+            _ => None,
+        };
+        readings.insert(name.clone(), brief.unwrap_or(newest));
+    }
+    Ok((readings, newest_us))
 }
 
 /// An actor refuses news if a person has just changed its rule. That must not disturb the other alarms.

@@ -1,16 +1,16 @@
 //! The messages of inputs, on their way to the recorder.
 //!
-//! A flood costs a copy of each message and no more: the inbox keeps the last few of each topic, and reads them once
-//! a cycle.
+//! A flood costs a copy of each message and no more: the inbox keeps only so many of each topic, counts the others,
+//! and reads the messages once a cycle.
 
 use crate::{
-    Mqtt,
+    Mqtt, Trouble,
     input::{Input, Inputs, NODE},
     payload::{self, Fault, PAYLOAD_BYTES_MAX},
     settings::Settings,
 };
 use althing_capsules::Change;
-use althing_outbound::stored;
+use althing_outbound::stored::{self, quoted};
 use althing_protocol::Result;
 use althing_readings::{Measurement, Quality, Recorder};
 use althing_realm::{Freshness, now_us};
@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     convert::Infallible,
-    time::Duration,
+    time::{Duration, Instant},
 };
 use tokio::{
     sync::{Notify, watch},
@@ -29,17 +29,23 @@ use tokio::{
 const CYCLE: Duration = Duration::from_secs(5);
 /// Without messages, the recorder still has hours to close, and writes to repeat.
 const IDLE_CYCLE: Duration = Duration::from_secs(10);
-/// Messages of one topic that wait. More than one, because each may have other fields.
-const MESSAGES_MAX: usize = 8;
+/// Messages of one topic in one cycle. An hour of so many values still fits into one key of the history.
+const MESSAGES_MAX: usize = 64;
+const TOPIC_BYTES_MAX: usize = 128 << 10;
+/// A flood is over when its topic has lost no message for this time.
+const FLOOD_END: Duration = Duration::from_secs(60);
 /// As many series as the recorder allows a node.
 const SERIES_MAX: usize = 1_024;
 
-/// By topic: the time and the payload of each message, the newest first.
-type Messages = BTreeMap<String, VecDeque<(u64, Vec<u8>)>>;
+/// The time and the payload of each message of one topic, the oldest first.
+type Messages = VecDeque<(u64, Vec<u8>)>;
 
 #[derive(Default)]
 pub(crate) struct Inbox {
-    messages: Mutex<Messages>,
+    /// By topic: the messages that wait, and the number of those that were dropped for them.
+    waiting: Mutex<BTreeMap<String, (Messages, u64)>>,
+    /// By topic: the number of dropped messages, and the last cycle that missed some.
+    floods: Mutex<BTreeMap<String, (u64, Instant)>>,
     arrived: Notify,
 }
 
@@ -48,15 +54,41 @@ impl Inbox {
     pub(crate) fn put(&self, topic: &str, payload: &[u8]) {
         // One byte more than the limit is enough to see that there are too many.
         let payload = payload[..payload.len().min(PAYLOAD_BYTES_MAX + 1)].to_vec();
-        let mut all = self.messages.lock();
-        let messages = all.entry(topic.to_owned()).or_default();
-        messages.push_front((now_us(), payload));
-        messages.truncate(MESSAGES_MAX);
+        let mut waiting = self.waiting.lock();
+        let (messages, dropped) = waiting.entry(topic.to_owned()).or_default();
+        // The history has one value for each time.
+        let time_us = now_us().max(messages.back().map_or(0, |(last_us, _)| last_us + 1));
+        messages.push_back((time_us, payload));
+        while messages.len() > MESSAGES_MAX
+            || messages.iter().map(|(_, payload)| payload.len()).sum::<usize>() > TOPIC_BYTES_MAX
+        {
+            messages.pop_front();
+            *dropped += 1;
+        }
         self.arrived.notify_one();
     }
 
-    fn take(&self) -> Messages {
-        std::mem::take(&mut self.messages.lock())
+    fn take(&self) -> BTreeMap<String, Messages> {
+        let (waiting, mut floods) = (std::mem::take(&mut *self.waiting.lock()), self.floods.lock());
+        floods.retain(|_, (_, last)| last.elapsed() < FLOOD_END);
+        for (topic, (_, dropped)) in waiting.iter().filter(|(_, (_, dropped))| *dropped > 0) {
+            let before = floods.get(topic).map_or(0, |(count, _)| *count);
+            floods.insert(topic.clone(), (before + dropped, Instant::now()));
+        }
+        waiting.into_iter().map(|(topic, (messages, _))| (topic, messages)).collect()
+    }
+
+    /// Names the devices that send too much. Each new text is an entry of the log, so a count shows only its doublings.
+    pub(crate) fn flood(&self, inputs: &Inputs) -> Option<Trouble> {
+        let floods = self.floods.lock();
+        let sentences = floods.iter().filter_map(|(topic, (count, _))| {
+            let (name, _) = inputs.iter().find(|(_, input)| input.topic == *topic)?;
+            let (device, topic, count) = (name.split('/').next()?, quoted(topic), 1_u64 << count.ilog2());
+            Some(format!("The device {device} sends too much at {topic}: the node has dropped at least {count} of its messages."))
+        });
+        let reason = Vec::from_iter(sentences).join(" ");
+        let remedy = "Let the device send less often, or remove its inputs.";
+        (!reason.is_empty()).then(|| Trouble::lasting(reason, remedy))
     }
 
     /// Records the messages, cycle by cycle.
@@ -84,7 +116,7 @@ async fn cycle(
     mqtt: &Mqtt,
     recorder: &Recorder,
     inputs: &Inputs,
-    messages: Messages,
+    messages: BTreeMap<String, Messages>,
 ) -> Result<()> {
     let prefix = format!("/readings/{NODE}/");
     let below = prefix.clone();
@@ -97,9 +129,9 @@ async fn cycle(
         return Ok(());
     }
     let measured = inputs.iter().filter_map(|(name, input)| {
-        measure(name, input, messages.get(&input.topic)?, known.contains(name))
+        Some(measure(name, input, messages.get(&input.topic)?, known.contains(name)))
     });
-    let recorded = recorder.record(measured.collect()).await;
+    let recorded = recorder.record(measured.flatten().collect()).await;
     // The reading of a removed input would count as a silent sensor for ever. Its history stays.
     for name in known.iter().filter(|name| !inputs.contains_key(*name)) {
         mqtt.capsules.commit_as_node(Change::default().delete(&format!("{prefix}{name}"))).await?;
@@ -107,60 +139,79 @@ async fn cycle(
     recorded
 }
 
-/// The newest value among `messages`. An absent field is a fault only until the series has a reading: then the field
-/// is probably misspelt.
+/// The values among `messages`. An absent field is a fault only until the series has a reading: then the field is
+/// probably misspelt.
 fn measure(
     name: &str,
     input: &Input,
-    messages: &VecDeque<(u64, Vec<u8>)>,
-    has_reading: bool,
-) -> Option<Measurement> {
-    let read = messages
-        .iter()
-        .map(|(at, payload)| (*at, payload::number(payload, input.field.as_deref())));
-    let present = read.clone().find(|(_, number)| !matches!(number, Err(Fault::Absent(_))));
-    let (time_us, number) = present.or_else(|| read.take(1).find(|_| !has_reading))?;
-    let (value, quality) = match number {
-        Ok(value) => (Some(value), Quality::Good),
-        Err(Fault::Absent(reason) | Fault::Bad(reason)) => (None, Quality::Bad(reason)),
-    };
-    let (device, name) = name.split_once('/')?;
-    Some(Measurement {
-        plugin: device.into(),
-        name: name.into(),
-        value,
-        unit: input.unit.clone(),
-        quality,
-        time_us,
-        interval_us: u64::from(input.interval_s) * 1_000_000,
-        simulated: false,
-    })
+    messages: &Messages,
+    mut has_reading: bool,
+) -> Vec<Measurement> {
+    let (device, name) = name.split_once('/').unwrap_or_default();
+    let measured = messages.iter().filter_map(|(time_us, payload)| {
+        let (value, quality) = match payload::number(payload, input.field.as_deref(), &input.map) {
+            Ok(value) => (Some(value?), Quality::Good),
+            Err(Fault::Absent(_)) if has_reading => return None,
+            Err(Fault::Absent(reason) | Fault::Bad(reason)) => (None, Quality::Bad(reason)),
+        };
+        has_reading = true;
+        Some(Measurement {
+            plugin: device.into(),
+            name: name.into(),
+            value,
+            unit: input.unit.clone(),
+            quality,
+            time_us: *time_us,
+            interval_us: u64::from(input.interval_s) * 1_000_000,
+            simulated: false,
+        })
+    });
+    measured.collect()
 }
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]
-    fn a_flood_leaves_the_newest_few_messages() {
+    fn a_flood_leaves_the_newest_messages_and_is_named_and_counted() {
         let inbox = Inbox::default();
-        inbox.put("long", &[b'1'; 2 * PAYLOAD_BYTES_MAX]);
+        let input = |topic: &str| Input { topic: topic.into(), ..Input::default() };
+        let inputs = [("meter/power".into(), input("t")), ("door/a".into(), input("door"))].into();
+        inbox.put("door", b"open");
+        (0..100).for_each(|_| inbox.put("long", &[b'1'; 2 * PAYLOAD_BYTES_MAX]));
         (0..1_000).for_each(|n| inbox.put("t", n.to_string().as_bytes()));
         let kept = inbox.take();
-        assert_eq!((kept["t"].len(), &kept["t"][0].1[..]), (MESSAGES_MAX, &b"999"[..]));
-        assert_eq!(kept["long"][0].1.len(), PAYLOAD_BYTES_MAX + 1);
+        assert_eq!(
+            (kept["t"].len(), &kept["t"].back().unwrap().1[..]),
+            (MESSAGES_MAX, &b"999"[..])
+        );
+        assert!(kept["t"].iter().is_sorted_by(|a, b| a.0 < b.0));
+        assert_eq!((kept["long"].len(), kept["long"][0].1.len()), (7, PAYLOAD_BYTES_MAX + 1));
+        assert_eq!(kept["door"].len(), 1);
+        let flood = inbox.flood(&inputs).unwrap();
+        let words = "The device meter sends too much at \"t\": the node has dropped at least 512 of its messages.";
+        assert_eq!(flood.reason, words);
+        (0..100).for_each(|_| inbox.put("t", b"1"));
+        inbox.take();
+        assert_eq!(inbox.flood(&inputs), Some(flood), "the count has not doubled");
+        inbox.floods.lock().values_mut().for_each(|(_, last)| *last -= FLOOD_END);
+        inbox.take();
+        assert_eq!(inbox.flood(&inputs), None);
     }
 
     #[test]
-    fn a_message_without_the_field_spoils_no_reading() {
-        let input =
-            Input { topic: "t".into(), field: Some("a".into()), unit: "".into(), interval_s: 5 };
-        let value = |messages: &[&str], has_reading| {
+    fn each_value_counts_and_a_message_without_one_spoils_no_reading() {
+        let input = Input { field: Some("a".into()), ..Input::default() };
+        let values = |messages: &[&str], has_reading| {
             let messages = messages.iter().map(|text| (1, text.as_bytes().to_vec())).collect();
-            measure("d/a", &input, &messages, has_reading).map(|measured| measured.value)
+            Vec::from_iter(measure("d/a", &input, &messages, has_reading).iter().map(|it| it.value))
         };
-        assert_eq!(value(&[r#"{"b":1}"#, r#"{"a":2}"#, r#"{"a":3}"#], true), Some(Some(2.0)));
-        assert_eq!(value(&[r#"{"b":1}"#], true), None);
-        assert_eq!(value(&[r#"{"b":1}"#], false), Some(None));
+        let messages = [r#"{"a":3}"#, r#"{"a":2}"#, r#"{"b":1}"#];
+        assert_eq!(values(&messages, false), [Some(3.0), Some(2.0)]);
+        assert_eq!(values(&[r#"{"b":1}"#], true), []);
+        assert_eq!(values(&[r#"{"b":1}"#], false), [None]);
+        assert_eq!(values(&[r#"{"a":""}"#], false), []);
     }
 }

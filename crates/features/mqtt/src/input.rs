@@ -13,6 +13,7 @@ pub const NODE: &str = althing_readings::MQTT_IN;
 const INPUTS: &str = "/.althing/mqtt/inputs/";
 const INPUTS_MAX: usize = 256;
 const FIELD_BYTES_MAX: usize = 128;
+const WORDS_MAX: usize = 32;
 // The recorder has the next three limits. An input beyond them would never get a value.
 const DEVICE_INPUTS_MAX: usize = 64;
 const UNIT_BYTES_MAX: usize = 16;
@@ -23,7 +24,7 @@ const INTERVAL_S: RangeInclusive<u32> = 5..=31 * 24 * 3_600;
 pub(crate) type Inputs = BTreeMap<String, Input>;
 
 /// A topic whose messages become a series.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Input {
     /// The topic.
     pub topic: String,
@@ -34,6 +35,9 @@ pub struct Input {
     pub unit: String,
     /// The time between two messages, in seconds. After three such times without a value, the reading is stale.
     pub interval_s: u32,
+    /// The numbers that words stand for, in any letter case.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub map: BTreeMap<String, f64>,
 }
 
 impl Input {
@@ -46,6 +50,10 @@ impl Input {
             format!("the field wants 1 to {FIELD_BYTES_MAX} bytes of plain text")
         } else if !is_plain(&self.unit, UNIT_BYTES_MAX) {
             format!("the unit wants at most {UNIT_BYTES_MAX} bytes of plain text")
+        } else if self.map.len() > WORDS_MAX
+            || !self.map.keys().all(|word| is_plain(word, FIELD_BYTES_MAX))
+        {
+            format!("the map wants at most {WORDS_MAX} words of {FIELD_BYTES_MAX} plain bytes")
         } else if !INTERVAL_S.contains(&self.interval_s) {
             "the interval wants 5 s to 31 days".to_owned()
         } else {
@@ -100,7 +108,7 @@ mod tests {
 
     #[test]
     fn there_is_room_for_so_many_inputs() {
-        let input = Input { topic: "t".into(), field: None, unit: String::new(), interval_s: 5 };
+        let input = Input { topic: "t".into(), interval_s: 5, ..Input::default() };
         let named = |n: usize| (format!("d{}/m{n}", n / DEVICE_INPUTS_MAX), input.clone());
         let full: Inputs = (0..INPUTS_MAX).map(named).collect();
         assert!(check_room(&full, "d0/more").unwrap_err().message.contains("device has 64"));

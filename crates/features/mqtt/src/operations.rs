@@ -16,7 +16,7 @@ use althing_realm::{Freshness, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The holder renews three times in this time: 2,880 entries a day.
 const LEASE_S: u32 = 90;
@@ -113,6 +113,9 @@ pub struct AddInput {
     pub unit: String,
     /// The time between two messages, in seconds. Default: 3600.
     pub interval_s: Option<u32>,
+    /// The numbers that words stand for, in any letter case, such as `{"single": 1}`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub map: BTreeMap<String, f64>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
     pub sign: bool,
@@ -171,9 +174,9 @@ async fn off(mqtt: Arc<Mqtt>, context: Context, input: OffInput) -> Result<Concl
 }
 
 async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concluded> {
-    let AddInput { name, topic, field, unit, interval_s, sign } = input;
+    let AddInput { name, topic, field, unit, interval_s, map, sign } = input;
     let name = input::short(&name);
-    let input = Input { topic, field, unit, interval_s: interval_s.unwrap_or(INTERVAL_S) };
+    let input = Input { topic, field, unit, interval_s: interval_s.unwrap_or(INTERVAL_S), map };
     input.check(name)?;
     let Settings { broker, inputs, .. } = Settings::now(&mqtt).await?;
     check_is_no_loop(&broker, name, &input)?;

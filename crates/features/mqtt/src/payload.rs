@@ -2,9 +2,11 @@
 
 use althing_outbound::stored::quoted;
 use serde_json::Value;
+use std::{collections::BTreeMap, mem};
 
 /// Messages of sensors have a few hundred bytes.
 pub(crate) const PAYLOAD_BYTES_MAX: usize = 16 << 10;
+const MAP: &str = "--map gives a word its number";
 
 /// Why a message gives no number.
 #[derive(Debug, PartialEq, Eq)]
@@ -15,8 +17,12 @@ pub(crate) enum Fault {
     Bad(String),
 }
 
-/// The number that `payload` is, or that its `field` has.
-pub(crate) fn number(payload: &[u8], field: Option<&str>) -> Result<f64, Fault> {
+/// The number that `payload` is, or that its `field` has. `map` gives the numbers of words.
+pub(crate) fn number(
+    payload: &[u8],
+    field: Option<&str>,
+    map: &BTreeMap<String, f64>,
+) -> Result<Option<f64>, Fault> {
     if payload.len() > PAYLOAD_BYTES_MAX {
         return Err(Fault::Bad(format!("the message has more than {PAYLOAD_BYTES_MAX} bytes")));
     }
@@ -24,35 +30,56 @@ pub(crate) fn number(payload: &[u8], field: Option<&str>) -> Result<f64, Fault> 
     // Firmware in C often sends the end of its string along.
     let text = text.trim_start_matches('\u{feff}').trim_end_matches('\0').trim();
     let Some(field) = field else {
-        let hint = if text.starts_with('{') { "; name a field with --field" } else { "" };
-        let fault = || Fault::Bad(format!("the message {} is no number{hint}", quoted(text)));
-        return of_text(text).ok_or_else(fault);
+        let flag = if text.starts_with('{') { "name a field with --field" } else { MAP };
+        let fault = |()| Fault::Bad(format!("the message {} is no number; {flag}", quoted(text)));
+        return of_text(text, map).map_err(fault);
     };
     let json: Value = serde_json::from_str(text)
+        .or_else(|_| serde_json::from_str(&quote_bare_words(text)))
         .map_err(|_| Fault::Bad(format!("the message {} is no JSON", quoted(text))))?;
-    let value = find(&json, field).ok_or_else(|| {
+    let value = find(&json, field).map(text_of).ok_or_else(|| {
         Fault::Absent(format!("the message {} has no field {}", quoted(text), quoted(field)))
     })?;
-    let number = match value {
-        Value::String(text) => of_text(text.trim()),
-        Value::Bool(is_on) => Some(f64::from(*is_on)),
-        other => other.as_f64(),
-    };
-    number.ok_or_else(|| {
-        Fault::Bad(format!(
-            "the field {} has no number: {}",
-            quoted(field),
-            quoted(&value.to_string())
-        ))
+    of_text(value.trim(), map).map_err(|()| {
+        Fault::Bad(format!("the field {} has no number: {}; {MAP}", quoted(field), quoted(&value)))
     })
 }
 
-fn of_text(text: &str) -> Option<f64> {
-    match text.to_ascii_lowercase().as_str() {
-        "on" | "true" => Some(1.0),
-        "off" | "false" => Some(0.0),
-        number => number.parse().ok().filter(|number: &f64| number.is_finite()),
+/// A string without its quotes, or any other value as JSON.
+pub(crate) fn text_of(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+/// The empty text is neither a value nor a fault: Zigbee2MQTT sends it after each press of a button.
+fn of_text(text: &str, map: &BTreeMap<String, f64>) -> Result<Option<f64>, ()> {
+    let text = text.to_lowercase();
+    let mapped = map.iter().find(|(word, _)| word.to_lowercase() == text);
+    Ok(Some(match (mapped, text.as_str()) {
+        (Some((_, number)), _) => *number,
+        (None, "") => return Ok(None),
+        (None, "on" | "true" | "open") => 1.0,
+        (None, "off" | "false" | "closed") => 0.0,
+        (None, number) => number.parse().ok().filter(|it: &f64| it.is_finite()).ok_or(())?,
+    }))
+}
+
+/// Makes a string of each value that JSON does not allow, such as `nan`, `-Infinity` or `1.#INF`.
+fn quote_bare_words(text: &str) -> String {
+    let (mut json, mut word) = (String::new(), String::new());
+    let (mut is_string, mut is_escaped) = (false, false);
+    for sign in text.chars() {
+        if !is_string && !"{}[],:\"".contains(sign) {
+            word.push(sign);
+            continue;
+        }
+        let word = mem::take(&mut word);
+        let is_json = word.trim().is_empty() || serde_json::from_str::<Value>(&word).is_ok();
+        json += &if is_json { word } else { Value::from(word.trim()).to_string() };
+        json.push(sign);
+        is_string ^= sign == '"' && !is_escaped;
+        is_escaped = sign == '\\' && !is_escaped;
     }
+    json + &word
 }
 
 /// Dots lead into objects and arrays. A key may have a dot itself, like Tasmota's `PM2.5`.
@@ -70,6 +97,45 @@ mod tests {
     const TASMOTA: &str =
         r#"{"AM2301":{"Temperature":21.4},"SDS0X1":{"PM2.5":7},"ENERGY":{"Power":[3,40]}}"#;
 
+    fn number(payload: &[u8], field: Option<&str>) -> Result<Option<f64>, Fault> {
+        super::number(payload, field, &BTreeMap::new())
+    }
+
+    #[test]
+    fn a_number_that_is_not_finite_spoils_only_its_field() {
+        let spellings =
+            "nan NaN -nan +nan -nan(ind) inf -inf +INF Infinity -Infinity 1.#QNAN 1e999";
+        for word in spellings.split(' ') {
+            let message = format!(
+                r#"{{"a\\":"x\", nan:","nan": {word} ,"list":[{word},2],"text":"nan,inf","Power":41}}"#
+            );
+            let read = |field| number(message.as_bytes(), Some(field));
+            assert_eq!([read("Power"), read("list.1")], [Ok(Some(41.0)), Ok(Some(2.0))], "{word}");
+            for (field, text) in [("nan", word), ("list.0", word), ("text", "nan,inf")] {
+                let found = read(field);
+                assert!(matches!(&found, Err(Fault::Bad(why)) if why.contains(text)), "{found:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn words_are_numbers_in_any_case_and_the_empty_text_is_nothing() {
+        let map = [("Single".to_owned(), 1.0), ("GEÖFFNET".into(), 2.0), ("true".into(), 0.0)];
+        let read = |text: &str, field| super::number(text.as_bytes(), field, &map.clone().into());
+        for (word, expected) in [("OPEN", 1.0), ("Closed", 0.0), ("sINGLE", 1.0), ("geöffnet", 2.0)]
+        {
+            assert_eq!(read(word, None), Ok(Some(expected)));
+            assert_eq!(read(&format!(r#"{{"a":"{word}"}}"#), Some("a")), Ok(Some(expected)));
+        }
+        assert_eq!(read(r#"{"a":true}"#, Some("a")), Ok(Some(0.0)));
+        assert_eq!(read(r#"{"a":""}"#, Some("a")), Ok(None));
+        assert_eq!(
+            super::number(br#"{"a":""}"#, Some("a"), &[("".into(), 0.0)].into()),
+            Ok(Some(0.0))
+        );
+        assert!(matches!(read("double", None), Err(Fault::Bad(why)) if why.contains("--map")));
+    }
+
     #[test]
     fn numbers_are_found_as_devices_send_them() {
         for (payload, field, expected) in [
@@ -82,7 +148,7 @@ mod tests {
             (TASMOTA, Some("SDS0X1.PM2.5"), 7.0),
             (TASMOTA, Some("ENERGY.Power.1"), 40.0),
         ] {
-            assert_eq!(number(payload.as_bytes(), field), Ok(expected), "{payload}");
+            assert_eq!(number(payload.as_bytes(), field), Ok(Some(expected)), "{payload}");
         }
     }
 
@@ -112,7 +178,7 @@ mod tests {
             let mut payload = TASMOTA.as_bytes().to_vec();
             payload[chance.random_range(0..TASMOTA.len())] = chance.random();
             match number(&payload, Some("SDS0X1.PM2.5")) {
-                Ok(number) => assert!(number.is_finite()),
+                Ok(number) => assert!(number.is_none_or(f64::is_finite)),
                 Err(Fault::Absent(why) | Fault::Bad(why)) => {
                     assert!(why.chars().count() < 200 && !why.contains(char::is_control));
                 }

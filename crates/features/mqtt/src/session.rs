@@ -34,6 +34,7 @@ struct Heard {
 struct Session<'a> {
     mqtt: &'a Mqtt,
     settings: &'a watch::Receiver<Settings>,
+    inbox: &'a Inbox,
     topics: Topics,
     heard: Mutex<Heard>,
 }
@@ -50,17 +51,17 @@ pub(crate) async fn run(
     let will = Message { topic: topics.status(), payload: OFFLINE.into() };
     // All holders have one id, so the broker itself ends the connection of a holder that hangs.
     let (sender, receiver) = connection::open(mqtt, &broker, &topics.id, Some(will)).await?;
-    let session = Session { mqtt, settings, topics, heard: Mutex::default() };
+    let session = Session { mqtt, settings, inbox, topics, heard: Mutex::default() };
     tokio::select! {
         // If the connection fails, the receiving half knows why.
         biased;
-        ended = session.receive(receiver, inbox) => ended,
+        ended = session.receive(receiver) => ended,
         ended = session.send(&sender, well) => ended,
     }
 }
 
 impl Session<'_> {
-    async fn receive(&self, mut receiver: Receiver, inbox: &Inbox) -> Result<Infallible, Trouble> {
+    async fn receive(&self, mut receiver: Receiver) -> Result<Infallible, Trouble> {
         let (birth, status) = (self.topics.birth(), self.topics.status());
         loop {
             let Publish { topic, payload, retain, .. } = receiver.next().await?;
@@ -75,7 +76,7 @@ impl Session<'_> {
             } else if says(&birth, ONLINE) || says(&status, OFFLINE) {
                 self.heard.lock().wants_all = true;
             } else if !payload.is_empty() && self.is_input(&topic) {
-                inbox.put(&topic, &payload);
+                self.inbox.put(&topic, &payload);
             }
         }
     }
@@ -103,7 +104,7 @@ impl Session<'_> {
             let online = Message { topic: self.topics.status(), payload: ONLINE.into() };
             messages.extend(wants_all.then_some(online));
             sender.send(&messages, true).await?;
-            well(refused);
+            well(refused.or_else(|| self.inbox.flood(&self.settings.borrow().inputs)));
             sleep(ROUND).await;
         }
     }

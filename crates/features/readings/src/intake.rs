@@ -5,7 +5,7 @@ use crate::newest::Newest;
 use crate::run::{Point, Run};
 use crate::sensors::Sensors;
 use althing_protocol::{Error, Result};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// What becomes of a cycle. Names are `PLUGIN/NAME`.
 pub(crate) struct Taken {
@@ -17,19 +17,21 @@ pub(crate) struct Taken {
     pub(crate) refused: Result<()>,
 }
 
-/// Takes `cycle` in. `exists` tells whether the realm still has a series.
+/// Takes `cycle` in. It may have several measurements of a series, in order of time.
+/// `exists` tells whether the realm still has a series.
 pub(crate) fn take(
     sensors: &mut Sensors,
     cycle: Vec<Measurement>,
     now_us: u64,
     exists: impl Fn(&str) -> bool,
 ) -> Taken {
-    let (mut points, mut newest, mut names) = (Vec::new(), BTreeMap::new(), BTreeSet::new());
+    let mut points: Vec<(String, Run<Point>)> = Vec::new();
+    let (mut newest, mut last_us) = (BTreeMap::new(), BTreeMap::<String, u64>::new());
     let (mut refusal, mut others, mut is_pruned) = (None, 0_usize, false);
     for measured in cycle {
         let name = format!("{}/{}", measured.plugin, measured.name);
         let checked = measured.check(now_us).and_then(|()| {
-            if names.contains(&name) {
+            if last_us.get(&name).is_some_and(|us| *us >= measured.time_us) {
                 return Err(Error::invalid(format!("measurement {name}: is there twice")));
             }
             let room = sensors.check_room(&measured.plugin, &measured.name);
@@ -38,7 +40,7 @@ pub(crate) fn take(
             }
             // Before a series is refused, those are forgotten that somebody deleted.
             is_pruned = true;
-            sensors.retain(|known| names.contains(known) || exists(known));
+            sensors.retain(|known| last_us.contains_key(known) || exists(known));
             sensors.check_room(&measured.plugin, &measured.name)
         });
         if let Err(error) = checked {
@@ -46,7 +48,12 @@ pub(crate) fn take(
             refusal.get_or_insert(error);
             continue;
         }
-        points.extend(measured.point().map(|point| (name.clone(), point)));
+        match (measured.point(), points.last_mut()) {
+            (Some(point), Some((of, run))) if *of == name && run.head == point.head => {
+                run.items.extend(point.items);
+            }
+            (point, _) => points.extend(point.map(|point| (name.clone(), point))),
+        }
         let reading = Newest::from(&measured);
         if sensors.is_newest(&name, &reading, now_us) {
             if sensors.hear(&name, &reading) {
@@ -54,7 +61,7 @@ pub(crate) fn take(
             }
             newest.insert(name.clone(), reading);
         }
-        names.insert(name);
+        last_us.insert(name, measured.time_us);
     }
     Taken {
         points,

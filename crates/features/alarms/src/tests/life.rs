@@ -139,3 +139,30 @@ async fn the_largest_state_fits_the_limits_of_the_manifest() {
         (2 * FIRINGS_MAX, &json!(2))
     );
 }
+
+#[tokio::test]
+async fn a_value_that_was_there_for_a_moment_fires_only_an_alarm_without_a_wait() {
+    use althing_readings::{Measurement, Quality, Recorder};
+    let world = World::new().await;
+    world.set(json!({})).await.unwrap();
+    world.set(json!({"name": "patient", "for_seconds": 1, "webhooks": ["tablet"]})).await.unwrap();
+    // This alarm comes on at once, which shows that the node has looked at the series.
+    world.set(json!({"name": "looked", "above": -99, "webhooks": ["bell"]})).await.unwrap();
+    world.inbox.events("bell", 1).await;
+    let begin_us = now_us();
+    let measured = |(after_us, value)| Measurement {
+        plugin: "dht22".into(),
+        name: "temperature".into(),
+        value: Some(value),
+        unit: "°C".into(),
+        quality: Quality::Good,
+        time_us: begin_us + after_us,
+        interval_us: 3_600_000_000,
+        simulated: false,
+    };
+    let recorder = Recorder::under(Arc::clone(&world.realm), key(FOUNDER), "kitchen".into());
+    recorder.record([(0, -18.0), (1, 4.5), (2, -19.0)].map(measured).into()).await.unwrap();
+    assert_eq!(world.inbox.events("phone", 2).await, ["on", "off"]);
+    assert!(world.inbox.of("phone")[0]["text"].as_str().unwrap().contains("4.5"));
+    assert!(world.inbox.of("tablet").is_empty());
+}

@@ -20,7 +20,7 @@ async fn subscribed(broker: &Mosquitto, inputs: &[Value]) -> Node {
     node
 }
 
-async fn reading(node: &Node, name: &str) -> Option<Value> {
+pub(crate) async fn reading(node: &Node, name: &str) -> Option<Value> {
     serde_json::from_slice(&node.get(&format!("/readings/mqtt-in/{name}")).await?).ok()
 }
 
@@ -58,6 +58,37 @@ async fn messages_become_readings_with_history_and_do_not_go_out_again() {
     until("the removal", async || reading(&node, "freezer/typo").await.is_none().then_some(()))
         .await;
     assert_eq!(broker.logins(), 1, "other inputs need no other connection");
+}
+
+/// The values of the last minute. Those within 12 ms share a row.
+async fn history(node: &Node, name: &str) -> Vec<f64> {
+    let range = json!({"series": format!("mqtt-in/{name}"), "from_us": now_us() - 60_000_000, "points": 5_000});
+    let history = node.call("query:readings.history.v1", range).await;
+    history["mean"].as_array().unwrap().iter().filter_map(Value::as_f64).collect()
+}
+
+#[tokio::test]
+async fn each_change_is_kept_and_a_flood_is_named_and_holds_up_no_other_device() {
+    let broker = Mosquitto::open().await;
+    let inputs = [
+        json!({"name": "door/state", "topic": "door", "field": "state", "map": {"ajar": 0.5}}),
+        json!({"name": "meter/power", "topic": "power"}),
+    ];
+    let node = subscribed(&broker, &inputs).await;
+    let door = async {
+        for word in ["closed", "OPEN", "", "closed", "ajar"] {
+            let message = format!(r#"{{"state":"{word}","temperature":-nan}}"#);
+            broker.publish("door", &["-m", &message]).await;
+            tokio::time::sleep(std::time::Duration::from_millis(300)).await;
+        }
+    };
+    tokio::join!(door, broker.publish("power", &["-m", "1", "--repeat", "900"]));
+    until("the last state", async || {
+        reading(&node, "door/state").await.filter(|it| it["value"] == 0.5)
+    })
+    .await;
+    assert_eq!(history(&node, "door/state").await, [0.0, 1.0, 0.0, 0.5]);
+    assert!(!node.troubled("The device meter sends too much").await.may_pass);
 }
 
 #[tokio::test]
@@ -99,6 +130,7 @@ async fn a_wrong_input_is_refused() {
         (json!({"name": "a/b", "topic": "t", "unit": "u".repeat(17)}), "16 bytes"),
         (json!({"name": "a/b", "topic": "t", "field": "f".repeat(129)}), "128 bytes"),
         (json!({"name": "a/b", "topic": "t", "interval_s": 4}), "5 s to 31 days"),
+        (json!({"name": "a/b", "topic": "t", "map": {"a\n": 1}}), "the map wants"),
     ] {
         node.refuses(ADD, input, words).await;
     }

@@ -8,8 +8,8 @@ use crate::{
 use althing_mqtt::{
     CERTIFICATES_BYTES_MAX, Input, NODE, State, Status,
     api::{
-        AddInput, MQTT_ADD, MQTT_OFF, MQTT_REMOVE, MQTT_SET, MQTT_SHOW, OffInput, RemoveInput,
-        SetInput,
+        AddInput, MQTT_ADD, MQTT_OFF, MQTT_PUBLISH, MQTT_REMOVE, MQTT_SET, MQTT_SHOW, OffInput,
+        PublishInput, RemoveInput, SetInput,
     },
 };
 use althing_node::api::HOUSE_SHOW;
@@ -28,7 +28,8 @@ Examples:
   althing mqtt set mqtt://nas
   althing credentials store broker --for mqtts://nas
   althing mqtt set mqtts://nas --user althing --credential broker --ca ca.crt
-  althing mqtt add freezer/temperature zigbee2mqtt/freezer --field temperature --unit °C")]
+  althing mqtt add freezer/temperature zigbee2mqtt/freezer --field temperature --unit °C
+  althing mqtt publish cmnd/plug/POWER ON")]
 pub(crate) struct Args {
     #[command(subcommand)]
     command: Option<Command>,
@@ -46,6 +47,17 @@ enum Command {
         /// The input, as `althing mqtt` shows it
         #[arg(value_name = "DEVICE/NAME")]
         name: String,
+    },
+    /// Send one message, for example to switch a plug
+    Publish {
+        /// One topic, without wildcards
+        topic: String,
+        /// The text of the message; it goes out unchanged
+        #[arg(allow_negative_numbers = true)]
+        payload: String,
+        /// Let the broker keep the message for later subscribers
+        #[arg(long)]
+        retain: bool,
     },
 }
 
@@ -111,6 +123,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let (changed, done) = match args.command {
         None => return show(context, &remote, remote.answer(MQTT_SHOW, &Nothing {}).await?).await,
         Some(Command::Set(args)) => return set(context, &remote, args).await,
+        Some(Command::Publish { topic, payload, retain }) => {
+            let done = format!("topic {}: the broker has the message", printable(&topic));
+            let sent = remote.send(MQTT_PUBLISH, &PublishInput { topic, payload, retain }).await?;
+            return context.out.show(&sent, || done);
+        }
         Some(Command::Off) => (
             remote.transact(MQTT_OFF, &OffInput::default()).await,
             "broker: none is set now".to_owned(),

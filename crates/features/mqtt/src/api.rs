@@ -2,7 +2,7 @@
 
 pub use crate::{
     Status,
-    operations::{AddInput, OffInput, RemoveInput, SetInput},
+    operations::{AddInput, OffInput, PublishInput, RemoveInput, SetInput},
 };
 pub use althing_capsules::Concluded;
 
@@ -18,3 +18,5 @@ pub const MQTT_OFF: Op<OffInput, Concluded> = Op::new("action:mqtt.off.v1");
 pub const MQTT_ADD: Op<AddInput, Concluded> = Op::new("action:mqtt.add.v1");
 /// Removes an input.
 pub const MQTT_REMOVE: Op<RemoveInput, Concluded> = Op::new("action:mqtt.remove.v1");
+/// Sends a message.
+pub const MQTT_PUBLISH: Op<PublishInput, Nothing> = Op::new("action:mqtt.publish.v1");

@@ -1,6 +1,6 @@
 //! One connection to the broker, and its failures in words.
 
-use crate::{Broker, Mqtt, Trouble, parse_broker, settings::Settings, topic::check_topic};
+use crate::{Broker, Mqtt, Trouble, parse_broker};
 use althing_outbound::{credentials, tls};
 use althing_protocol::{Error, Result, tls_failure};
 use althing_realm::blocking;
@@ -9,7 +9,6 @@ use rumqttc::{
     NetworkOptions, Packet, Publish, PublishOptions, QoS, StateError, SubscribeNoticeError,
     Transport, mqttbytes,
 };
-use serde_json::Value;
 use std::{io::ErrorKind, time::Duration};
 use tokio::time::timeout;
 
@@ -202,29 +201,46 @@ fn in_words(error: &ConnectionError) -> Trouble {
     }
 }
 
-/// Publishes one message below the base topic, over a connection of its own.
-pub(crate) async fn publish(mqtt: &Mqtt, topic: &str, body: &Value) -> Result<()> {
-    check_topic(topic)?;
-    let Settings { broker, .. } = Settings::now(mqtt).await?;
-    let message =
-        [Message { topic: format!("{}/{topic}", broker.topic), payload: body.to_string() }];
-    let published = async {
+/// Runs `work` over a connection of its own, which needs no lease. `take` gets the messages. Nothing is tried twice.
+pub(crate) async fn once<F: Future<Output = Result<(), Trouble>>>(
+    mqtt: &Mqtt,
+    broker: &Broker,
+    work: impl FnOnce(Sender) -> F,
+    mut take: impl FnMut(Publish),
+) -> Result<()> {
+    let done = async {
         let id = format!("althing{:016x}", rand::random::<u64>());
-        let (sender, mut receiver) = open(mqtt, &broker, &id, None).await?;
-        let sending = async {
-            sender.send(&message, false).await?;
-            let _ = sender.0.disconnect().await;
-            Ok(())
-        };
-        // The connection ends with the farewell, or with a failure, which also ends `sending`.
-        let ending = async move { timeout(ANSWER_WAIT, receiver.next()).await };
-        match tokio::join!(sending, ending) {
-            (Err(_), Ok(Err(trouble))) => Err(trouble),
-            (Err(_), _) => Err(silent()),
-            (sent, _) => sent,
+        let (Sender(client), mut receiver) = open(mqtt, broker, &id, None).await?;
+        let mut receiving = Box::pin(async {
+            loop {
+                match receiver.next().await {
+                    Ok(message) => take(message),
+                    Err(trouble) => return trouble,
+                }
+            }
+        });
+        tokio::select! {
+            // If the connection fails, the receiving half knows why.
+            biased;
+            trouble = &mut receiving => return Err(trouble),
+            done = work(Sender(client.clone())) => done?,
         }
+        let _ = client.disconnect().await;
+        let _ = timeout(ANSWER_WAIT, receiving).await;
+        Ok(())
     };
-    published.await.map_err(|Trouble { reason, remedy, .. }| {
+    done.await.map_err(|Trouble { reason, remedy, .. }| {
         Error::unavailable(format!("broker {}: {reason} {remedy}", broker.address))
     })
+}
+
+/// Returns when the broker has acknowledged `message`.
+pub(crate) async fn publish(
+    mqtt: &Mqtt,
+    broker: &Broker,
+    message: Message,
+    retain: bool,
+) -> Result<()> {
+    let send = |sender: Sender| async move { sender.send(&[message], retain).await };
+    once(mqtt, broker, send, drop).await
 }

@@ -1,6 +1,13 @@
 //! The handle of MQTT on one node.
 
-use crate::{Status, connection, holder, needs, operations, settings::Settings, status};
+use crate::{
+    Status,
+    connection::{self, Message},
+    holder, needs, operations,
+    settings::Settings,
+    status,
+    topic::check_topic,
+};
 use althing_capsules::Capsules;
 use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode};
 use althing_operations::Operation;
@@ -28,7 +35,10 @@ impl Mqtt {
     /// # Errors
     /// `not-found` when no broker is set, `invalid` for the topic, `unavailable` when the broker does not take it.
     pub async fn publish(&self, topic: &str, body: &Value) -> Result<()> {
-        connection::publish(self, topic, body).await
+        check_topic(topic)?;
+        let Settings { broker, .. } = Settings::now(self).await?;
+        let (topic, payload) = (format!("{}/{topic}", broker.topic), body.to_string());
+        connection::publish(self, &broker, Message { topic, payload }, false).await
     }
 
     /// Checks that [`publish`](Self::publish) has a broker. Sends nothing.

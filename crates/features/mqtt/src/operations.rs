@@ -1,9 +1,12 @@
-//! Sets the broker and the inputs, and shows their state.
+//! Sets the broker and the inputs, shows their state, and publishes messages.
 
 use crate::{
-    Broker, Input, Mqtt, Status, api, input, parse_broker,
+    Broker, Input, Mqtt, Status, api,
+    connection::{self, Message},
+    input, parse_broker,
     settings::{BROKER, Settings},
     status,
+    topic::check_topic,
 };
 use althing_capsules::{Change, Concluded, write_need};
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
@@ -22,6 +25,7 @@ use std::{collections::BTreeMap, sync::Arc};
 const LEASE_S: u32 = 90;
 /// Sensors on batteries are often silent for most of an hour.
 const INTERVAL_S: u32 = 3_600;
+const MESSAGE_BYTES_MAX: usize = 256 << 10;
 
 pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
     vec![
@@ -63,6 +67,14 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
             with(mqtt, remove),
         )
         .example(json!({"name": "freezer/temperature"})),
+        Operation::local_action(
+            api::MQTT_PUBLISH,
+            "Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it.",
+            GrantNeeded::new(SYS, "mqtt.publish").at("topic"),
+            |input: &PublishInput| Ok(Need::new(SYS, "mqtt.publish").at(input.topic.as_str())),
+            with(mqtt, publish),
+        )
+        .example(json!({"topic": "cmnd/plug/POWER", "payload": "ON"})),
     ]
 }
 
@@ -130,6 +142,31 @@ pub struct RemoveInput {
     /// Return the transaction for the client's own signature.
     #[serde(default)]
     pub sign: bool,
+}
+
+/// A message.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "MqttPublishInput")]
+pub struct PublishInput {
+    /// One topic, without wildcards.
+    pub topic: String,
+    /// The text of the message, up to 256 KiB. It goes out unchanged.
+    pub payload: String,
+    /// Whether the broker keeps the message for later subscribers.
+    #[serde(default)]
+    pub retain: bool,
+}
+
+async fn publish(mqtt: Arc<Mqtt>, _: Context, input: PublishInput) -> Result<Nothing> {
+    let PublishInput { topic, payload, retain } = input;
+    check_topic(&topic)?;
+    if payload.len() > MESSAGE_BYTES_MAX {
+        return Err(Error::invalid(format!("payload: wants at most {MESSAGE_BYTES_MAX} bytes")));
+    }
+    let Settings { broker, .. } = Settings::now(&mqtt).await?;
+    connection::publish(&mqtt, &broker, Message { topic, payload }, retain).await?;
+    Ok(Nothing {})
 }
 
 async fn show(mqtt: Arc<Mqtt>, context: Context, _: Nothing) -> Result<Status> {

@@ -92,3 +92,32 @@ async fn a_message_needs_no_lease() {
     broker.kill().await;
     assert_eq!(publish("alarms/a").await.unwrap_err().kind, Kind::Unavailable);
 }
+
+#[tokio::test]
+async fn a_message_goes_out_once_and_unchanged_with_a_grant_for_its_topic() {
+    const PUBLISH: &str = "action:mqtt.publish.v1";
+    let (node, broker, guest) = (Node::new().await, Mosquitto::open().await, 2);
+    node.refuses(PUBLISH, json!({"topic": "a", "payload": ""}), "althing mqtt set").await;
+    node.stop(&node.mqtt).await;
+    node.set(&broker, json!({})).await;
+    node.submit(sys::grant(&althing_protocol::v1::Grant {
+        subject: format!("key:{}", althing_test_host::key(guest).public()),
+        program: "sys".into(),
+        method: "mqtt.publish".into(),
+        prefix: "cmnd/plug".into(),
+        ..Default::default()
+    }))
+    .await;
+    let (witness, payload) = (broker.witness().await, r#"{ "b": 1.0,"a":"ü" } "#);
+    let publish = |topic| node.call_as(guest, PUBLISH, json!({"topic": topic, "payload": payload}));
+    publish("cmnd/plug/POWER").await.unwrap();
+    assert_eq!(publish("cmnd/plug2/POWER").await.unwrap_err().kind, Kind::Denied);
+    assert_eq!(publish("cmnd/plug/#").await.unwrap_err().kind, Kind::Invalid);
+    node.refuses(PUBLISH, json!({"topic": "a", "payload": "a".repeat(300_000)}), "262144").await;
+    node.call(PUBLISH, json!({"topic": "cmnd/kept", "payload": "1", "retain": true})).await;
+    witness.sees("cmnd/kept", "1").await;
+    assert_eq!((witness.count("/POWER"), &*witness.last("cmnd")["cmnd/plug/POWER"]), (1, payload));
+    let late = broker.witness().await;
+    late.sees("cmnd/kept", "1").await;
+    assert_eq!(late.count("/POWER"), 0);
+}

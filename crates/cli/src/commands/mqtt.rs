@@ -8,8 +8,8 @@ use crate::{
 use althing_mqtt::{
     CERTIFICATES_BYTES_MAX, Input, NODE, State, Status,
     api::{
-        AddInput, MQTT_ADD, MQTT_OFF, MQTT_PUBLISH, MQTT_REMOVE, MQTT_SET, MQTT_SHOW, OffInput,
-        PublishInput, RemoveInput, SetInput,
+        AddInput, Entity, MQTT_ADD, MQTT_DISCOVER, MQTT_OFF, MQTT_PUBLISH, MQTT_REMOVE, MQTT_SET,
+        MQTT_SHOW, OffInput, PublishInput, RemoveInput, SetInput,
     },
 };
 use althing_node::api::HOUSE_SHOW;
@@ -28,6 +28,8 @@ Examples:
   althing mqtt set mqtt://nas
   althing credentials store broker --for mqtts://nas
   althing mqtt set mqtts://nas --user althing --credential broker --ca ca.crt
+  althing mqtt discover
+  althing mqtt add plug
   althing mqtt add freezer/temperature zigbee2mqtt/freezer --field temperature --unit °C
   althing mqtt publish cmnd/plug/POWER ON")]
 pub(crate) struct Args {
@@ -40,6 +42,8 @@ enum Command {
     Set(Set),
     /// End the connection and forget the broker; the inputs stay
     Off,
+    /// List the devices that announce themselves at the broker
+    Discover,
     Add(Add),
     /// Remove an input; the history of its series stays
     #[command(visible_alias = "rm")]
@@ -92,13 +96,13 @@ struct Add {
     /// The name of the input; an input of this name is replaced
     #[arg(value_name = "DEVICE/NAME")]
     name: String,
-    /// One topic, without wildcards
-    topic: String,
+    /// One topic, without wildcards; leave it out for a DEVICE that `discover` lists
+    topic: Option<String>,
     /// If the messages are JSON: the field with the value, such as AM2301.Temperature
-    #[arg(long)]
+    #[arg(long, requires = "topic")]
     field: Option<String>,
     /// The unit of the values
-    #[arg(long, default_value = "", hide_default_value = true)]
+    #[arg(long, default_value = "", hide_default_value = true, requires = "topic")]
     unit: String,
     /// The time between two messages; after three such times the reading is stale [default: 1h]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
@@ -109,13 +113,10 @@ struct Add {
 }
 
 fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
-    let pair = text.rsplit_once('=').and_then(|(word, number)| {
-        Some((
-            word.trim().to_owned(),
-            number.trim().parse().ok().filter(|it: &f64| it.is_finite())?,
-        ))
-    });
-    pair.ok_or("wants WORD=NUMBER, such as single=1")
+    let fault = "wants WORD=NUMBER, such as single=1";
+    let (word, number) = text.rsplit_once('=').ok_or(fault)?;
+    let number = number.trim().parse().ok().filter(|it: &f64| it.is_finite());
+    Ok((word.trim().to_owned(), number.ok_or(fault)?))
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
@@ -132,7 +133,13 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             remote.transact(MQTT_OFF, &OffInput::default()).await,
             "broker: none is set now".to_owned(),
         ),
-        Some(Command::Add(Add { name, topic, field, unit, every, map })) => {
+        Some(Command::Discover) => {
+            let found = remote.answer(MQTT_DISCOVER, &Nothing {}).await?;
+            let titles = ["INPUT", "UNIT", "TOPIC", "COMMANDS", "NOTE"];
+            let rows = found.entities.iter().map(entity_row);
+            return context.out.show(&found, || table(&titles, rows, "no device announces itself"));
+        }
+        Some(Command::Add(Add { name, topic: Some(topic), field, unit, every, map })) => {
             let done = format!(
                 "input {name}: added; `althing readings list {NODE}` shows its next message"
             );
@@ -140,12 +147,39 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             let input = AddInput { name, topic, field, unit, interval_s, map, sign: false };
             (remote.transact(MQTT_ADD, &input).await, done)
         }
+        Some(Command::Add(args)) => return add_announced(context, &remote, args).await,
         Some(Command::Remove { name }) => {
             let done = format!("input {name}: removed");
             (remote.transact(MQTT_REMOVE, &RemoveInput { name, sign: false }).await, done)
         }
     };
     context.out.show(&json!({ "index": changed? }), || done)
+}
+
+/// Adds the discovered device or entity that `args` names.
+async fn add_announced(context: &Context, remote: &Remote, args: Add) -> Outcome {
+    let (wanted, mut index) = (args.name.as_str(), None);
+    let mut entities = remote.send(MQTT_DISCOVER, &Nothing {}).await?.entities;
+    entities.retain(|name, _| name == wanted || name.split('/').next() == Some(wanted));
+    for (name, entity) in entities {
+        let Some(Input { topic, field, unit, interval_s, mut map }) = entity.input else {
+            context.out.note(&format!("{name} is left out: {}", or_blank(entity.reason)));
+            continue;
+        };
+        map.extend(args.map.clone());
+        let interval_s = Some(args.every.map_or(interval_s, seconds));
+        let input = AddInput { name, topic, field, unit, interval_s, map, sign: false };
+        index = Some(remote.transact(MQTT_ADD, &input).await?);
+        context.out.say(format!("input {}: added", input.name))?;
+    }
+    let fault = "announces nothing to record; see `althing mqtt discover`, or name a topic";
+    let index = index.ok_or_else(|| Error::not_found(format!("device {wanted}: {fault}")))?;
+    context.out.show(&json!({ "index": index }), String::new)
+}
+
+fn entity_row((name, Entity { input, reason, command_topic }): (&String, &Entity)) -> Vec<String> {
+    let Input { unit, topic, .. } = input.clone().unwrap_or_default();
+    vec![name.clone(), unit, topic, or_blank(command_topic.as_ref()), or_blank(reason.as_ref())]
 }
 
 async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
@@ -203,11 +237,8 @@ fn in_words(status: &Status, holder: Option<String>) -> String {
         ("command", trouble.and_then(|trouble| trouble.command.clone())),
     ];
     let lines = Vec::from_iter(lines.into_iter().filter_map(|(name, text)| Some((name, text?))));
-    let inputs = table(
-        &["INPUT", "TOPIC", "FIELD", "UNIT", "EVERY", "MAP"],
-        status.inputs.iter().map(row),
-        "",
-    );
+    let titles = ["INPUT", "TOPIC", "FIELD", "UNIT", "EVERY", "MAP"];
+    let inputs = table(&titles, status.inputs.iter().map(row), "");
     format!("{}\n\n{inputs}", fields(&lines))
 }
 

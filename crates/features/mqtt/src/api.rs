@@ -2,6 +2,7 @@
 
 pub use crate::{
     Status,
+    devices::{Devices, Entity},
     operations::{AddInput, OffInput, PublishInput, RemoveInput, SetInput},
 };
 pub use althing_capsules::Concluded;
@@ -10,6 +11,8 @@ use althing_operations::{Nothing, Op};
 
 /// Shows the broker, the inputs and the connection.
 pub const MQTT_SHOW: Op<Nothing, Status> = Op::new("query:mqtt.show.v1");
+/// Lists the devices that announce themselves.
+pub const MQTT_DISCOVER: Op<Nothing, Devices> = Op::new("query:mqtt.discover.v1");
 /// Names the broker.
 pub const MQTT_SET: Op<SetInput, Concluded> = Op::new("action:mqtt.set.v1");
 /// Forgets the broker.

@@ -153,6 +153,12 @@ fn silent() -> Trouble {
     )
 }
 
+pub(crate) fn refused(filter: &str) -> Trouble {
+    let filter = althing_outbound::stored::quoted(filter);
+    let remedy = "Let the user read this topic, then run `althing mqtt set` again.";
+    Trouble::lasting(format!("The broker refuses the subscription to {filter}."), remedy)
+}
+
 fn closed() -> Trouble {
     let remedy = "Read the broker's log. If its port wants TLS, write mqtts://.";
     Trouble::passing("The broker has closed the connection.", remedy)

@@ -18,7 +18,7 @@ const WORDS_MAX: usize = 32;
 const DEVICE_INPUTS_MAX: usize = 64;
 const UNIT_BYTES_MAX: usize = 16;
 /// The holder records at most every five seconds, so a shorter interval would make each reading stale.
-const INTERVAL_S: RangeInclusive<u32> = 5..=31 * 24 * 3_600;
+pub(crate) const INTERVAL_S: RangeInclusive<u32> = 5..=31 * 24 * 3_600;
 
 /// The inputs, by `DEVICE/NAME`.
 pub(crate) type Inputs = BTreeMap<String, Input>;

@@ -6,6 +6,7 @@
 //!           └─> status                    the state in words, for all nodes
 //!
 //!   topic, settings, input       the keys that people write, by `operations`
+//!   devices                      the inputs that devices announce
 //! ```
 //!
 //! All work of the holder is one task. So when the task drops that work, the node has stopped talking.
@@ -22,6 +23,7 @@
 
 pub mod api;
 mod connection;
+mod devices;
 mod discovery;
 mod holder;
 mod inbox;

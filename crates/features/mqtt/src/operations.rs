@@ -3,7 +3,7 @@
 use crate::{
     Broker, Input, Mqtt, Status, api,
     connection::{self, Message},
-    input, parse_broker,
+    devices, input, parse_broker,
     settings::{BROKER, Settings},
     status,
     topic::check_topic,
@@ -24,7 +24,7 @@ use std::{collections::BTreeMap, sync::Arc};
 /// The holder renews three times in this time: 2,880 entries a day.
 const LEASE_S: u32 = 90;
 /// Sensors on batteries are often silent for most of an hour.
-const INTERVAL_S: u32 = 3_600;
+pub(crate) const EVERY_S: u32 = 3_600;
 const MESSAGE_BYTES_MAX: usize = 256 << 10;
 
 pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
@@ -35,6 +35,13 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
             GrantNeeded::new(SYS, "list at /.althing/mqtt"),
             |_: &Nothing| Ok(Need::new(SYS, "list").at("/.althing/mqtt")),
             with(mqtt, show),
+        ),
+        Operation::query(
+            api::MQTT_DISCOVER,
+            "Lists the devices that announce themselves at the MQTT broker, with the inputs that would record them.",
+            GrantNeeded::new(SYS, "list at /.althing/mqtt"),
+            |_: &Nothing| Ok(Need::new(SYS, "list").at("/.althing/mqtt")),
+            with(mqtt, |mqtt: Arc<Mqtt>, _, _: Nothing| async move { devices::discover(&mqtt).await }),
         ),
         Operation::local_action(
             api::MQTT_SET,
@@ -213,7 +220,7 @@ async fn off(mqtt: Arc<Mqtt>, context: Context, input: OffInput) -> Result<Concl
 async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concluded> {
     let AddInput { name, topic, field, unit, interval_s, map, sign } = input;
     let name = input::short(&name);
-    let input = Input { topic, field, unit, interval_s: interval_s.unwrap_or(INTERVAL_S), map };
+    let input = Input { topic, field, unit, interval_s: interval_s.unwrap_or(EVERY_S), map };
     input.check(name)?;
     let Settings { broker, inputs, .. } = Settings::now(&mqtt).await?;
     check_is_no_loop(&broker, name, &input)?;

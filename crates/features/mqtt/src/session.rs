@@ -8,7 +8,6 @@ use crate::{
     outbox::{Outbox, SERIES_MAX},
     settings::Settings,
 };
-use althing_outbound::stored::quoted;
 use parking_lot::Mutex;
 use rumqttc::Publish;
 use std::{
@@ -128,11 +127,7 @@ impl Session<'_> {
             let is_allowed = sender.subscribe(&topic).await?;
             subscribed.insert(topic, is_allowed);
         }
-        Ok(subscribed.iter().find(|(_, is_allowed)| !**is_allowed).map(|(topic, _)| {
-            Trouble::lasting(
-                format!("The broker refuses the subscription to {}.", quoted(topic)),
-                "Let the user read this topic, then run `althing mqtt set` again.",
-            )
-        }))
+        let refused = subscribed.iter().find(|(_, is_allowed)| !**is_allowed);
+        Ok(refused.map(|(topic, _)| connection::refused(topic)))
     }
 }

@@ -1,0 +1,103 @@
+//! Finds the devices that announce themselves at the broker, and gives their entities the names of inputs.
+
+mod config;
+mod tasmota;
+#[cfg(test)]
+mod tests;
+
+use crate::{Broker, Input, Mqtt, connection, settings::Settings};
+use althing_protocol::Result;
+use althing_readings::transfer::plain;
+use config::Config;
+use rumqttc::Publish;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::{collections::BTreeMap, time::Duration};
+
+/// MQTT does not mark the end of the retained messages. A broker has queued them within this time.
+const LISTEN: Duration = Duration::from_secs(1);
+/// An announcement has about 1 KiB for each entity.
+const MESSAGE_BYTES_MAX: usize = 128 << 10;
+const ALL_BYTES_MAX: usize = 8 << 20;
+const TASMOTAS_MAX: usize = 512;
+const ENTITIES_MAX: usize = 4_096;
+
+/// The devices that announce themselves.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MqttDevices")]
+pub struct Devices {
+    /// Their sensors and switches, by `DEVICE/NAME`.
+    pub entities: BTreeMap<String, Entity>,
+}
+
+/// One sensor or switch of a device.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MqttEntity")]
+pub struct Entity {
+    /// The input that records it, if the node understands the announcement.
+    pub input: Option<Input>,
+    /// Why there is no input.
+    pub reason: Option<String>,
+    /// The topic that takes its commands.
+    pub command_topic: Option<String>,
+}
+
+pub(crate) async fn discover(mqtt: &Mqtt) -> Result<Devices> {
+    let Settings { broker, .. } = Settings::now(mqtt).await?;
+    let [short, long] =
+        ["+/+", "+/+/+"].map(|levels| format!("{}/{levels}/config", broker.discovery));
+    let filters = [short, long, format!("{}+/+", tasmota::DISCOVERY)];
+    let listen = |sender: connection::Sender| async move {
+        for filter in &filters {
+            if !sender.subscribe(filter).await? && !filter.starts_with(tasmota::DISCOVERY) {
+                return Err(connection::refused(filter));
+            }
+        }
+        tokio::time::sleep(LISTEN).await;
+        // The answer comes behind the messages that the broker has queued.
+        sender.unsubscribe(&filters[0]).await
+    };
+    let (mut messages, mut bytes) = (BTreeMap::new(), 0_usize);
+    let take = |Publish { topic, payload, .. }: Publish| {
+        bytes = bytes.saturating_add(topic.len() + payload.len());
+        if payload.len() <= MESSAGE_BYTES_MAX && bytes <= ALL_BYTES_MAX {
+            let json: Value = serde_json::from_slice(&payload).unwrap_or_default();
+            messages.insert(String::from_utf8_lossy(&topic).into_owned(), json);
+        }
+    };
+    connection::once(mqtt, &broker, listen, take).await?;
+    althing_realm::blocking(move || Ok(devices(&broker, messages))).await
+}
+
+fn devices(broker: &Broker, mut messages: BTreeMap<String, Value>) -> Devices {
+    let translated = messages.keys().filter_map(|topic| tasmota::translate(topic, &messages));
+    messages.extend(Vec::from_iter(translated.take(TASMOTAS_MAX)));
+    let configs = messages.iter().flat_map(|(topic, json)| Config::all(broker, topic, json));
+    let configs = configs.filter_map(|it| Some((it.topic(&["state_topic", "stat_t"])?, it)));
+    let configs = Vec::from_iter(configs.filter(|(at, _)| !broker.is_own(at)).take(ENTITIES_MAX));
+    // Only one config of a device needs to have its name.
+    let devices = configs.iter().map(|(_, config)| config.device());
+    let titles = BTreeMap::from_iter(devices.filter_map(|(id, name)| Some((id, plain(name?)))));
+    let mut entities = BTreeMap::new();
+    for (topic, config) in configs {
+        let (id, _) = config.device();
+        let device = match titles.get(id) {
+            Some(title) if titles.values().filter(|it| *it == title).count() == 1 => title.clone(),
+            Some(title) => plain(&format!("{title:.24}-{id}")),
+            None => plain(id),
+        };
+        // Home Assistant's older convention begins each name with that of the device.
+        let title = plain(config.name());
+        let title = title.strip_prefix(&format!("{device}-")).unwrap_or(&title);
+        let first = format!("{device}/{title}");
+        let mut names = std::iter::once(first.clone()).chain((2..).map(|n| format!("{first}-{n}")));
+        let name = names.find(|name| !entities.contains_key(name)).unwrap_or_default();
+        let input = config.input(topic);
+        let input = input.and_then(|it| it.check(&name).map(|()| it).map_err(|it| it.message));
+        let command_topic = config.topic(&["command_topic", "cmd_t"]);
+        let reason = input.as_ref().err().cloned();
+        entities.insert(name, Entity { input: input.ok(), reason, command_topic });
+    }
+    Devices { entities }
+}

@@ -12,7 +12,7 @@ use crate::{
 use althing_capsules::Change;
 use althing_outbound::stored::{self, quoted};
 use althing_protocol::Result;
-use althing_readings::{Measurement, Quality, Recorder};
+use althing_readings::{Measurement, NODE_SERIES_MAX, Quality, Recorder};
 use althing_realm::{Freshness, now_us};
 use parking_lot::Mutex;
 use std::{
@@ -34,8 +34,6 @@ const MESSAGES_MAX: usize = 64;
 const TOPIC_BYTES_MAX: usize = 128 << 10;
 /// A flood is over when its topic has lost no message for this time.
 const FLOOD_END: Duration = Duration::from_secs(60);
-/// As many series as the recorder allows a node.
-const SERIES_MAX: usize = 1_024;
 
 /// The time and the payload of each message of one topic, the oldest first.
 type Messages = VecDeque<(u64, Vec<u8>)>;
@@ -122,7 +120,7 @@ async fn cycle(
     let below = prefix.clone();
     let read = mqtt
         .capsules
-        .look(Freshness::Local, move |_, view| stored::below(view, &below, SERIES_MAX));
+        .look(Freshness::Local, move |_, view| stored::below(view, &below, NODE_SERIES_MAX));
     let known: BTreeSet<String> = read.await?.into_iter().map(|(name, _)| name).collect();
     // A realm without inputs needs no grants for readings.
     if inputs.is_empty() && known.is_empty() {

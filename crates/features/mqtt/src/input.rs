@@ -3,6 +3,7 @@
 use crate::topic::check_topic;
 use althing_outbound::stored::{self, check_name};
 use althing_protocol::{Error, Result};
+use althing_readings::PLUGIN_SERIES_MAX;
 use althing_realm::View;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,8 +15,7 @@ const INPUTS: &str = "/.althing/mqtt/inputs/";
 const INPUTS_MAX: usize = 256;
 const FIELD_BYTES_MAX: usize = 128;
 const WORDS_MAX: usize = 32;
-// The recorder has the next three limits. An input beyond them would never get a value.
-const DEVICE_INPUTS_MAX: usize = 64;
+/// The recorder has this limit. An input beyond it would never get a value.
 const UNIT_BYTES_MAX: usize = 16;
 /// The holder records at most every five seconds, so a shorter interval would make each reading stale.
 pub(crate) const INTERVAL_S: RangeInclusive<u32> = 5..=31 * 24 * 3_600;
@@ -92,7 +92,7 @@ pub(crate) fn check_room(inputs: &Inputs, name: &str) -> Result<()> {
     let others = || inputs.keys().filter(|other| *other != name);
     let of_device = others().filter(|other| other.split('/').next() == name.split('/').next());
     let (owner, most) = match () {
-        () if of_device.count() >= DEVICE_INPUTS_MAX => ("device", DEVICE_INPUTS_MAX),
+        () if of_device.count() >= PLUGIN_SERIES_MAX => ("device", PLUGIN_SERIES_MAX),
         () if others().count() >= INPUTS_MAX => ("realm", INPUTS_MAX),
         () => return Ok(()),
     };
@@ -109,7 +109,7 @@ mod tests {
     #[test]
     fn there_is_room_for_so_many_inputs() {
         let input = Input { topic: "t".into(), interval_s: 5, ..Input::default() };
-        let named = |n: usize| (format!("d{}/m{n}", n / DEVICE_INPUTS_MAX), input.clone());
+        let named = |n: usize| (format!("d{}/m{n}", n / PLUGIN_SERIES_MAX), input.clone());
         let full: Inputs = (0..INPUTS_MAX).map(named).collect();
         assert!(check_room(&full, "d0/more").unwrap_err().message.contains("device has 64"));
         assert!(check_room(&full, "new/more").unwrap_err().message.contains("realm has 256"));

@@ -1,11 +1,10 @@
 //! Sets the broker and the inputs, shows their state, and publishes messages.
 
 use crate::{
-    Broker, Input, Mqtt, Status, api,
+    Broker, Input, Mqtt, api,
     connection::{self, Message},
     devices, input, parse_broker,
     settings::{BROKER, Settings},
-    status,
     topic::check_topic,
 };
 use althing_capsules::{Change, Concluded, write_need};
@@ -34,7 +33,7 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
             "Shows the MQTT broker of the realm, the inputs, and the state of the connection.",
             GrantNeeded::new(SYS, "list at /.althing/mqtt"),
             |_: &Nothing| Ok(Need::new(SYS, "list").at("/.althing/mqtt")),
-            with(mqtt, show),
+            with(mqtt, |mqtt, context, _| async move { mqtt.status(context.read).await }),
         ),
         Operation::query(
             api::MQTT_DISCOVER,
@@ -174,10 +173,6 @@ async fn publish(mqtt: Arc<Mqtt>, _: Context, input: PublishInput) -> Result<Not
     let Settings { broker, .. } = Settings::now(&mqtt).await?;
     connection::publish(&mqtt, &broker, Message { topic, payload }, retain).await?;
     Ok(Nothing {})
-}
-
-async fn show(mqtt: Arc<Mqtt>, context: Context, _: Nothing) -> Result<Status> {
-    status::read(&mqtt, context.read).await
 }
 
 async fn set(mqtt: Arc<Mqtt>, context: Context, input: SetInput) -> Result<Concluded> {

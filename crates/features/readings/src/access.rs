@@ -1,23 +1,19 @@
 //! What a node needs to be granted, so that it can record.
 
-use crate::series::{HISTORY, READINGS};
 use althing_protocol::{NODE_ROLE, Need, PublicKey, SYS, v1};
 use althing_realm::Realm;
 
 const METHODS: [&str; 3] = ["get", "put", "delete"];
-
-fn prefixes() -> [&'static str; 2] {
-    [READINGS, HISTORY].map(|prefix| prefix.trim_end_matches('/'))
-}
+const PREFIXES: [&str; 2] = ["/readings", "/readings-history"];
 
 /// The grants that let all nodes of a realm record readings.
 pub fn grants() -> Vec<v1::Grant> {
-    prefixes().map(grant_at).to_vec()
+    PREFIXES.map(grant_at).to_vec()
 }
 
 /// The commands that give `node` what it lacks to record readings. There are none if it lacks nothing.
 pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
-    prefixes().iter().filter_map(|prefix| missing_grant_at(realm, node, prefix)).collect()
+    PREFIXES.iter().filter_map(|prefix| missing_grant_at(realm, node, prefix)).collect()
 }
 
 /// The grant that lets all nodes of a realm keep records below `prefix`.

@@ -1,5 +1,6 @@
 //! A chart: so many values of a series as a picture has room for.
 
+use crate::history::HistoryOutput;
 use crate::run::{Head, Row};
 use crate::unit::Conversion;
 
@@ -14,19 +15,7 @@ pub(crate) struct Stretch {
     pub(crate) rows: Vec<Row>,
 }
 
-/// The times and values of a chart. All four lists have one length, and a gap is one row of nothing at its
-/// beginning.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Chart {
-    pub(crate) unit: String,
-    pub(crate) simulated: bool,
-    pub(crate) times_us: Vec<u64>,
-    pub(crate) mean: Vec<Option<f64>>,
-    pub(crate) min: Vec<Option<f64>>,
-    pub(crate) max: Vec<Option<f64>>,
-}
-
-impl Chart {
+impl HistoryOutput {
     /// Draws `stretches`, which are in order of time, with a value for each `step_us` at most. The chart has
     /// the newest unit. Values that cannot be converted into it are left out. It ends at `end_us`.
     pub(crate) fn of(stretches: &[Stretch], step_us: u64, end_us: u64) -> Self {
@@ -62,7 +51,7 @@ fn converted(row: &Row, conversion: Conversion) -> Row {
 }
 
 struct Pen {
-    chart: Chart,
+    chart: HistoryOutput,
     step_us: u64,
     drawn: Option<Drawn>,
 }
@@ -79,16 +68,9 @@ impl Pen {
     fn draw(&mut self, row: &Row, of: &Stretch) {
         self.gap_until(row.time_us);
         let step_us = self.step_us;
-        let drawn = match self.drawn.take() {
-            Some(drawn) if drawn.row.time_us / step_us == row.time_us / step_us => {
-                both(&drawn.row, row)
-            }
-            other => {
-                self.drawn = other;
-                self.lift();
-                *row
-            }
-        };
+        let same = self.drawn.take_if(|drawn| drawn.row.time_us / step_us == row.time_us / step_us);
+        self.lift();
+        let drawn = same.map_or(*row, |drawn| both(&drawn.row, row));
         let until_us = row.time_us.saturating_add(of.width_us);
         self.drawn = Some(Drawn { row: drawn, until_us, interval_us: of.head.interval_us });
     }
@@ -143,7 +125,7 @@ mod tests {
     #[test]
     fn a_mean_of_means_is_weighted_and_the_band_holds_all() {
         let rows = [(0, 10.0, 1), (10, 20.0, 3), (100, 30.0, 1)];
-        let chart = Chart::of(&[stretch("°C", 10, &rows)], 100, 110);
+        let chart = HistoryOutput::of(&[stretch("°C", 10, &rows)], 100, 110);
         assert_eq!(chart.times_us, [0, 100]);
         assert_eq!(chart.mean, [Some(17.5), Some(30.0)]);
         assert_eq!((chart.min[0], chart.max[0]), (Some(9.0), Some(21.0)));
@@ -152,11 +134,11 @@ mod tests {
     #[test]
     fn a_gap_is_one_row_at_its_beginning() {
         let rows = [(0, 1.0, 1), (5, 1.0, 1), (20, 1.0, 1), (36, 1.0, 1)];
-        let chart = Chart::of(&[stretch("°C", 0, &rows)], 1, 100);
+        let chart = HistoryOutput::of(&[stretch("°C", 0, &rows)], 1, 100);
         assert_eq!(chart.times_us, [0, 5, 20, 25, 36, 41]);
         let is_gap: Vec<_> = chart.mean.iter().map(Option::is_none).collect();
         assert_eq!(is_gap, [false, false, false, true, false, true]);
-        assert_eq!(Chart::of(&[stretch("°C", 0, &rows)], 50, 40).times_us, [0]);
+        assert_eq!(HistoryOutput::of(&[stretch("°C", 0, &rows)], 50, 40).times_us, [0]);
     }
 
     #[test]
@@ -166,10 +148,10 @@ mod tests {
             stretch("°F", 0, &[(5, 212.0, 1)]),
             stretch("°C", 0, &[(10, 99.0, 1)]),
         ];
-        let chart = Chart::of(&stretches, 1, 10);
+        let chart = HistoryOutput::of(&stretches, 1, 10);
         assert_eq!((chart.unit.as_str(), chart.times_us), ("°C", vec![5, 10]));
         let mean = chart.mean[0].unwrap_or_default();
         assert!((mean - 100.0).abs() < 1e-9, "{mean}");
-        assert_eq!(Chart::of(&[], 1, 10), Chart::default());
+        assert_eq!(HistoryOutput::of(&[], 1, 10), HistoryOutput::default());
     }
 }

@@ -128,25 +128,11 @@ impl Claim {
 
 /// The names that are taken. It looks at one key of each node.
 pub(crate) fn claims(view: &View) -> Result<BTreeMap<String, Claim>> {
-    let (mut claims, mut start) = (BTreeMap::new(), HISTORY.to_owned());
-    while let Some(key) = store::first(view, HISTORY, &start)? {
-        let key = String::from_utf8_lossy(&key).into_owned();
-        let rest = key.strip_prefix(HISTORY).unwrap_or_default();
-        let Some((name, _)) = rest.split_once('/') else {
-            start = format!("{key}\0");
-            continue;
-        };
-        claims.extend(Claim::read(view, name)?.map(|claim| (name.to_owned(), claim)));
-        // The sign after a slash: the first key of another name.
-        start = format!("{HISTORY}{name}0");
+    let mut claims = BTreeMap::new();
+    for name in store::folders(view, HISTORY)? {
+        claims.extend(Claim::read(view, &name)?.map(|claim| (name, claim)));
     }
     Ok(claims)
-}
-
-/// The machine that records under `name`, as the public key of its node.
-pub(crate) fn machine(view: &View, name: &str) -> Result<Option<String>> {
-    let claim = store::get(view, &format!("{HISTORY}{name}{CLAIM}"))?;
-    Ok(claim.map(|stored| String::from_utf8_lossy(&stored.value).into_owned()))
 }
 
 /// A name like `wish` that can be part of a key, and is not taken.

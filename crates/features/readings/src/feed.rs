@@ -55,7 +55,9 @@ impl Feed {
         let (index, now_us) = (view.applied().index, store::now_us());
         let changed = changed_series(&self.realm, self.told, index).await;
         let told = std::mem::replace(&mut self.told, index);
-        let due = self.due(now_us);
+        // These readings are stale by now, unless newer ones have come.
+        let due = self.stale_us.extract_if(.., |_, stale_us| *stale_us < now_us);
+        let due: BTreeSet<Series> = due.map(|(series, _)| series).collect();
         let wanted =
             changed.map(|changed| changed.into_iter().chain(due.iter().cloned()).collect());
         let mut readings = Vec::new();
@@ -69,12 +71,6 @@ impl Feed {
             }
         }
         Ok(NewReadings { now_us, readings })
-    }
-
-    /// The readings that are stale by now, unless newer ones have come.
-    fn due(&mut self, now_us: u64) -> BTreeSet<Series> {
-        let due = self.stale_us.extract_if(.., |_, stale_us| *stale_us < now_us);
-        due.map(|(series, _)| series).collect()
     }
 }
 

@@ -1,31 +1,24 @@
 //! Readings on their way into the realm.
 
-use crate::claim;
 use crate::newest::Newest;
-use crate::series::{READINGS, Series};
-use crate::store;
 use crate::submit::submit;
-use crate::waiting::Load;
+use crate::waiting::Waiting;
+use crate::{claim, list};
 use althing_operations::{Freshness, task::spawn};
 use althing_protocol::{Result, SecretKey};
 use althing_realm::{Realm, View};
-use std::ops::ControlFlow;
 use std::sync::Arc;
-use tokio::task::JoinHandle;
+use tokio_util::task::AbortOnDropHandle;
 
 /// Readings on their way.
 pub(crate) struct Flight {
-    pub(crate) task: JoinHandle<Result<Landed>>,
+    pub(crate) task: AbortOnDropHandle<Result<Landed>>,
     /// Kept until the realm has it.
-    pub(crate) load: Load,
+    pub(crate) load: Waiting,
 }
 
-/// What is known once they are there.
-pub(crate) struct Landed {
-    pub(crate) node: String,
-    /// The readings that the realm had before, if this was the first flight.
-    pub(crate) known: Vec<(String, Newest)>,
-}
+/// The name of the node, and after the first flight the readings that the realm had before.
+pub(crate) type Landed = (String, Vec<(String, Newest)>);
 
 impl Flight {
     /// Sends `load` off. The first flight finds out which name `node` has.
@@ -34,7 +27,7 @@ impl Flight {
         secret: &SecretKey,
         wish: &str,
         node: Option<String>,
-        load: Load,
+        load: Waiting,
         now_us: u64,
     ) -> Self {
         let (realm, secret, wish) = (Arc::clone(realm), secret.clone(), wish.to_owned());
@@ -48,27 +41,24 @@ impl Flight {
                     (node, known)
                 }
             };
-            taken.retain_newest(|name, newest| {
+            // The realm may have a newer reading from before this node was started.
+            taken.newest.retain(|name, newest| {
                 let mut others = known.iter().filter(|(other, _)| other == name);
                 others.all(|(_, other)| newest.time_us > other.time_us || other.time_us > now_us)
             });
             submit(&realm, &secret, taken.writes(&node)).await?;
-            Ok(Landed { node, known })
+            Ok((node, known))
         });
-        Self { task, load }
+        Self { task: AbortOnDropHandle::new(task), load }
     }
 }
 
 /// The newest readings of `node`, by `PLUGIN/NAME`.
 pub(crate) fn known(view: &View, node: &str) -> Result<Vec<(String, Newest)>> {
     let mut known = Vec::new();
-    store::each(view, &format!("{READINGS}{node}/"), None, |key, stored| {
-        if let (Some(series), Some(newest)) =
-            (Series::of_newest(&key), Newest::parse(&stored.value))
-        {
-            known.push((format!("{}/{}", series.plugin, series.name), newest));
-        }
-        Ok(ControlFlow::Continue(()))
+    list::each(view, node, |series, newest, _| {
+        known.push((format!("{}/{}", series.plugin, series.name), newest));
+        Ok(())
     })?;
     Ok(known)
 }

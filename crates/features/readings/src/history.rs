@@ -1,9 +1,9 @@
 //! The history of a series, as a chart.
 
 use crate::api;
-use crate::chart::{Chart, Stretch};
+use crate::chart::Stretch;
 use crate::cycle;
-use crate::run::{self, Head, Item, Point, Row, Run};
+use crate::run::{self, Item, Point, Row, Run};
 use crate::series::{DAY_US, HISTORY, HOUR_US, Level, MINUTE_US, Series};
 use crate::store;
 use crate::varint::Damaged;
@@ -41,7 +41,7 @@ pub struct HistoryInput {
 }
 
 /// Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap.
-#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct HistoryOutput {
     /// `NODE/PLUGIN/NAME`.
     pub series: String,
@@ -100,10 +100,8 @@ fn history(view: &View, input: &HistoryInput, now_us: u64) -> Result<HistoryOutp
     let series: Series = input.series.parse()?;
     let span = Span::of(input, now_us)?;
     let stretches = Reader { view, series: &series, rows: 0 }.stretches(&span)?;
-    let Chart { unit, simulated, times_us, mean, min, max } =
-        Chart::of(&stretches, span.step_us, span.to_us.min(now_us));
-    let series = series.to_string();
-    Ok(HistoryOutput { series, unit, simulated, step_us: span.step_us, times_us, mean, min, max })
+    let chart = HistoryOutput::of(&stretches, span.step_us, span.to_us.min(now_us));
+    Ok(HistoryOutput { series: series.to_string(), step_us: span.step_us, ..chart })
 }
 
 /// The time of a chart.
@@ -170,7 +168,6 @@ impl Reader<'_> {
         if from_us < span.to_us {
             stretches.extend(self.level(span.level, from_us, span.to_us)?);
         }
-        stretches.retain(|stretch| !stretch.rows.is_empty());
         Ok(stretches)
     }
 
@@ -245,16 +242,11 @@ impl Reader<'_> {
                     self.series
                 )));
             }
-            append(stretches, head, level.row_us(), rows);
+            if !rows.is_empty() {
+                stretches.push(Stretch { head, width_us: level.row_us(), rows });
+            }
         }
         Ok(())
-    }
-}
-
-fn append(stretches: &mut Vec<Stretch>, head: Head, width_us: u64, rows: Vec<Row>) {
-    match stretches.last_mut() {
-        Some(last) if last.head == head && last.width_us == width_us => last.rows.extend(rows),
-        _ => stretches.push(Stretch { head, width_us, rows }),
     }
 }
 

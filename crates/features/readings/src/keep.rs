@@ -1,7 +1,7 @@
 //! How long the history is kept: what the owner chose, and the keys whose time is over.
 
 use crate::api;
-use crate::series::{DAY_US, HISTORY, Level, Series};
+use crate::series::{DAY_US, HISTORY, Level, Series, is_name};
 use crate::store::{self, Write};
 use althing_operations::{GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS, sys, v1};
@@ -91,20 +91,13 @@ impl Keep {
         Ok(chosen.and_then(|stored| serde_json::from_slice(&stored.value).ok()).unwrap_or_default())
     }
 
-    fn days(self, level: Level) -> Option<u32> {
-        match level {
-            Level::Raw => self.raw_days,
-            Level::Minute => self.minute_days,
-            Level::Hour => self.hour_days,
-        }
-    }
-
     /// Deletes the keys of `node` whose values are all too old at `now_us`.
     pub(crate) fn expired(self, view: &View, node: &str, now_us: u64) -> Result<Vec<Write>> {
         let mut writes = Vec::new();
+        let days = [self.raw_days, self.minute_days, self.hour_days];
         for series in series_of(view, node)? {
-            for level in Level::ALL {
-                let Some(days) = self.days(level) else { continue };
+            for (level, days) in Level::ALL.into_iter().zip(days) {
+                let Some(days) = days else { continue };
                 let oldest_us = now_us.saturating_sub(u64::from(days) * DAY_US);
                 let prefix = level.prefix(&series);
                 let mut start = prefix.clone();
@@ -126,22 +119,12 @@ impl Keep {
 
 /// The series that have a history of `node`. It looks at one key of each.
 pub(crate) fn series_of(view: &View, node: &str) -> Result<Vec<Series>> {
-    let prefix = format!("{HISTORY}{node}/");
-    let (mut found, mut start) = (Vec::new(), prefix.clone());
-    while let Some(key) = store::first(view, &prefix, &start)? {
-        let Ok(text) = String::from_utf8(key) else { break };
-        let rest = text.strip_prefix(HISTORY).unwrap_or_default();
-        let parts: Vec<&str> = rest.splitn(4, '/').collect();
-        let series = parts.get(..3).and_then(|parts| parts.join("/").parse::<Series>().ok());
-        // The sign after a slash: the first key that does not begin like this one.
-        start = match series {
-            Some(series) => {
-                let after = format!("{HISTORY}{series}0");
-                found.push(series);
-                after
-            }
-            None => format!("{text}\0"),
-        };
+    let mut found = Vec::new();
+    let plugins = store::folders(view, &format!("{HISTORY}{node}/"))?;
+    for plugin in plugins.iter().filter(|plugin| is_name(plugin)) {
+        let names = store::folders(view, &format!("{HISTORY}{node}/{plugin}/"))?;
+        let series = names.iter().map(|name| format!("{node}/{plugin}/{name}").parse::<Series>());
+        found.extend(series.flatten());
     }
     Ok(found)
 }

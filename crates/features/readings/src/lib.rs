@@ -60,6 +60,7 @@ pub use lookup::{each_series, reading};
 pub use measurement::{Measurement, Quality};
 pub use newest::{QualityShown, Reading};
 pub use recorder::Recorder;
+pub use sensors::{NODE_SERIES_MAX, PLUGIN_SERIES_MAX};
 pub use series::Series;
 pub use silence::{Silence, Silences};
 

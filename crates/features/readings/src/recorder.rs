@@ -15,8 +15,8 @@ use althing_realm::{CLOCK_US_MIN, Lead, Realm};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
-use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout_at};
+use tokio_util::task::AbortOnDropHandle;
 
 /// How long one cycle waits for the realm. Afterwards its measurements wait in memory, and the next cycle
 /// can begin.
@@ -42,8 +42,8 @@ struct State {
     last: u64,
     waiting: Waiting,
     flight: Option<Flight>,
-    /// Moves cycles that are over.
-    closing: Option<JoinHandle<Result<()>>>,
+    /// Moves cycles that are over. Like a flight it holds the realm, so it ends with the recorder.
+    closing: Option<AbortOnDropHandle<Result<()>>>,
     /// Cycles before this number are moved, or are being moved.
     closed: u64,
     /// Cycles that were written since, in bytes.
@@ -62,11 +62,6 @@ impl Recorder {
     pub fn under(realm: Arc<Realm>, secret: SecretKey, name: String) -> Self {
         let state = Mutex::new(State { node: Some(name.clone()), ..State::default() });
         Self { realm, secret, wish: name, state }
-    }
-
-    /// The name with which the series of this node begin, once something is recorded.
-    pub async fn node(&self) -> Option<String> {
-        self.state.lock().await.node.clone()
     }
 
     /// Records the measurements of one cycle. If it gives no error, they are durable. Call it each cycle,
@@ -144,22 +139,14 @@ impl Recorder {
         let Some(node) = state.node.clone() else { return };
         if until > state.closed && state.closing.is_none() {
             let (realm, secret) = (Arc::clone(&self.realm), self.secret.clone());
-            state.closing = Some(spawn(async move {
+            let closing = spawn(async move {
                 // If only this machine's clock is ahead, the history is not old.
                 let log_us = realm.view(Freshness::Local).await?.applied().timestamp_us;
                 close::run(realm, secret, node, until, now_us.min(log_us)).await
-            }));
+            });
+            state.closing = Some(AbortOnDropHandle::new(closing));
             (state.closed, state.open_bytes) = (until, 0);
         }
-    }
-}
-
-impl Drop for Recorder {
-    /// What is under way holds the realm.
-    fn drop(&mut self) {
-        let state = self.state.get_mut();
-        state.flight.iter().for_each(|flight| flight.task.abort());
-        state.closing.iter().for_each(JoinHandle::abort);
     }
 }
 
@@ -188,8 +175,8 @@ impl State {
         taken.refused
     }
 
-    fn land(&mut self, Landed { node, known }: Landed) {
-        self.open_bytes += self.flight.take().map_or(0, |flight| flight.load.bytes());
+    fn land(&mut self, (node, known): Landed) {
+        self.open_bytes += self.flight.take().map_or(0, |flight| flight.load.bytes);
         self.node = Some(node);
         self.sensors.remember(known);
     }

@@ -155,19 +155,14 @@ pub(crate) fn push<T>(runs: &mut Vec<Run<T>>, head: &Head, item: T) {
 /// The points of both, in order of time. Where both have a point of one time, that of `newer` counts: so a
 /// point that was written twice is there once.
 pub(crate) fn merge(older: Vec<Run<Point>>, newer: Vec<Run<Point>>) -> Vec<Run<Point>> {
-    let flat = |runs: &[Run<Point>]| -> Vec<(usize, Point)> {
-        let items = |(at, run): (usize, &Run<Point>)| {
-            run.items.iter().map(|item| (at, *item)).collect::<Vec<_>>()
-        };
-        runs.iter().enumerate().flat_map(items).collect()
-    };
-    let runs: Vec<_> = newer.into_iter().chain(older).collect();
-    let mut points = flat(&runs);
+    let runs = newer.iter().chain(&older);
+    let mut points =
+        Vec::from_iter(runs.flat_map(|run| run.items.iter().map(move |it| (run, *it))));
     points.sort_by_key(|(_, point)| point.time_us);
     points.dedup_by_key(|(_, point)| point.time_us);
     let mut merged = Vec::new();
-    for (at, point) in points {
-        push(&mut merged, &runs[at].head, point);
+    for (run, point) in points {
+        push(&mut merged, &run.head, point);
     }
     merged
 }

@@ -6,27 +6,19 @@ use althing_protocol::{Error, Result};
 use std::collections::BTreeMap;
 
 /// Series of one plugin.
-const PLUGIN_SERIES_MAX: usize = 64;
+pub const PLUGIN_SERIES_MAX: usize = 64;
 /// Series of one node.
-const NODE_SERIES_MAX: usize = 1_024;
+pub const NODE_SERIES_MAX: usize = 1_024;
 
-/// The series of a node, by `PLUGIN/NAME`.
+/// The series of a node, by `PLUGIN/NAME`: the newest reading, and whether the series is silent.
 #[derive(Default)]
-pub(crate) struct Sensors(BTreeMap<String, Sensor>);
-
-#[derive(Clone, Copy, Debug)]
-struct Sensor {
-    /// Time of the newest reading.
-    time_us: u64,
-    stale_us: u64,
-    is_silent: bool,
-}
+pub(crate) struct Sensors(BTreeMap<String, (Newest, bool)>);
 
 impl Sensors {
     /// Adds what the realm knows from before this node was started.
     pub(crate) fn remember(&mut self, known: impl IntoIterator<Item = (String, Newest)>) {
         for (name, newest) in known {
-            self.0.entry(name).or_insert(Sensor::of(&newest));
+            self.0.entry(name).or_insert((newest, false));
         }
     }
 
@@ -61,29 +53,23 @@ impl Sensors {
     /// that lies in the future is that of a clock which was wrong, and counts for nothing.
     pub(crate) fn is_newest(&self, name: &str, newest: &Newest, now_us: u64) -> bool {
         let known = self.0.get(name);
-        known.is_none_or(|known| newest.time_us > known.time_us || known.time_us > now_us)
+        known.is_none_or(|(known, _)| newest.time_us > known.time_us || known.time_us > now_us)
     }
 
     /// Notes a newest reading. True if the series was silent before.
     pub(crate) fn hear(&mut self, name: &str, newest: &Newest) -> bool {
-        let before = self.0.insert(name.to_owned(), Sensor::of(newest));
-        before.is_some_and(|sensor| sensor.is_silent)
+        let before = self.0.insert(name.to_owned(), (newest.clone(), false));
+        before.is_some_and(|(_, is_silent)| is_silent)
     }
 
     /// The series that fell silent since the last time, each with the time of its last reading.
     pub(crate) fn fallen_silent(&mut self, now_us: u64) -> Vec<(String, u64)> {
-        let fell = |(name, sensor): (&String, &mut Sensor)| {
-            let fell = !sensor.is_silent && sensor.stale_us < now_us;
-            sensor.is_silent |= fell;
-            fell.then(|| (name.clone(), sensor.time_us))
+        let fell = |(name, (newest, is_silent)): (&String, &mut (Newest, bool))| {
+            let fell = !*is_silent && newest.stale_us() < now_us;
+            *is_silent |= fell;
+            fell.then(|| (name.clone(), newest.time_us))
         };
         self.0.iter_mut().filter_map(fell).collect()
-    }
-}
-
-impl Sensor {
-    fn of(newest: &Newest) -> Self {
-        Self { time_us: newest.time_us, stale_us: newest.stale_us(), is_silent: false }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Plugins of all nodes that give no values.
 
 use crate::newest::Reading;
-use crate::{Series, claim, feed, store};
+use crate::{Series, claim::Claim, feed, store};
 use althing_operations::Freshness;
 use althing_protocol::Result;
 use althing_realm::{Realm, View};
@@ -22,15 +22,13 @@ pub struct Silence {
     pub reason: Option<String>,
 }
 
-/// Finds the silent plugins. It follows the log, so a question costs only the changes and the faulty series.
+/// Finds the silent plugins. It follows the log, so a question reads only the changes from the disk.
 #[derive(Default)]
 pub struct Silences {
-    /// The last entry that the maps include.
+    /// The last entry that the map includes.
     index: u64,
     /// Each reading, with the time at which it becomes stale. Imported readings are left out.
     readings: BTreeMap<Series, (u64, Reading)>,
-    by_stale_us: BTreeSet<(u64, Series)>,
-    without_value: BTreeSet<Series>,
 }
 
 impl Silences {
@@ -47,7 +45,7 @@ impl Silences {
             this.update(&view, changed)?;
             let mut silences = this.at(store::now_us());
             for silence in &mut silences {
-                silence.machine = claim::machine(&view, &silence.node)?;
+                silence.machine = Claim::read(&view, &silence.node)?.map(|claim| claim.machine);
             }
             Ok((this, silences))
         });
@@ -62,16 +60,11 @@ impl Silences {
             *self = Self::default();
         }
         for series in changed.iter().flatten() {
-            if let Some((series, (stale_us, _))) = self.readings.remove_entry(series) {
-                self.without_value.remove(&series);
-                self.by_stale_us.remove(&(stale_us, series));
-            }
+            self.readings.remove(series);
         }
         for (series, newest, _) in feed::read(view, changed)? {
             let (stale_us, reading) = (newest.stale_us(), Reading::new(series.clone(), newest, 0));
             if !reading.is_imported() {
-                self.without_value.extend(reading.value.is_none().then(|| series.clone()));
-                self.by_stale_us.insert((stale_us, series.clone()));
                 self.readings.insert(series, (stale_us, reading));
             }
         }
@@ -80,33 +73,19 @@ impl Silences {
     }
 
     fn at(&self, now_us: u64) -> Vec<Silence> {
-        let mut silences = BTreeMap::new();
-        let silence = |reading: &Reading, reason| {
-            let (node, plugin) = (reading.node.clone(), reading.plugin.clone());
-            Silence { node, machine: None, plugin, since_us: reading.time_us, reason }
-        };
-        for (node, plugin) in BTreeSet::from_iter(self.without_value.iter().map(plugin_of)) {
-            let start = Series { node: node.into(), plugin: plugin.into(), name: String::new() };
-            let own =
-                self.readings.range(start..).take_while(|(it, _)| plugin_of(it) == (node, plugin));
-            let mut own = own.map(|(_, timed)| timed);
-            if own.clone().all(|(stale_us, reading)| reading.value.is_none() && *stale_us >= now_us)
-                && let Some((_, first)) = own.next()
-            {
-                let reason = first.reason.clone().unwrap_or_default();
-                silences.insert((node, plugin), silence(first, Some(reason)));
-            }
-        }
-        for (_, series) in self.by_stale_us.iter().take_while(|(stale_us, _)| *stale_us < now_us) {
-            let (_, reading) = &self.readings[series];
-            let silence =
-                silences.entry(plugin_of(series)).or_insert_with(|| silence(reading, None));
-            silence.since_us = silence.since_us.max(reading.time_us);
-        }
-        silences.into_values().collect()
+        let all = Vec::from_iter(self.readings.values());
+        let plugins = all.chunk_by(|(_, a), (_, b)| a.plugin == b.plugin && a.node == b.node);
+        let silences = plugins.filter_map(|own| {
+            let (_, first) = own.first()?;
+            let stale = own.iter().filter(|(stale_us, _)| *stale_us < now_us);
+            let (since_us, reason) = match stale.map(|(_, reading)| reading.time_us).max() {
+                Some(last_us) => (last_us, None),
+                None if own.iter().any(|(_, reading)| reading.value.is_some()) => return None,
+                None => (first.time_us, Some(first.reason.clone().unwrap_or_default())),
+            };
+            let (node, plugin) = (first.node.clone(), first.plugin.clone());
+            Some(Silence { node, machine: None, plugin, since_us, reason })
+        });
+        silences.collect()
     }
-}
-
-fn plugin_of(series: &Series) -> (&str, &str) {
-    (&series.node, &series.plugin)
 }

@@ -22,6 +22,23 @@ pub(crate) fn first(view: &View, prefix: &str, start: &str) -> Result<Option<Vec
     Ok(page.pairs.pop().map(|(key, _)| key))
 }
 
+/// The names that lie between `prefix` and the next slash. It looks at one key of each.
+pub(crate) fn folders(view: &View, prefix: &str) -> Result<Vec<String>> {
+    let (mut names, mut start) = (Vec::new(), prefix.to_owned());
+    while let Some(key) = first(view, prefix, &start)? {
+        let key = String::from_utf8_lossy(&key);
+        let name = key[prefix.len()..].split_once('/').map(|(name, _)| name);
+        // The sign after a slash begins the first key of another name.
+        let next = name.map_or(format!("{key}\0"), |name| format!("{prefix}{name}0"));
+        // A key that is no text may not lead any further.
+        if std::mem::replace(&mut start, next) >= start {
+            break;
+        }
+        names.extend(name.map(str::to_owned));
+    }
+    Ok(names)
+}
+
 /// A write, which may depend on the entry that changed the key last.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Write {

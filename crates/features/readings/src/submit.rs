@@ -13,37 +13,22 @@ const ENTRY_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX - (64 << 10);
 /// # Errors
 /// `conflict` when a key is not what a write depends on; else what the realm says. Some may be written.
 pub(crate) async fn submit(realm: &Realm, secret: &SecretKey, writes: Vec<Write>) -> Result<()> {
-    let (mut entry, mut bytes) = (Vec::new(), 0);
-    for transaction in transactions(writes) {
-        let size = transaction.args.len();
-        if bytes + size > ENTRY_BYTES_MAX || entry.len() == limits::BATCH_PAYLOADS_MAX {
-            submit_entry(realm, secret, std::mem::take(&mut entry)).await?;
-            bytes = 0;
+    let mut left = transactions(writes).into_iter().peekable();
+    while let Some(first) = left.next() {
+        let (mut bytes, mut entry) = (first.args.len(), vec![first]);
+        while entry.len() < limits::BATCH_PAYLOADS_MAX
+            && let Some(next) = left.next_if(|next| bytes + next.args.len() <= ENTRY_BYTES_MAX)
+        {
+            bytes += next.args.len();
+            entry.push(next);
         }
-        bytes += size;
-        entry.push(transaction);
+        realm.submit_as(secret, entry).await?.iter().try_for_each(check)?;
     }
-    submit_entry(realm, secret, entry).await
-}
-
-async fn submit_entry(
-    realm: &Realm,
-    secret: &SecretKey,
-    transactions: Vec<v1::Instruction>,
-) -> Result<()> {
-    if transactions.is_empty() {
-        return Ok(());
-    }
-    realm.submit_as(secret, transactions).await?.iter().try_for_each(check)
+    Ok(())
 }
 
 pub(crate) fn check(outcome: &v1::Outcome) -> Result<()> {
-    let output = match &outcome.result {
-        Some(v1::outcome::Result::Failure(failure)) => return Err(failure.into()),
-        Some(v1::outcome::Result::Output(output)) => output.as_slice(),
-        None => &[],
-    };
-    match v1::TxnResult::decode(output) {
+    match v1::TxnResult::decode(outcome.clone().into_output()?.as_slice()) {
         Ok(result) if result.succeeded => Ok(()),
         Ok(_) => Err(Error::conflict(
             "history: was changed meanwhile; only one node may record under one name",

@@ -5,12 +5,8 @@
 pub(crate) struct Damaged;
 
 /// Appends `number`, seven bits a byte, the lowest first.
-pub(crate) fn put(out: &mut Vec<u8>, mut number: u64) {
-    while number >= 0x80 {
-        out.push(number as u8 | 0x80);
-        number >>= 7;
-    }
-    out.push(number as u8);
+pub(crate) fn put(out: &mut Vec<u8>, number: u64) {
+    prost::encoding::encode_varint(number, out);
 }
 
 /// Appends a number that may be negative. Those near zero are short.
@@ -34,16 +30,7 @@ impl<'a> Input<'a> {
     }
 
     pub(crate) fn number(&mut self) -> Result<u64, Damaged> {
-        let mut number = 0;
-        for shift in (0..64).step_by(7) {
-            let byte = self.byte()?;
-            number |= u64::from(byte & 0x7f) << shift;
-            if byte < 0x80 {
-                // The tenth byte has room for one bit.
-                return if shift == 63 && byte > 1 { Err(Damaged) } else { Ok(number) };
-            }
-        }
-        Err(Damaged)
+        prost::encoding::decode_varint(&mut self.0).map_err(|_| Damaged)
     }
 
     pub(crate) fn signed(&mut self) -> Result<i64, Damaged> {

@@ -14,18 +14,12 @@ const LOAD_BYTES_MAX: usize = 1 << 20;
 type Cycle = (u64, Vec<u8>);
 
 /// Cycles in order, and the newest reading of each series, by `PLUGIN/NAME`.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Waiting {
     cycles: VecDeque<Cycle>,
-    bytes: usize,
-    newest: BTreeMap<String, Newest>,
-}
-
-/// What is on its way.
-#[derive(Clone, Default)]
-pub(crate) struct Load {
-    cycles: Vec<Cycle>,
-    newest: BTreeMap<String, Newest>,
+    /// The size of the cycles.
+    pub(crate) bytes: usize,
+    pub(crate) newest: BTreeMap<String, Newest>,
 }
 
 impl Waiting {
@@ -38,35 +32,6 @@ impl Waiting {
         self.newest.extend(newest);
         self.bytes += cycle.as_ref().map_or(0, |(_, value)| value.len());
         self.cycles.extend(cycle);
-        self.shrink()
-    }
-
-    /// Takes the oldest cycles, and all newest readings.
-    pub(crate) fn take(&mut self) -> Load {
-        let (mut load, mut bytes) = (Load::default(), 0);
-        while let Some((_, value)) = self.cycles.front() {
-            bytes += value.len();
-            if bytes > LOAD_BYTES_MAX && !load.cycles.is_empty() {
-                break;
-            }
-            load.cycles.extend(self.cycles.pop_front());
-        }
-        self.bytes = self.cycles.iter().map(|(_, value)| value.len()).sum();
-        load.newest = std::mem::take(&mut self.newest);
-        load
-    }
-
-    /// Takes back what could not be written. Gives how many cycles had to go for it.
-    pub(crate) fn put_back(&mut self, load: Load) -> usize {
-        self.bytes += load.bytes();
-        for (name, newest) in load.newest {
-            self.newest.entry(name).or_insert(newest);
-        }
-        load.cycles.into_iter().rev().for_each(|cycle| self.cycles.push_front(cycle));
-        self.shrink()
-    }
-
-    fn shrink(&mut self) -> usize {
         let mut lost = 0;
         while self.bytes > BYTES_MAX && self.cycles.len() > 1 {
             self.bytes -= self.cycles.pop_front().map_or(0, |(_, value)| value.len());
@@ -74,16 +39,26 @@ impl Waiting {
         }
         lost
     }
-}
 
-impl Load {
-    pub(crate) fn bytes(&self) -> usize {
-        self.cycles.iter().map(|(_, value)| value.len()).sum()
+    /// Takes the oldest cycles, and all newest readings.
+    pub(crate) fn take(&mut self) -> Self {
+        let mut load = Self { newest: std::mem::take(&mut self.newest), ..Self::default() };
+        while let Some((_, value)) = self.cycles.front()
+            && (load.cycles.is_empty() || load.bytes + value.len() <= LOAD_BYTES_MAX)
+        {
+            load.bytes += value.len();
+            load.cycles.extend(self.cycles.pop_front());
+        }
+        self.bytes -= load.bytes;
+        load
     }
 
-    /// Leaves out readings for which the realm has a newer one.
-    pub(crate) fn retain_newest(&mut self, is_newest: impl Fn(&str, &Newest) -> bool) {
-        self.newest.retain(|name, newest| is_newest(name, newest));
+    /// Takes back what could not be written. Gives how many cycles had to go for it.
+    pub(crate) fn put_back(&mut self, load: Self) -> usize {
+        let later = std::mem::replace(self, load);
+        self.bytes += later.bytes;
+        self.cycles.extend(later.cycles);
+        self.push(None, later.newest)
     }
 
     pub(crate) fn writes(&self, node: &str) -> Vec<Write> {
@@ -112,7 +87,7 @@ mod tests {
         assert_eq!(load.cycles.iter().map(|(number, _)| *number).collect::<Vec<_>>(), [1]);
         assert_eq!(waiting.push(mebibyte(9), BTreeMap::new()), 0);
         assert_eq!(waiting.put_back(load), 1);
-        let numbers = std::iter::from_fn(|| waiting.take().cycles.first().map(|cycle| cycle.0));
+        let numbers = std::iter::from_fn(|| waiting.take().cycles.front().map(|cycle| cycle.0));
         assert_eq!(numbers.collect::<Vec<_>>(), [2, 3, 4, 5, 6, 7, 8, 9]);
         assert!(waiting.is_empty());
     }

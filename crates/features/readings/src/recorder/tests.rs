@@ -69,6 +69,10 @@ pub(crate) fn measured(name: &str, value: f64, time_us: u64) -> Measurement {
 }
 
 impl Recorder {
+    async fn node(&self) -> Option<String> {
+        self.state.lock().await.node.clone()
+    }
+
     /// Waits until closed hours are moved.
     pub(crate) async fn settle(&self) {
         if let Some(closing) = self.state.lock().await.closing.take() {

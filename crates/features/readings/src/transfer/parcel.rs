@@ -70,18 +70,14 @@ impl ReadingBatch {
             return Err(damaged(Damaged));
         }
         let mut parcel = Self::default();
-        for _ in 0..ITEMS_MAX {
-            if !input.is_empty() {
-                let (kind, name, value) = item(&mut input).map_err(damaged)?;
-                parcel.add(kind, name, value, now_us.saturating_add(AHEAD_US_MAX))?;
+        for _ in 0..=ITEMS_MAX {
+            if input.is_empty() {
+                return Ok(parcel);
             }
+            let (kind, name, value) = item(&mut input).map_err(damaged)?;
+            parcel.add(kind, name, value, now_us.saturating_add(AHEAD_US_MAX))?;
         }
-        match input.is_empty() {
-            true => Ok(parcel),
-            false => {
-                Err(Error::invalid(format!("readings: more than {ITEMS_MAX} keys; send fewer")))
-            }
-        }
+        Err(Error::invalid(format!("readings: more than {ITEMS_MAX} keys; send fewer")))
     }
 
     /// Adds one item, none of whose times may be later than `latest_us`.

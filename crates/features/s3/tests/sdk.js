@@ -38,7 +38,9 @@ async function objects(s3) {
   await s3.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } });
   assert.equal(await text("parts"), "part");
 
-  const ContentDisposition = 'attachment; filename="Grüße.pdf"';
+  // Over HTTP/1.1, Node.js replaces the letters outside ASCII in this header after the SDK has signed them.
+  const name = step === "http2" ? 'filename="Grüße.pdf"' : "filename*=UTF-8''Gr%C3%BC%C3%9Fe.pdf";
+  const ContentDisposition = `attachment; ${name}`;
   await s3.putObject({ Bucket, Key: "stream", Body: "pdf", ContentDisposition });
   const named = await s3.headObject({ Bucket, Key: "stream" });
   assert.equal(Buffer.from(named.ContentDisposition, "latin1").toString(), ContentDisposition);

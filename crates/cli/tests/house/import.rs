@@ -60,6 +60,23 @@ fn a_file_with_a_mark_semicolons_and_decimal_commas_becomes_series() {
 }
 
 #[test]
+fn a_refusal_names_the_flags_that_choose_a_plan() {
+    let user = User::new();
+    let row = |n: u64| {
+        format!("2026-01-01 10:0{n}Z,2026-01-01 11:0{n}Z,{},{n}\n", ["a", "b"][n as usize % 2])
+    };
+    let text = format!("from,to,hely,t\n{}", (0..4).map(row).collect::<String>());
+    user.write("log.csv", &text);
+    let file = user.path("log.csv");
+    let command = ["readings", "import", file.to_str().unwrap(), "--dry-run"];
+    assert!(user.fails(&command).2.contains("--time from, or --time to"));
+    assert!(user.fails(&[&command[..], &["--time", "to"]].concat()).2.contains("--by hely"));
+    let plan = import(&user, "log.csv", &text, &["--dry-run", "--time", "to", "--by", "hely"]);
+    assert_eq!(plan["by"], json!(["hely"]));
+    assert_eq!(plan["series"][1]["series"], "import/log/b-t");
+}
+
+#[test]
 fn an_export_looks_ahead_only_in_empty_time() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);

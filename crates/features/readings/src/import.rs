@@ -4,10 +4,10 @@
 
 mod plan;
 
-use crate::measurement::{AHEAD_US_MAX, INTERVAL_US, UNIT_BYTES_MAX};
+use crate::measurement::{AHEAD_US_MAX, INTERVAL_US};
 use crate::newest::Reading;
 use crate::run::{Head, Row};
-use crate::series::{HOUR_US, MINUTE_US, Series, shown};
+use crate::series::{HOUR_US, MINUTE_US, Series};
 use crate::{api, history, store, submit};
 use althing_operations::{Context, Freshness, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
@@ -132,11 +132,8 @@ impl ImportInput {
     }
 
     fn fault_of_values(&self, now_us: u64) -> Option<String> {
-        if self.unit.len() > UNIT_BYTES_MAX || self.unit.contains(char::is_control) {
-            let unit = shown(&self.unit);
-            return Some(format!(
-                "unit {unit}: wants {UNIT_BYTES_MAX} bytes of plain text at most"
-            ));
+        if let Some(fault) = crate::unit::fault(&self.unit) {
+            return Some(fault);
         }
         if !self.times_us.is_sorted_by(|a, b| a < b) {
             return Some("the times do not rise; sort them, and give each time once".into());

@@ -75,11 +75,8 @@ impl Measurement {
     }
 
     fn fault(&self, now_us: u64) -> Option<String> {
-        if self.unit.len() > UNIT_BYTES_MAX || self.unit.contains(char::is_control) {
-            let unit = shown(&self.unit);
-            return Some(format!(
-                "unit {unit}: wants {UNIT_BYTES_MAX} bytes of plain text at most"
-            ));
+        if let Some(fault) = crate::unit::fault(&self.unit) {
+            return Some(fault);
         }
         if !INTERVAL_US.contains(&self.interval_us) {
             let (least, most) = INTERVAL_US.into_inner();

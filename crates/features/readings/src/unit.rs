@@ -1,33 +1,48 @@
-//! Units that can be converted into each other.
+//! Units, their spellings, and conversions between them. The table is `units.txt`.
+
+use crate::{measurement::UNIT_BYTES_MAX, series::shown};
+use std::sync::LazyLock;
 
 /// A unit, the quantity that it measures, and how to get the quantity's base unit: times `scale`, plus
 /// `offset`.
-struct Unit {
-    names: &'static [&'static str],
-    quantity: Quantity,
+pub(crate) struct Unit {
+    /// The usual spelling comes first.
+    pub(crate) names: Vec<&'static str>,
+    pub(crate) quantity: &'static str,
     scale: f64,
     offset: f64,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Quantity {
-    Temperature,
-    Pressure,
+static UNITS: LazyLock<Vec<Unit>> =
+    LazyLock::new(|| include_str!("units.txt").lines().filter_map(Unit::of_line).collect());
+
+impl Unit {
+    fn of_line(line: &'static str) -> Option<Self> {
+        let [quantity, numbers, names] = line.split(" | ").collect::<Vec<_>>().try_into().ok()?;
+        let (scale, offset) = numbers.split_once(' ').unwrap_or((numbers, "0"));
+        let names = names.split(", ").collect();
+        Some(Self { names, quantity, scale: scale.parse().ok()?, offset: offset.parse().ok()? })
+    }
+
+    fn named(name: &str) -> Option<&'static Self> {
+        UNITS.iter().find(|unit| unit.names.contains(&name))
+    }
+
+    /// The unit that a person means. The case of letters counts only if it tells units apart: mW and MW.
+    pub(crate) fn meant(text: &str) -> Option<&'static Self> {
+        let text = text.replace(' ', "");
+        let is_like = |unit: &&Self| unit.names.iter().any(|name| name.eq_ignore_ascii_case(&text));
+        let mut alike = UNITS.iter().filter(is_like);
+        Self::named(&text).or_else(|| alike.next().filter(|_| alike.next().is_none()))
+    }
 }
 
-const fn unit(names: &'static [&'static str], quantity: Quantity, scale: f64, offset: f64) -> Unit {
-    Unit { names, quantity, scale, offset }
+/// Why `unit` cannot be stored.
+pub(crate) fn fault(unit: &str) -> Option<String> {
+    (unit.len() > UNIT_BYTES_MAX || unit.contains(char::is_control)).then(|| {
+        format!("unit {}: wants {UNIT_BYTES_MAX} bytes of plain text at most", shown(unit))
+    })
 }
-
-const UNITS: [Unit; 7] = [
-    unit(&["°C"], Quantity::Temperature, 1.0, 0.0),
-    unit(&["°F"], Quantity::Temperature, 5.0 / 9.0, -160.0 / 9.0),
-    unit(&["K"], Quantity::Temperature, 1.0, -273.15),
-    unit(&["Pa"], Quantity::Pressure, 1.0, 0.0),
-    unit(&["hPa", "mbar"], Quantity::Pressure, 100.0, 0.0),
-    unit(&["kPa"], Quantity::Pressure, 1_000.0, 0.0),
-    unit(&["bar"], Quantity::Pressure, 100_000.0, 0.0),
-];
 
 /// How values of one unit become those of another: times the first number, plus the second.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -39,8 +54,7 @@ impl Conversion {
         if from == to {
             return Some(Self(1.0, 0.0));
         }
-        let find = |name: &str| UNITS.iter().find(|unit| unit.names.contains(&name));
-        let (from, to) = (find(from)?, find(to)?);
+        let (from, to) = (Unit::named(from)?, Unit::named(to)?);
         (from.quantity == to.quantity)
             .then(|| Self(from.scale / to.scale, (from.offset - to.offset) / to.scale))
     }
@@ -63,6 +77,8 @@ mod tests {
             (0.0, "K", "°C", -273.15),
             (101_325.0, "Pa", "hPa", 1_013.25),
             (1.0, "bar", "kPa", 100.0),
+            (1.2, "kW", "W", 1_200.0),
+            (3.6, "MJ", "kWh", 1.0),
             (3.0, "ppm", "ppm", 3.0),
         ] {
             let converted = Conversion::between(from, to).unwrap().of(value);
@@ -70,5 +86,16 @@ mod tests {
         }
         assert_eq!(Conversion::between("°C", "hPa"), None);
         assert_eq!(Conversion::between("%", "°C"), None);
+        assert_eq!(Conversion::between("kW", "kWh"), None);
+    }
+
+    #[test]
+    fn each_line_of_the_table_is_a_unit_with_spellings_of_its_own() {
+        assert_eq!(UNITS.len(), include_str!("units.txt").lines().count() - 1);
+        for unit in UNITS.iter() {
+            assert!(unit.names.iter().all(|name| Unit::meant(name).unwrap().names == unit.names));
+        }
+        assert_eq!(Unit::meant("KWH").unwrap().names[0], "kWh");
+        assert!(Unit::meant("mw").is_none());
     }
 }

@@ -90,7 +90,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 /// Reads a flag as the enum whose JSON has these words.
-fn one_of<T: DeserializeOwned + Clone + Send + Sync + 'static>(
+pub(super) fn one_of<T: DeserializeOwned + Clone + Send + Sync + 'static>(
     words: impl IntoIterator<Item = &'static str>,
 ) -> impl TypedValueParser<Value = T> {
     PossibleValuesParser::new(words).try_map(|word| serde_json::from_value(word.into()))

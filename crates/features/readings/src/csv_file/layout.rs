@@ -1,130 +1,76 @@
-//! Finds the table in a file: its separator, its header, and its first row.
+//! Finds the table in a file: its separator, its header, and its rows.
 
-use super::{
-    columns,
-    moment::{self, Stamp},
-    number::Number,
-};
+use super::{Cell, Choices, Stamp, quoted, title, words};
+use crate::unit::Unit;
 use csv::{ReaderBuilder, StringRecord, Trim};
+use std::collections::BTreeSet;
 
 /// A comma comes last, because it may be a decimal mark between other separators.
 const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
 /// The first value must come within so many rows.
 const ROWS_SEARCHED: usize = 200;
-/// Words in the title of a column with numbers since the Unix epoch.
-const TIME_WORDS: [&str; 6] = ["time", "date", "epoch", "unix", "zeit", "ts"];
+const TRANSPOSED: &str =
+    "has times in place of titles in its header; transpose the table in a spreadsheet";
+const NO_TABLE: &str = "has no table in its first 200 rows; a table has a header that names the columns, and rows \
+                        with a time like 2026-09-21 14:00 and at least one number, with commas, semicolons or \
+                        tabs between them; if the header is missing, add one";
 
 /// The table of a file.
 pub(super) struct Layout<'a> {
     text: &'a str,
+    pub(super) choices: &'a Choices,
     pub(super) separator: u8,
     pub(super) header: StringRecord,
-    /// A second row of the header, with the units.
-    pub(super) units: Option<StringRecord>,
-    pub(super) time: Time,
-    /// Rows above the first row of the table.
-    above: usize,
-}
-
-/// The columns that hold the time.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Time {
-    Whole(usize),
-    /// The date and the time of day.
-    Apart(usize, usize),
-    Epoch(usize),
-}
-
-impl Time {
-    fn of(row: &StringRecord) -> Option<Self> {
-        let Some(date) = row.iter().position(|cell| Stamp::parse(cell).is_some()) else {
-            return row.iter().position(|cell| Stamp::of_epoch(cell).is_some()).map(Self::Epoch);
-        };
-        let clock = row.iter().position(|cell| moment::clock(cell).is_some());
-        Some(match clock.filter(|_| !row[date].contains(':')) {
-            Some(clock) => Self::Apart(date, clock),
-            None => Self::Whole(date),
-        })
-    }
-
-    pub(super) fn columns(self) -> Vec<usize> {
-        match self {
-            Self::Whole(at) | Self::Epoch(at) => vec![at],
-            Self::Apart(date, clock) => vec![date, clock],
-        }
-    }
-
-    /// The cells of these columns, as one text.
-    pub(super) fn text(self, row: &StringRecord) -> String {
-        let cells = self.columns().into_iter().map(|at| row.get(at).unwrap_or_default());
-        cells.collect::<Vec<_>>().join(" ")
-    }
-
-    pub(super) fn stamp(self, row: &StringRecord) -> Option<Stamp> {
-        match self {
-            Self::Whole(at) => Stamp::parse(row.get(at)?),
-            Self::Apart(_, clock) if row.get(clock)?.is_empty() => None,
-            Self::Apart(..) => Stamp::parse(&self.text(row)),
-            Self::Epoch(at) => Stamp::of_epoch(row.get(at)?),
-        }
-    }
+    /// A second row of the header, with the units. May be empty.
+    pub(super) units: StringRecord,
+    /// The rows above the first row of the table.
+    pub(super) above: Vec<StringRecord>,
 }
 
 impl<'a> Layout<'a> {
-    pub(super) fn find(text: &'a str) -> Result<Self, String> {
-        let found = SEPARATORS.into_iter().find_map(|separator| Self::with(text, separator));
+    pub(super) fn find(text: &'a str, choices: &'a Choices) -> Result<Self, String> {
+        let found = SEPARATORS.into_iter().find_map(|mark| Self::with(text, choices, mark));
         found.ok_or_else(|| {
-            format!(
-                "has no table in its first {ROWS_SEARCHED} rows; a table has a header that names the columns, \
-                 and rows with a time like 2026-09-21 14:00 and at least one number, with commas, semicolons \
-                 or tabs between them; if the header is missing, add one"
-            )
+            let mut firsts = SEPARATORS.into_iter().filter_map(|mark| records(text, mark).next());
+            let has_times = firsts.any(|row| row.iter().filter_map(Stamp::parse).count() > 1);
+            (if has_times { TRANSPOSED } else { NO_TABLE }).to_owned()
         })
     }
 
-    fn with(text: &'a str, separator: u8) -> Option<Self> {
+    fn with(text: &'a str, choices: &'a Choices, separator: u8) -> Option<Self> {
         let rows: Vec<_> = records(text, separator).take(ROWS_SEARCHED).collect();
-        (1..rows.len()).find_map(|at| {
-            let time = Time::of(&rows[at])?;
-            let is_timed = |row: &StringRecord| time.stamp(row).is_some();
-            let mut others =
-                rows[at].iter().enumerate().filter(|(at, _)| !time.columns().contains(at));
-            let (number, _) = others.find(|(_, cell)| Number::parse(cell).is_some())?;
-            // A title above the header may hold a date too, but the next row has none in the same place.
-            if !rows.get(at + 1).is_none_or(is_timed) {
-                return None;
-            }
-            let has_value = |row: &StringRecord| row.get(number).and_then(Number::parse).is_some();
-            let first = rows.iter().position(|row| is_timed(row) && has_value(row))?;
-            // Rows above it may lack a value, or have a wrong time. Neither makes them a header.
-            let is_header =
-                |row: &StringRecord| !is_timed(row) && !row.get(number).is_some_and(is_bare_number);
-            let above = rows[..first].iter().rposition(is_header)? + 1;
-            let (header, units) = match &rows[..above] {
-                [.., header, units] if columns::are_units(units, header, time) => {
-                    (header, Some(units))
-                }
-                [.., header] => (header, None),
-                [] => return None,
+        let tables = (0..rows.len()).filter(|&at| is_header(&rows[at])).filter_map(|at| {
+            let (header, units) = match &rows[..=at] {
+                [.., header, units] if are_units(units, header) => (header, units.clone()),
+                _ => (&rows[at], StringRecord::new()),
             };
-            let (header, units) = (header.clone(), units.cloned());
-            Some(Self { text, separator, header, units, time, above }).filter(Self::has_titles)
-        })
+            let body = rows[at + 1..].iter().take_while(|row| !is_header(row));
+            let body = Vec::from_iter(body.filter(|row| is_timed(row, header)));
+            let (header, above) = (header.clone(), rows[..=at].to_vec());
+            let layout = Self { text, choices, separator, header, units, above };
+            (!body.is_empty()).then_some((layout, body))
+        });
+        let table = tables.reduce(|upper, lower| {
+            let is_other = lower.0.header != upper.0.header && is_summary(&upper.1, lower.1[0]);
+            if is_other { lower } else { upper }
+        });
+        table.map(|(layout, _)| layout)
     }
 
-    fn has_titles(&self) -> bool {
-        let is_title = |cell: &str| !cell.is_empty() && !is_bare_number(cell);
-        let title = self.time.text(&self.header).to_lowercase();
-        let names_time = TIME_WORDS.iter().any(|word| title.contains(word));
-        self.header.len() > 1
-            && self.header.iter().any(is_title)
-            && (names_time || !matches!(self.time, Time::Epoch(_)))
+    /// The rows below the header. A logger that starts anew repeats its header.
+    pub(super) fn all_rows(&self) -> impl Iterator<Item = StringRecord> {
+        let rows = records(self.text, self.separator).skip(self.above.len());
+        rows.filter(|row| *row != self.header && *row != self.units)
     }
 
-    /// The rows of the table. A logger that starts anew repeats its header.
+    /// The rows with values.
     pub(super) fn rows(&self) -> impl Iterator<Item = StringRecord> {
-        let rows = records(self.text, self.separator).skip(self.above);
-        rows.filter(|row| *row != self.header && Some(row) != self.units.as_ref())
+        self.all_rows().filter(|row| !is_aside(row))
+    }
+
+    /// A message about a `text` in `row`.
+    pub(super) fn fault(&self, row: &StringRecord, text: &str, reason: &str) -> String {
+        format!("line {}: {} {reason}", self.line(row), quoted(text))
     }
 
     /// The number of the line on which `row` begins.
@@ -138,8 +84,59 @@ impl<'a> Layout<'a> {
     }
 }
 
-fn is_bare_number(cell: &str) -> bool {
-    Number::parse(cell).is_some_and(|number| number.unit.is_empty())
+fn has_time(row: &StringRecord) -> bool {
+    row.iter().any(|cell| Stamp::parse(cell).or_else(|| Stamp::of_epoch(cell)).is_some())
+}
+
+fn is_header(row: &StringRecord) -> bool {
+    let has_number = row.iter().any(|it| it.replace(',', ".").parse().is_ok_and(f64::is_finite));
+    let names_time = row.iter().any(|cell| words::are_in("time", cell));
+    let has_text = row.iter().any(|cell| Cell::of(cell) == Cell::Text);
+    row.len() > 1 && has_text && !has_time(row) && (names_time || !has_number)
+}
+
+/// Whether `row` holds the units for the titles in the row `above` it.
+fn are_units(row: &StringRecord, above: &StringRecord) -> bool {
+    let is_time = |cell: &str| words::are_in("time", cell);
+    let is_unit = |cell: &str| Unit::meant(cell).is_some() || title::unbracketed(cell) != cell;
+    let lacks_time = row.iter().zip(above).any(|(cell, title)| cell.is_empty() && is_time(title));
+    let mut cells = row.iter().enumerate().filter(|(_, cell)| !cell.is_empty());
+    is_header(above)
+        && cells.all(|(at, _)| above.get(at).is_some_and(|title| !title.is_empty()))
+        && (!row.iter().any(is_time) || above.iter().any(is_time))
+        && (lacks_time || row.iter().any(is_unit))
+}
+
+/// Whether `row` has a value and a time. A time that we cannot read counts, so that a message can quote it.
+fn is_timed(row: &StringRecord, header: &StringRecord) -> bool {
+    let is_time = |(cell, title): (&str, &str)| {
+        let is_titled = words::are_in("time", title) && cell.contains(|c: char| c.is_ascii_digit());
+        is_titled || Stamp::parse(cell).is_some()
+    };
+    let is_value = |cell| matches!(cell, Cell::Number(_) | Cell::State(_));
+    row.len() > 1 && row.iter().zip(header).any(is_time) && row.iter().map(Cell::of).any(is_value)
+}
+
+/// Whether `rows` only sum up the table that begins with `next`. Each time has a label of its own before it, or
+/// a single row has another form.
+fn is_summary(rows: &[&StringRecord], next: &StringRecord) -> bool {
+    let form = |row: &StringRecord| Vec::from_iter(row.iter().map(|it| Cell::of(it) == Cell::Text));
+    let labels = rows.iter().filter_map(|row| {
+        let label = row.iter().take_while(|cell| Stamp::parse(cell).is_none()).last();
+        label.filter(|label| Cell::of(label) == Cell::Text)
+    });
+    let are_labelled = labels.collect::<BTreeSet<_>>().len() == rows.len();
+    let differs = |row: &&StringRecord| row.len() != next.len() || form(row) != form(next);
+    (are_labelled || rows.len() == 1) && rows.iter().all(differs)
+}
+
+/// Whether `row` is a sum, a comment or a lone remark, which loggers and spreadsheets put around the values.
+pub(super) fn is_aside(row: &StringRecord) -> bool {
+    let first = row.iter().find(|cell| !cell.is_empty()).unwrap_or_default();
+    let is_lone = || row.iter().all(|cell| cell == first || cell.is_empty());
+    !first.starts_with(|c: char| c.is_ascii_digit())
+        && (first.starts_with('#') || words::are_in("total", first) || is_lone())
+        && !has_time(row)
 }
 
 /// All rows but empty ones.

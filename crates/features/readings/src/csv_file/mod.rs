@@ -1,14 +1,17 @@
 //! Reads the CSV file of a logger into series.
 //!
 //! ```text
-//!   layout    finds the separator, the header and the first row
-//!   columns   says which column holds the time, and which hold values, with their units
-//!   timeline  the time of each row                 moment   one date, time or zone
-//!   sheet     reads all rows into series           number   one number
-//!   series    sorts and checks one series
+//!   layout    finds the separator, the header and the rows     words   the lists of words.txt
+//!   column    profiles all cells of each column                cell    the kind of one cell
+//!   time      chooses the columns of the time                  moment  one date, time or zone
+//!   timeline  the time of each row                             number  one number
+//!   keys      chooses the columns that say whose row it is     title   the name and unit in a title
+//!   sheet     reads the other columns into series              series  sorts and checks one series
 //! ```
 
-mod columns;
+mod cell;
+mod column;
+mod keys;
 mod layout;
 mod moment;
 mod number;
@@ -16,17 +19,30 @@ mod series;
 mod sheet;
 #[cfg(test)]
 mod tests;
+mod time;
 mod timeline;
+mod title;
+mod words;
 
-pub use columns::{prefix, unit_of};
 pub use moment::{Order, Zone};
 pub use number::Mark;
 pub use series::{Series, Value, hours};
 pub use sheet::{Choices, Sheet, looks_like_formula};
+pub use title::{prefix, unit_of};
 
-use althing_operations::shown::preview;
+use althing_operations::shown;
+use moment::{Clock, Stamp};
+use {cell::Cell, column::Column, layout::Layout, number::Number, time::Time, timeline::Timeline};
+
+/// Columns or series of one file.
+const SERIES_MAX: usize = 1_024;
+
+fn check_count(count: usize, max: usize, things: &str) -> Result<(), String> {
+    let fault = || format!("has more than {} {things}; split the file", shown::number(max as u64));
+    if count > max { Err(fault()) } else { Ok(()) }
+}
 
 /// The beginning of a text of the file, for a message.
 fn quoted(text: &str) -> String {
-    format!("\"{}\"", preview(text.as_bytes(), 60))
+    format!("\"{}\"", shown::preview(text.as_bytes(), 60))
 }

@@ -1,7 +1,8 @@
 //! Numbers as people write them: with a decimal point or comma, marks between thousands, and a unit behind.
 
 /// The decimal mark of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Mark {
     /// 1,234.5
     Point,
@@ -9,28 +10,8 @@ pub enum Mark {
     Comma,
 }
 
-/// Words of loggers and spreadsheets for a value that is missing, in lower case.
-const MISSING: [&str; 12] = [
-    "",
-    "nan",
-    "n/a",
-    "#n/a",
-    "na",
-    "null",
-    "none",
-    "nil",
-    "unavailable",
-    "unknown",
-    "err",
-    "error",
-];
 /// These stand between thousands, whatever the decimal mark is.
 const SPACERS: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
-
-pub(super) fn is_missing(cell: &str) -> bool {
-    MISSING.iter().any(|word| cell.eq_ignore_ascii_case(word))
-        || cell.chars().all(|c| matches!(c, '-' | '–' | '—' | '.' | ','))
-}
 
 /// A cell that holds a number.
 #[derive(Debug, PartialEq)]

@@ -1,15 +1,12 @@
 //! A series that was read from a file.
 
-use super::{columns, quoted};
-use crate::{
-    import::VALUES_MAX,
-    measurement::UNIT_BYTES_MAX,
-    series::{HOUR_US, MINUTE_US},
-};
+use super::{quoted, title};
+use crate::series::{HOUR_US, MINUTE_US};
+use crate::{import::VALUES_MAX, unit, unit::Conversion};
 use althing_operations::shown;
 
 /// Values of one unit. If a series changes its unit, it is there once for each unit.
-#[derive(Debug, PartialEq)]
+#[derive(Debug, Default, PartialEq)]
 pub struct Series {
     /// The title in the file.
     pub column: String,
@@ -33,6 +30,18 @@ pub struct Value {
 }
 
 impl Value {
+    /// The range takes in `ends` and the mean, because the last digit of a mean of means may lie outside.
+    pub(super) fn new(time_us: u64, mean: f64, ends: &[f64]) -> Self {
+        let range = [f64::min, f64::max].map(|end| ends.iter().copied().fold(mean, end));
+        Self { time_us, mean, range }
+    }
+
+    /// Rounds, so that 1.35 kW are 1350 W to the last digit.
+    pub(super) fn converted(self, to: Conversion) -> Self {
+        let of = |value| format!("{:.12e}", to.of(value)).parse().unwrap_or(value);
+        Self { mean: of(self.mean), range: self.range.map(of), ..self }
+    }
+
     fn is_mean(&self) -> bool {
         self.range != [self.mean; 2]
     }
@@ -43,34 +52,27 @@ impl Series {
     pub(super) fn is_called(&self, name: &str) -> bool {
         let last = self.name.rsplit('/').next();
         [&self.column, &self.name].iter().any(|own| own.eq_ignore_ascii_case(name))
-            || last == Some(&columns::plain(name))
+            || last == Some(&title::plain(name))
     }
 
     /// Sorts the values, and checks them against the limits of the realm, so that no import ends half done.
-    pub(super) fn settle(&mut self, notes: &mut Vec<String>) -> Result<(), String> {
+    /// `time` has the flags that name the columns of the time.
+    pub(super) fn settle(&mut self, time: &str, notes: &mut Vec<String>) -> Result<(), String> {
         let column = quoted(&self.column);
-        if self.unit.len() > UNIT_BYTES_MAX || self.unit.contains(char::is_control) {
-            return Err(format!(
-                "{column} has the unit {}, but a unit has at most {UNIT_BYTES_MAX} bytes of plain text; give \
-                 --unit {}=UNIT",
-                quoted(&self.unit),
-                self.name
-            ));
+        if let Some(fault) = unit::fault(&self.unit) {
+            return Err(format!("{column}: {fault}; give --unit {}=UNIT", self.name));
         }
         self.values.sort_by_key(|value| value.time_us);
         self.values.dedup();
-        let count = self.values.len();
-        self.values.dedup_by_key(|value| value.time_us);
-        if let twins @ 1.. = count - self.values.len() {
-            let twins = shown::counted(twins as u64, "value");
-            notes.push(format!(
-                "{column} has different values for one time; the first counts, {twins} left out"
+        if let Some(two) = self.values.windows(2).find(|two| two[0].time_us == two[1].time_us) {
+            return Err(format!(
+                "{column} has different values for {}; if a column says whose row it is, give --by COLUMN; if \
+                 one holds a part of the time, give {time} --time COLUMN; else delete one of the rows",
+                shown::time(two[0].time_us)
             ));
         }
         if self.values[self.means()..].iter().any(Value::is_mean) {
-            notes.push(format!(
-                "{column} has means of less than a minute; their min and max are left out"
-            ));
+            notes.push(format!("{column} has means of less than a minute; min and max are lost"));
         }
         match hours(&self.values).find(|hour| hour.len() > VALUES_MAX) {
             Some(hour) => Err(format!(

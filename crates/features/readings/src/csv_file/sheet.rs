@@ -1,25 +1,15 @@
 //! Reads the rows of a table into series.
 
-use super::{
-    columns::{self, Column, Long, Shape},
-    layout::Layout,
-    moment::{Order, Zone},
-    number::{self, Mark, Number},
-    quoted,
-    series::{Series, Value},
-    timeline::Timeline,
-};
-use althing_operations::shown;
+use super::{Cell, Column, Layout, Mark, Number, Order, Series, Time, Timeline, Value, Zone};
+use super::{SERIES_MAX, check_count, keys, quoted, title};
+use crate::unit::{Conversion, Unit};
 use csv::StringRecord;
-use std::{
-    cell::OnceCell,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Values of one file. Each takes 32 bytes of memory.
 const VALUES_MAX: usize = 100_000_000;
-/// Columns or series of one file.
-const SERIES_MAX: usize = 1_024;
+const TWO_MARKS: &str = "has a mark that may stand before decimals or between thousands; give \
+                         --decimal point or --decimal comma";
 
 /// The things that the user says about a file.
 #[derive(Default)]
@@ -28,6 +18,10 @@ pub struct Choices {
     pub stem: String,
     /// `NODE/PLUGIN`, the beginning of the series' names.
     pub prefix: Option<String>,
+    /// The columns of the time.
+    pub time: Vec<String>,
+    /// Columns that say whose row it is.
+    pub by: Vec<String>,
     /// The zone of times that name none.
     pub zone: Option<Zone>,
     /// The zone that counts if neither the user nor the header names one.
@@ -51,6 +45,8 @@ pub struct Sheet {
     pub time: String,
     /// The zone and its source, in words.
     pub zone: String,
+    /// The titles of the columns that say whose row it is.
+    pub by: Vec<String>,
     /// In the order of the file.
     pub series: Vec<Series>,
     /// Everything that was left out.
@@ -60,234 +56,224 @@ pub struct Sheet {
 impl Sheet {
     /// An error is the rest of a sentence that begins with the file's name.
     pub fn read(text: &str, choices: &Choices) -> Result<Self, String> {
-        let layout = Layout::find(text)?;
-        let shape = Shape::of(&layout);
-        let timeline = Timeline::read(&layout, choices, matches!(shape, Shape::Long(_)))?;
-        let mut reader = Reader { layout: &layout, choices, mark: OnceCell::new(), count: 0 };
-        let found = match &shape {
-            Shape::Wide(columns) => reader.wide(columns, &timeline.times_us)?,
-            Shape::Long(columns) => reader.long(columns, &timeline.times_us)?,
-        };
-        check_names(&found, choices)?;
-        let (mut series, mut notes) = (Vec::new(), Vec::new());
-        for found in found {
-            series.extend(found.finish(&layout, choices, &mut notes)?);
-        }
+        let (layout, mut notes) = (Layout::find(text, choices)?, Vec::new());
+        let all = Column::all(&layout, &mut notes)?;
+        let mut columns = Vec::from_iter(all.iter().filter(|it| !it.is_in(&choices.skipped)));
+        let time = Time::choose(&columns, &choices.time)?;
+        let timeline = Timeline::read(&layout, &time)?;
+        columns.retain(|it| time.columns.iter().all(|part| part.at != it.at));
+        let units = columns.extract_if(.., |it| has_units(it)).collect();
+        let (keys, groups) = keys::choose(&columns, &timeline.moments, &choices.by)?;
+        columns.retain(|it| keys.iter().all(|key| key.at != it.at));
+        let has = |list| columns.iter().any(|column| column.is(list));
+        let has_range = !keys.is_empty() && has("value") && has("min") && has("max");
+        let range = columns.extract_if(.., |it| has_range && it.is("range")).collect();
+        columns.retain(|it| is_series(it, &mut notes));
+        let by = keys.iter().map(|column| column.title.clone()).collect();
+        let plan = Plan { layout: &layout, time, values: columns, keys, units, range };
+        let found = plan.read(&timeline.times_us(&groups), &groups)?;
+        check_names(&found, &all, choices)?;
+        let series = found.into_iter().filter_map(|it| it.finish(&plan, &mut notes).transpose());
+        let series = series.collect::<Result<Vec<_>, _>>()?;
         if series.is_empty() {
             return Err(format!("has no series to import: {}", notes.join("; ")));
         }
-        Ok(Self { time: timeline.columns, zone: timeline.zone, series, notes })
+        notes.extend(choices.skipped.iter().map(|name| left_out(name, "--skip names it")));
+        Ok(Self { time: timeline.columns, zone: timeline.zone, by, series, notes })
     }
 }
 
-/// The cells of a column, or of the rows that name one series.
+fn has_units(column: &Column) -> bool {
+    let is_unit = |cell: &str| (cell.len() > 1 || cell == "%") && Unit::meant(cell).is_some();
+    (column.is("unit") && !column.has_values()) || column.has_only(is_unit)
+}
+
+/// A column that is left out gets a note.
+fn is_series(column: &Column, notes: &mut Vec<String>) -> bool {
+    let reason = match column.cells {
+        0 if column.title.is_empty() => return false,
+        0 => "it holds no number",
+        cells if column.dates + column.clocks == cells => "it holds other times",
+        _ if !column.has_values() => "it holds text",
+        _ if column.is("counter") && column.is_whole() => "it numbers the rows",
+        _ => return true,
+    };
+    notes.push(left_out(&column.title, reason));
+    false
+}
+
+fn left_out(title: &str, reason: &str) -> String {
+    format!("{} is left out: {reason}", quoted(title))
+}
+
+/// The cells of one series.
+#[derive(Default)]
 struct Found {
     series: Series,
-    counts_rows: bool,
-    texts: usize,
-    /// The first cell that is no number, and its row.
-    text: Option<(String, StringRecord)>,
+    has_number: bool,
+    is_converted: bool,
+    /// The first cell that is no value, and its row.
+    fault: Option<(String, StringRecord)>,
 }
 
 impl Found {
-    fn new(column: &str, name: String, unit: String) -> Self {
-        let series = Series { column: column.into(), name, unit, values: Vec::new() };
-        Self { series, counts_rows: false, texts: 0, text: None }
-    }
-
-    /// Takes the unit of the first number, if the title names none. Other numbers must agree with it.
-    fn takes_unit(&mut self, unit: &str) -> bool {
+    /// Takes the unit of the first value, if the title names none. None if `unit` is of another quantity.
+    fn add(&mut self, mut value: Value, unit: &str) -> Option<()> {
         if self.series.unit.is_empty() && self.series.values.is_empty() {
-            self.series.unit = columns::spelt(unit);
+            self.series.unit = title::spelt(unit);
+        } else if !unit.is_empty() && unit != self.series.unit {
+            value = value.converted(Conversion::between(&title::spelt(unit), &self.series.unit)?);
+            self.is_converted |= title::spelt(unit) != self.series.unit;
         }
-        unit.is_empty() || columns::spelt(unit) == self.series.unit
+        self.series.values.push(value);
+        Some(())
     }
 
-    fn finish(
-        self,
-        layout: &Layout<'_>,
-        choices: &Choices,
-        notes: &mut Vec<String>,
-    ) -> Result<Option<Series>, String> {
-        let Self { mut series, counts_rows, texts, text } = self;
-        let reason = match text {
-            _ if choices.skipped.iter().any(|name| series.is_called(name)) => {
-                Some("--skip names it")
-            }
-            _ if texts > series.values.len() => Some("it holds text"),
-            _ if series.values.is_empty() => Some("it holds no number"),
-            _ if counts_rows => Some("it has no title, or numbers the rows"),
-            Some((cell, row)) => {
-                return Err(format!(
-                    "line {}: {} is no number like the others of {}; correct or empty the cell, or leave the \
-                     series out with --skip",
-                    layout.line(&row),
-                    quoted(&cell),
-                    quoted(&series.column)
-                ));
-            }
-            None => None,
-        };
-        if let Some(reason) = reason {
-            let is_blank = series.column.is_empty() && series.values.is_empty() && texts == 0;
-            notes.extend(
-                (!is_blank).then(|| format!("{} is left out: {reason}", quoted(&series.column))),
-            );
+    fn finish(self, plan: &Plan<'_>, notes: &mut Vec<String>) -> Result<Option<Series>, String> {
+        let Self { mut series, has_number, is_converted, fault } = self;
+        let Choices { skipped, units, .. } = plan.layout.choices;
+        if skipped.iter().any(|name| series.is_called(name)) {
             return Ok(None);
+        } else if fault.is_some() && !has_number {
+            notes.push(left_out(&series.column, "it holds text"));
+            return Ok(None);
+        } else if let Some((cell, row)) = fault {
+            let remedy = format!("correct or empty the cell, or give --skip {}", series.name);
+            let reason = format!("is no number like the others of its series; {remedy}");
+            return Err(plan.layout.fault(&row, &cell, &reason));
         }
-        if let Some((_, unit)) = choices.units.iter().rfind(|(name, _)| series.is_called(name)) {
+        if let Some((_, unit)) = units.iter().rfind(|(name, _)| series.is_called(name)) {
+            // Cells that name several units cannot all mean another one.
+            if let Some(to) = Conversion::between(&series.unit, unit).filter(|_| is_converted) {
+                series.values.iter_mut().for_each(|value| *value = value.converted(to));
+            }
             series.unit.clone_from(unit);
         }
-        series.settle(notes)?;
+        series.settle(&plan.time.flags(), notes)?;
         Ok(Some(series))
     }
 }
 
 /// A misspelt name must not pass for a choice that took effect.
-fn check_names(found: &[Found], choices: &Choices) -> Result<(), String> {
-    let mut names = choices.skipped.iter().chain(choices.units.iter().map(|(name, _)| name));
-    match names.find(|name| !found.iter().any(|found| found.series.is_called(name))) {
-        Some(name) => {
-            Err(format!("has no column or series {}; --dry-run lists them", quoted(name)))
-        }
-        None => Ok(()),
-    }
+fn check_names(found: &[Found], columns: &[Column], choices: &Choices) -> Result<(), String> {
+    let is_column = |name| columns.iter().any(|column| column.is_in(std::slice::from_ref(name)));
+    let by = choices.by.iter().filter(|name| *name != keys::NONE);
+    let names = by.chain(&choices.time).chain(&choices.skipped).filter(|&name| !is_column(name));
+    let mut names = names.chain(choices.units.iter().map(|(name, _)| name));
+    names.find(|name| !found.iter().any(|it| it.series.is_called(name))).map_or(Ok(()), |name| {
+        Err(format!("has no column or series {}; --dry-run lists them", quoted(name)))
+    })
 }
 
-struct Reader<'a> {
+/// The columns by their roles.
+struct Plan<'a> {
     layout: &'a Layout<'a>,
-    choices: &'a Choices,
-    /// The decimal mark of the file, once a number has needed it.
-    mark: OnceCell<Option<Mark>>,
-    count: usize,
+    time: Time<'a>,
+    values: Vec<&'a Column>,
+    keys: Vec<&'a Column>,
+    units: Vec<&'a Column>,
+    /// The least and the greatest value.
+    range: Vec<&'a Column>,
 }
 
-impl Reader<'_> {
-    fn wide(&mut self, columns: &[Column], times_us: &[u64]) -> Result<Vec<Found>, String> {
-        check_count(columns.len(), SERIES_MAX, "columns")?;
-        let mut all = Vec::new();
-        for column in columns {
-            let name = free(format!("{}/{}", self.prefix(), column.name), &all);
-            let found = Found::new(&column.title, name, column.unit.clone());
-            all.push(Found { counts_rows: column.counts_rows(), ..found });
-        }
-        for (row, &time_us) in self.layout.rows().zip(times_us) {
-            for (column, found) in columns.iter().zip(&mut all) {
-                self.take(found, &row, column.at, time_us)?;
-            }
-        }
-        Ok(all)
-    }
-
-    fn long(&mut self, columns: &Long, times_us: &[u64]) -> Result<Vec<Found>, String> {
+impl Plan<'_> {
+    fn read(&self, times_us: &[u64], groups: &[u16]) -> Result<Vec<Found>, String> {
+        check_count(self.values.iter().map(|column| column.cells).sum(), VALUES_MAX, "values")?;
         let (mut all, mut places) = (Vec::<Found>::new(), BTreeMap::new());
-        for (row, &time_us) in self.layout.rows().zip(times_us) {
-            let text = |at: usize| unguarded(row.get(at).unwrap_or_default()).to_owned();
-            let key = (text(columns.series), columns.unit.map(text).unwrap_or_default());
-            let place = *places.entry(key).or_insert_with_key(|(title, unit)| {
-                let same = all.iter().find(|found| found.series.column == *title);
-                let name = same
-                    .map_or_else(|| free(self.name(title), &all), |same| same.series.name.clone());
-                // The unit of an exported series comes back as it is.
-                let unit =
-                    if columns::is_path(title, 3) { unit.clone() } else { columns::spelt(unit) };
-                all.push(Found::new(title, name, unit));
-                all.len() - 1
-            });
-            check_count(all.len(), SERIES_MAX, "series")?;
-            let Some(value) = self.take(&mut all[place], &row, columns.value, time_us)? else {
-                continue;
-            };
-            for (end, at) in value.range.iter_mut().zip(columns.range.into_iter().flatten()) {
-                let number = row.get(at).and_then(Number::parse);
-                *end = number.map_or(Ok(*end), |number| self.value(&number, &row, at))?;
+        let is_sole = self.values.len() == 1;
+        let are_main = Vec::from_iter(self.values.iter().map(|it| is_sole || it.is("value")));
+        for ((row, &time_us), group) in self.layout.rows().zip(times_us).zip(groups) {
+            let text = |column: &Column| row.get(column.at).unwrap_or_default();
+            for (column, &is_main) in self.values.iter().zip(&are_main) {
+                let unit = self.units.iter().find(|it| is_main || it.at == column.at + 1);
+                let unit = unit.map_or("", |it| unguarded(text(it)));
+                let cell = Cell::of(text(column));
+                // The columns of a plain table keep their order, also if the first row has gaps.
+                if cell == Cell::Gap && !(self.keys.is_empty() && self.units.is_empty()) {
+                    continue;
+                }
+                let place = places.entry((group, column.at, unit.to_owned()));
+                let place = *place.or_insert_with(|| self.place(column, unit, &row, &mut all));
+                check_count(all.len(), SERIES_MAX, "series")?;
+                let found = &mut all[place];
+                let added = match cell {
+                    Cell::Gap => Some(()),
+                    Cell::State(is_on) => found.add(Value::new(time_us, is_on.into(), &[]), ""),
+                    Cell::Number(number) => {
+                        let ends = self.range.iter().filter(|_| is_main);
+                        let ends = ends.filter_map(|it| Some((Number::parse(text(it))?, it)));
+                        let ends = ends.map(|(end, column)| self.value(&end, &row, column));
+                        let ends = ends.collect::<Result<Vec<_>, _>>()?;
+                        let value = Value::new(time_us, self.value(&number, &row, column)?, &ends);
+                        found.has_number = true;
+                        found.add(value, if number.unit.is_empty() { unit } else { number.unit })
+                    }
+                    _ => None,
+                };
+                if added.is_none() {
+                    found.fault.get_or_insert_with(|| (text(column).into(), row.clone()));
+                }
             }
-            // The last digit of a mean of means may lie outside.
-            value.range = [value.range[0].min(value.mean), value.range[1].max(value.mean)];
         }
         Ok(all)
     }
 
-    /// Adds the cell `at` of `row` to `found`. If the cell holds a number, gives the new value.
-    fn take<'f>(
-        &mut self,
-        found: &'f mut Found,
-        row: &StringRecord,
-        at: usize,
-        time_us: u64,
-    ) -> Result<Option<&'f mut Value>, String> {
-        let Some(cell) = row.get(at).filter(|cell| !number::is_missing(cell)) else {
-            return Ok(None);
-        };
-        let Some(number) = Number::parse(cell).filter(|number| found.takes_unit(number.unit))
-        else {
-            found.texts += 1;
-            found.text.get_or_insert_with(|| (cell.into(), row.clone()));
-            return Ok(None);
-        };
-        let mean = self.value(&number, row, at)?;
-        self.count += 1;
-        check_count(self.count, VALUES_MAX, "values")?;
-        found.series.values.push(Value { time_us, mean, range: [mean; 2] });
-        Ok(found.series.values.last_mut())
+    /// The place in `all` for the values of a column in rows like this one. Adds the series if it is new.
+    fn place(&self, of: &Column, unit: &str, row: &StringRecord, all: &mut Vec<Found>) -> usize {
+        let labels = self.keys.iter().map(|key| unguarded(row.get(key.at).unwrap_or_default()));
+        let labels = Vec::from_iter(labels).join(" ");
+        let is_named = !of.is("value") || self.keys.is_empty();
+        let with = |own: &str| format!("{labels} {}", if is_named { own } else { "" });
+        let [column, name] = [&of.title, &of.name].map(|own| with(own).trim().to_owned());
+        // An exported series comes back with its name and with each of its units.
+        let is_exported = title::is_path(&name, 3);
+        let unit = if unit.is_empty() { &of.unit } else { unit };
+        let unit = if is_exported { unit.to_owned() } else { title::spelt(unit) };
+        let is_same = |it: &Found| !self.units.is_empty() && it.series.column == column;
+        let fits = |it: &Found| Conversion::between(&unit, &it.series.unit).is_some();
+        if let Some(place) = all.iter().position(|it| is_same(it) && fits(it) && !is_exported) {
+            return place;
+        }
+        let same = all.iter().find(|it| is_same(it) && is_exported);
+        let name = same.map_or_else(|| free(self.name(&name), all), |it| it.series.name.clone());
+        let series = Series { column, name, unit, values: Vec::new() };
+        all.push(Found { series, ..Found::default() });
+        all.len() - 1
     }
 
-    fn value(&self, number: &Number<'_>, row: &StringRecord, at: usize) -> Result<f64, String> {
-        let mark =
-            || self.choices.decimal.or_else(|| *self.mark.get_or_init(|| mark_of(self.layout)));
+    fn value(&self, number: &Number<'_>, row: &StringRecord, of: &Column) -> Result<f64, String> {
+        let has = |mark: &Mark| self.values.iter().any(|column| column.marks[*mark as usize]);
         // Between commas, a lone point is a decimal point, unless other numbers have decimal commas.
-        let usual =
-            (self.layout.separator == b',' && !row[at].contains(',')).then_some(Mark::Point);
-        number.value(None).or_else(|| number.value(mark().or(usual))).ok_or_else(|| {
-            format!(
-                "line {}: the mark in {} may stand before decimals or between thousands; give --decimal point \
-                 or --decimal comma",
-                self.layout.line(row),
-                quoted(&row[at])
-            )
-        })
-    }
-
-    fn prefix(&self) -> String {
-        let of_file = || match columns::plain(&self.choices.stem) {
-            stem if stem.is_empty() => "import/file".to_owned(),
-            stem => format!("import/{stem}"),
+        let is_usual = self.layout.separator == b',' && !row[of.at].contains(',');
+        let shown = || match [Mark::Point, Mark::Comma].map(|mark| Some(mark).filter(has)) {
+            [Some(mark), None] | [None, Some(mark)] => Some(mark),
+            _ => is_usual.then_some(Mark::Point),
         };
-        self.choices.prefix.clone().unwrap_or_else(of_file)
+        let marked = || number.value(self.layout.choices.decimal.or_else(shown));
+        let value = number.value(None).or_else(marked);
+        value.ok_or_else(|| self.layout.fault(row, &row[of.at], TWO_MARKS))
     }
 
-    /// The name for a series that a row calls `title`.
-    fn name(&self, title: &str) -> String {
-        match title.rsplit_once('/').filter(|_| columns::is_path(title, 3)) {
-            Some(_) if self.choices.prefix.is_none() => title.to_owned(),
-            Some((_, name)) => format!("{}/{name}", self.prefix()),
-            None => format!("{}/{}", self.prefix(), columns::plain(title)),
-        }
+    /// The name for a series that the file calls `text`.
+    fn name(&self, text: &str) -> String {
+        let stem = Some(title::plain(&self.layout.choices.stem)).filter(|stem| !stem.is_empty());
+        let of_file = format!("import/{}", stem.as_deref().unwrap_or("file"));
+        let (own, last) = match text.rsplit_once('/').filter(|_| title::is_path(text, 3)) {
+            Some((own, last)) => (own, last.to_owned()),
+            None => (of_file.as_str(), title::plain(text)),
+        };
+        format!("{}/{last}", self.layout.choices.prefix.as_deref().unwrap_or(own))
     }
-}
-
-/// The decimal mark, if all numbers that show one show the same.
-fn mark_of(layout: &Layout<'_>) -> Option<Mark> {
-    let (times, mut found) = (layout.time.columns(), None);
-    for row in layout.rows() {
-        let cells = row.iter().enumerate().filter(|(at, _)| !times.contains(at));
-        for mark in cells.filter_map(|(_, cell)| Number::parse(cell)?.mark()) {
-            if *found.get_or_insert(mark) != mark {
-                return None;
-            }
-        }
-    }
-    found
 }
 
 /// `name`, with a number behind it if another series has that name, or if its last part is empty.
 fn free(name: String, others: &[Found]) -> String {
-    let taken: BTreeSet<_> = others.iter().map(|other| other.series.name.as_str()).collect();
+    let taken = BTreeSet::from_iter(others.iter().map(|other| &other.series.name));
     let (prefix, last) = name.rsplit_once('/').unwrap_or_default();
     let last = if last.is_empty() { "series" } else { last };
     let numbered = (2_usize..).map(|number| format!("{prefix}/{last:.58}-{number}"));
     let mut names = [format!("{prefix}/{last}")].into_iter().chain(numbered);
-    names.find(|name| !taken.contains(name.as_str())).unwrap_or_default()
+    names.find(|name| !taken.contains(name)).unwrap_or_default()
 }
 
 /// A text without the sign that `export --csv` puts before a text that looks like a formula.
@@ -298,13 +284,4 @@ fn unguarded(cell: &str) -> &str {
 /// Whether a spreadsheet would run `text`.
 pub fn looks_like_formula(text: &str) -> bool {
     text.trim_start().starts_with(['=', '+', '-', '@']) || text.starts_with(['\t', '\r'])
-}
-
-fn check_count(count: usize, max: usize, things: &str) -> Result<(), String> {
-    match count > max {
-        true => {
-            Err(format!("has more than {} {things}; split the file", shown::number(max as u64)))
-        }
-        false => Ok(()),
-    }
 }

@@ -7,18 +7,10 @@ mod send;
 use crate::{commands::job, prelude::*, values::Source};
 use althing_node::outputs::readings::Imported;
 use althing_readings::csv_file::{self, Choices, Mark, Order, Series, Sheet, Zone};
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use std::{path::Path, time::UNIX_EPOCH};
 
 /// A year of ten series, measured every 5 s, has about 400 MiB.
 const FILE_BYTES_MAX: usize = 1 << 30;
-const ORDERS: &[(&str, &str, Order)] = &[
-    ("dmy", "Day, month, year", Order::Dmy),
-    ("mdy", "Month, day, year", Order::Mdy),
-    ("ymd", "Year, month, day", Order::Ymd),
-];
-const MARKS: &[(&str, &str, Mark)] =
-    &[("point", "1,234.5", Mark::Point), ("comma", "1.234,5", Mark::Comma)];
 
 /// Make series of a logger's CSV file, or of a file that `export --csv` wrote
 #[derive(Debug, clap::Args)]
@@ -32,15 +24,21 @@ pub(crate) struct Args {
     /// The beginning of the series' names [default: import/FILE, or the series that the file names]
     #[arg(long = "as", value_name = "NODE/PLUGIN", value_parser = csv_file::prefix)]
     prefix: Option<String>,
+    /// The column of the time; repeat it for a date and a time of day in several columns
+    #[arg(long, value_name = "COLUMN")]
+    time: Vec<String>,
+    /// A column that says whose row it is, like a room's or a sensor's, or none; may be repeated
+    #[arg(long, value_name = "COLUMN")]
+    by: Vec<String>,
     /// The zone of times that name none, like Europe/Berlin, UTC or +01:00 [default: the zone in the header,
     /// else the zone of this machine]
     #[arg(long, allow_hyphen_values = true, value_parser = Zone::parse)]
     zone: Option<Zone>,
     /// The order of day, month and year in dates like 01/02/26
-    #[arg(long, value_name = "ORDER", value_parser = one_of(ORDERS))]
+    #[arg(long, value_name = "ORDER", value_parser = job::one_of::<Order>(["dmy", "mdy", "ymd"]))]
     dates: Option<Order>,
     /// The decimal mark in numbers like 1,234
-    #[arg(long, value_name = "MARK", value_parser = one_of(MARKS))]
+    #[arg(long, value_name = "MARK", value_parser = job::one_of::<Mark>(["point", "comma"]))]
     decimal: Option<Mark>,
     /// The unit of a column or series, if the file names none or a wrong one; may be repeated
     #[arg(long = "unit", value_name = "NAME=UNIT", value_parser = csv_file::unit_of)]
@@ -50,27 +48,17 @@ pub(crate) struct Args {
     skipped: Vec<String>,
 }
 
-/// The parser for a table of words, each with its help and its meaning.
-fn one_of<T: Copy + Send + Sync>(
-    words: &'static [(&str, &str, T)],
-) -> impl TypedValueParser<Value = T> {
-    let names = words.iter().map(|&(name, help, _)| PossibleValue::new(name).help(help));
-    PossibleValuesParser::new(names).try_map(move |name| {
-        words.iter().find(|word| word.0 == name).map(|word| word.2).ok_or("is unknown")
-    })
-}
-
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     context.refuse_key("imports of readings")?;
-    let Args { file, dry_run, prefix, zone, dates, decimal, units, skipped } = args;
+    let Args { file, dry_run, prefix, time, by, zone, dates, decimal, units, skipped } = args;
     let name = if file == "-" { "stdin" } else { file.as_str() };
     let text = Source::file_or_stdin(&file).read_text(FILE_BYTES_MAX)?;
     let stem = Path::new(name).file_stem().unwrap_or_default().to_string_lossy().into_owned();
     let now_us = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
     let machine_zone =
         job::zone::Zone::of_machine().ok().and_then(|zone| Zone::parse(&zone.name?).ok());
-    let choices =
-        Choices { stem, prefix, zone, machine_zone, dates, decimal, units, skipped, now_us };
+    let facts = Choices { stem, machine_zone, now_us, ..Choices::default() };
+    let choices = Choices { prefix, time, by, zone, dates, decimal, units, skipped, ..facts };
     let sheet =
         Sheet::read(&text, &choices).map_err(|fault| Error::invalid(format!("{name}: {fault}")))?;
     drop(text);
@@ -90,8 +78,8 @@ fn document(sheet: &Sheet, imported: Option<Imported>) -> Value {
         })
     };
     json!({
-        "time": sheet.time, "zone": sheet.zone, "notes": sheet.notes, "imported": imported,
-        "series": sheet.series.iter().map(series).collect::<Vec<_>>(),
+        "time": sheet.time, "zone": sheet.zone, "by": sheet.by, "notes": sheet.notes,
+        "imported": imported, "series": sheet.series.iter().map(series).collect::<Vec<_>>(),
     })
 }
 
@@ -105,6 +93,7 @@ fn report(sheet: &Sheet, imported: Option<Imported>) -> String {
     };
     let titles = ["COLUMN", "SERIES", "UNIT", "VALUES", "RANGE", "FIRST", "LAST"];
     let mut fields = vec![("time", sheet.time.clone()), ("zone", sheet.zone.clone())];
+    fields.extend(sheet.by.iter().map(|title| ("by", title.clone())));
     fields.extend(sheet.notes.iter().map(|note| ("note", note.clone())));
     let end = match imported {
         None => "Nothing was imported. To import, run the command without --dry-run.".to_owned(),

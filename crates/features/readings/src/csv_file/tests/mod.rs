@@ -1,5 +1,9 @@
 #![allow(clippy::unwrap_used)]
 
+mod exports;
+mod random;
+mod roles;
+
 use super::{
     moment::{Order, Zone},
     number::Mark,
@@ -66,7 +70,7 @@ fn a_date_or_number_with_two_meanings_needs_a_choice() {
     );
 
     let numbers = "time;a\r\n\r\n2026-01-20 01:00;1,234\r\n";
-    assert!(refused(numbers).starts_with("line 3: the mark in \"1,234\""));
+    assert!(refused(numbers).starts_with("line 3: \"1,234\" has a mark"));
     let english = Choices { decimal: Some(Mark::Point), ..choices() };
     assert!(read_with(numbers, &english).unwrap()[0].ends_with("=1234"));
     assert!(read(&format!("{numbers}2026-01-20 02:00;0,5\n"))[0].contains("=1.234 "));
@@ -98,7 +102,7 @@ fn a_fault_names_its_line_and_a_remedy() {
     for (rows, words) in [
         ("2026-01-20 14:02,2l.5", "line 4: \"2l.5\" is no number"),
         ("2026-01-20 14:02,21,5", "line 4: has more cells"),
-        ("Total,2", "line 4: \"Total\" is no time"),
+        ("later,2", "line 4: \"later\" is no time"),
         ("2026-02-30 14:02,2", "line 4: \"2026-02-30 14:02\" is no time"),
         ("2031-01-20 14:02,2", "line 4: \"2031-01-20 14:02\" lies in the future"),
         ("1969-01-20 14:02,2", "before 1970"),
@@ -125,16 +129,16 @@ fn a_wrong_row_at_the_top_is_not_taken_for_a_title() {
 
 #[test]
 fn everything_that_is_left_out_is_noted() {
-    let text = "time,t (°C),t (°F),state,b\n2026-01-20 14:00,1,2,ok,5\n2026-01-20 14:00,1,3,ok,5\n";
+    let text = "time,t (°C),t (°F),state,b\n2026-01-20 14:00,1,2,ok,5\n2026-01-20 14:00,1,2,ok,5\nTotal,2\n";
     let choices =
         Choices { skipped: vec!["B".into()], units: vec![("t-2".into(), "K".into())], ..choices() };
     let expected = ["import/cellar-1/t °C 01-20T13:00=1", "import/cellar-1/t-2 K 01-20T13:00=2"];
     assert_eq!(read_with(text, &choices).unwrap(), expected);
     let notes = Sheet::read(text, &choices).unwrap().notes;
-    assert!(notes[0].contains("different values for one time"), "{notes:?}");
+    assert!(notes[0].starts_with("line 4: \"Total 2\" is passed over"), "{notes:?}");
     assert_eq!(
         notes[1..],
-        ["\"state\" is left out: it holds text", "\"b\" is left out: --skip names it"]
+        ["\"state\" is left out: it holds text", "\"B\" is left out: --skip names it"]
     );
 }
 
@@ -147,7 +151,7 @@ fn limits_are_named() {
         refused(&format!("time,a\n{}", rows.collect::<String>()))
             .contains("more than 36000 values")
     );
-    assert!(refused("time,a (a unit that is too long)\n2026-01-20 14:00,1\n").contains("--unit"));
+    assert!(refused("time,a\n,(a unit that is too long)\n2026-01-20 14:00,1\n").contains("--unit"));
 }
 
 proptest! {
@@ -167,7 +171,7 @@ proptest! {
         let [title, time, value] = cells;
         let text = format!("time,{title}\n2026-01-20 14:00,1\n2026-01-20 14:01,{value}\n2026-01-20{time},1\n");
         if let Ok(sheet) = Sheet::read(&text, &choices()) {
-            prop_assert!(sheet.series.iter().all(|series| super::columns::is_path(&series.name, 3)));
+            prop_assert!(sheet.series.iter().all(|series| super::title::is_path(&series.name, 3)));
         }
     }
 }

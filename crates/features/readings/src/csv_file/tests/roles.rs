@@ -1,0 +1,106 @@
+//! Columns whose role the title does not tell.
+
+use super::{exports::outcome, *};
+
+/// A table with a row each ten minutes.
+fn table(header: &str, rows: &[&str]) -> String {
+    let row = |(at, row)| format!("2026-01-20 14:{at}0,{row}\n");
+    format!("time,{header}\n{}", rows.iter().enumerate().map(row).collect::<String>())
+}
+
+fn plain(text: &str) -> String {
+    outcome(text, Choices::default())
+}
+
+fn by(name: &str) -> Choices {
+    Choices { by: vec![name.into()], ..Choices::default() }
+}
+
+#[test]
+fn a_column_that_may_be_a_key_needs_a_choice() {
+    for [a, b] in [["pince", "padlas"], ["1", "2"]] {
+        let rows = [format!("{a},1.5"), format!("{b},7"), format!("{a},2"), format!("{b},8")];
+        let text = table("hely,t", &rows.each_ref().map(String::as_str));
+        assert!(plain(&text).ends_with("if so, give --by hely; if not, give --by none"), "{text}");
+        let split = format!("{a}-t  20T14:00=1.5 20T14:20=2; {b}-t  20T14:10=7 20T14:30=8");
+        assert_eq!(outcome(&text, by("hely")), split);
+        assert!(
+            outcome(&text, by("none"))
+                .ends_with("t  20T14:00=1.5 20T14:10=7 20T14:20=2 20T14:30=8")
+        );
+    }
+    assert!(plain(&table("sensor_id,t", &["1,5", "2,7", "1,6"])).contains("--by sensor-id"));
+    let blocks = "time,hely,t\n2026-01-20 14:00,a,1\n2026-01-20 14:10,a,2\n2026-01-20 14:01,b,7\n2026-01-20 14:11,b,8\n";
+    assert!(plain(blocks).contains("--by hely"));
+    assert!(outcome(&table("t", &["1"]), by("room")).contains("no column or series \"room\""));
+}
+
+#[test]
+fn remarks_need_no_choice() {
+    for (title, cells) in [
+        ("x", ["ok", "ok", "low", "low"]),
+        ("x", ["", "aired", "", "3 guests came"]),
+        ("Status", ["ok", "low", "ok", "low"]),
+        ("Bemerkung", ["2 Fenster", "", "", ""]),
+    ] {
+        let rows = cells.map(|cell| format!("1,{cell}"));
+        let text = table(&format!("t,{title}"), &rows.each_ref().map(String::as_str));
+        assert_eq!(plain(&text), "t  20T14:00=1 20T14:10=1 20T14:20=1 20T14:30=1");
+    }
+}
+
+#[test]
+fn two_columns_that_may_be_the_time_need_a_choice() {
+    let text =
+        "from,to,a\n2026-01-20 14:00,2026-01-20 14:15,1\n2026-01-20 14:15,2026-01-20 14:30,2\n";
+    assert!(plain(text).ends_with("give --time from, or --time to"));
+    let to = Choices { time: vec!["to".into()], ..Choices::default() };
+    assert_eq!(outcome(text, to), "a  20T14:15=1 20T14:30=2");
+}
+
+#[test]
+fn different_values_of_one_time_are_refused() {
+    let text = "nap;mikor;a\n2026-01-20;14.00;1\n2026-01-20;14.10;2\n";
+    let fault = plain(text);
+    assert!(fault.contains("different values") && fault.contains("--time nap --time"), "{fault}");
+    let both = Choices { time: vec!["nap".into(), "mikor".into()], ..Choices::default() };
+    assert_eq!(outcome(text, both), "a  20T14:00=1 20T14:10=2");
+}
+
+#[test]
+fn a_time_of_day_has_many_forms() {
+    for (titles, cells) in [
+        ("Heure", "14h10"),
+        ("Zeit", "14.10 Uhr"),
+        ("Time", "1410"),
+        ("Time", "2:10 p. m."),
+        ("时间", "下午2:10"),
+        ("Time", "14:10 – 14:25"),
+        ("Time", "09:10-05:00"),
+        ("Stunde,Minute", "14,10"),
+        ("Time,Time zone", "15:10,Europe/Berlin"),
+        ("Time (GMT -5)", "9:10"),
+    ] {
+        assert_eq!(plain(&format!("Date,{titles},a\n2026-01-20,{cells},1\n")), "a  20T14:10=1");
+    }
+    assert_eq!(plain("Fecha,Hora,Min\n2026-01-20,14:10,11\n"), "min  20T14:10=11");
+    for cell in ["14.5", "0-1", "14", "noon", "14:10 soon", "25:00", "13:00 AM"] {
+        let fault = plain(&format!("Date,Time,a\n2026-01-20,{cell},1\n"));
+        assert!(fault.contains(&format!("{cell}\" is no time")), "{fault}");
+    }
+}
+
+#[test]
+fn units_of_one_quantity_are_converted_and_others_stay_apart() {
+    let power = table("p", &["850 W", "1.35 kW"]);
+    let kw = Choices { units: vec![("p".into(), "kW".into())], ..Choices::default() };
+    assert_eq!(outcome(&power, kw), "p kW 20T14:00=0.85 20T14:10=1.35");
+    assert!(plain(&table("p", &["850 W", "2 kWh"])).contains("\"2 kWh\" is no number like"));
+    let long = table("sensor,value,unit", &["a,5,W", "a,1,kW", "a,71,%"]);
+    assert_eq!(plain(&long), "a W 20T14:00=5 20T14:10=1000; a-2 % 20T14:20=71");
+}
+
+#[test]
+fn a_few_values_among_texts_are_not_dropped() {
+    assert!(plain(&table("t,u", &["LOW,1", "LOW,1", "11.5,1"])).contains("\"LOW\" is no number"));
+}

@@ -16,7 +16,7 @@ use althing_capsules::{Attributes, Capsule, Selection, Versioning, mount};
 use althing_protocol::{Kind, Need, Result, SYS};
 use futures::{StreamExt, stream};
 use s3s::{
-    S3ErrorCode as Code, S3Request,
+    S3ErrorCode as Code,
     dto::{
         Bucket, BucketVersioningStatus as Status, CreateBucketInput, CreateBucketOutput,
         DeleteBucketInput, DeleteBucketOutput, GetBucketLocationInput, GetBucketLocationOutput,
@@ -70,21 +70,15 @@ pub(crate) async fn mark(call: &Call, bucket: &str) -> Answer<()> {
 }
 
 /// Succeeds for an existing bucket too, as the region us-east-1 does.
-pub(crate) async fn create(
-    call: Call,
-    request: S3Request<CreateBucketInput>,
-) -> Answer<CreateBucketOutput> {
-    let bucket = request.input.bucket;
+pub(crate) async fn create(call: Call, input: CreateBucketInput) -> Answer<CreateBucketOutput> {
+    let bucket = input.bucket;
     mark(&call, &bucket).await?;
     Ok(CreateBucketOutput { location: Some(format!("/{bucket}")) })
 }
 
 /// Succeeds for a missing bucket too: a bucket without a mark has gone with its last object.
-pub(crate) async fn delete(
-    call: Call,
-    request: S3Request<DeleteBucketInput>,
-) -> Answer<DeleteBucketOutput> {
-    let bucket = request.input.bucket;
+pub(crate) async fn delete(call: Call, input: DeleteBucketInput) -> Answer<DeleteBucketOutput> {
+    let bucket = input.bucket;
     let mark = Place::of_bucket(&bucket);
     call.context.allow(&Need::new(SYS, "delete").at(mark.path.as_str())).await?;
     let is_empty = first(&call, &bucket, Some(mark.path.clone())).await?.is_none();
@@ -102,28 +96,25 @@ pub(crate) async fn delete(
     Ok(DeleteBucketOutput::default())
 }
 
-pub(crate) async fn head(
-    call: Call,
-    request: S3Request<HeadBucketInput>,
-) -> Answer<HeadBucketOutput> {
-    require(&call, &request.input.bucket).await.map(|()| HeadBucketOutput::default())
+pub(crate) async fn head(call: Call, input: HeadBucketInput) -> Answer<HeadBucketOutput> {
+    require(&call, &input.bucket).await.map(|()| HeadBucketOutput::default())
 }
 
 /// An empty location means us-east-1. The node takes signatures for any region.
 pub(crate) async fn location(
     call: Call,
-    request: S3Request<GetBucketLocationInput>,
+    input: GetBucketLocationInput,
 ) -> Answer<GetBucketLocationOutput> {
-    require(&call, &request.input.bucket).await.map(|()| GetBucketLocationOutput::default())
+    require(&call, &input.bucket).await.map(|()| GetBucketLocationOutput::default())
 }
 
 /// An empty status means that the bucket never had versions.
 pub(crate) async fn versioning(
     call: Call,
-    request: S3Request<GetBucketVersioningInput>,
+    input: GetBucketVersioningInput,
 ) -> Answer<GetBucketVersioningOutput> {
-    require(&call, &request.input.bucket).await?;
-    let state = versions::state(&call, &Place::of_bucket(&request.input.bucket).path).await?;
+    require(&call, &input.bucket).await?;
+    let state = versions::state(&call, &Place::of_bucket(&input.bucket).path).await?;
     let status = state.map(|state| match state {
         Versioning::Enabled => Status::from_static(Status::ENABLED),
         Versioning::Suspended => Status::from_static(Status::SUSPENDED),
@@ -133,9 +124,9 @@ pub(crate) async fn versioning(
 
 pub(crate) async fn put_versioning(
     call: Call,
-    request: S3Request<PutBucketVersioningInput>,
+    input: PutBucketVersioningInput,
 ) -> Answer<PutBucketVersioningOutput> {
-    let PutBucketVersioningInput { bucket, versioning_configuration: asked, .. } = request.input;
+    let PutBucketVersioningInput { bucket, versioning_configuration: asked, .. } = input;
     let state = match asked.status.as_ref().map(Status::as_str) {
         Some(Status::ENABLED) => Versioning::Enabled,
         Some(Status::SUSPENDED) => Versioning::Suspended,
@@ -152,11 +143,8 @@ pub(crate) async fn put_versioning(
     Ok(PutBucketVersioningOutput::default())
 }
 
-pub(crate) async fn list(
-    call: Call,
-    request: S3Request<ListBucketsInput>,
-) -> Answer<ListBucketsOutput> {
-    let ListBucketsInput { prefix, continuation_token, max_buckets, .. } = request.input;
+pub(crate) async fn list(call: Call, input: ListBucketsInput) -> Answer<ListBucketsOutput> {
+    let ListBucketsInput { prefix, continuation_token, max_buckets, .. } = input;
     let folders = call.capsules.top_folders(&call.context).await?;
     let mut names: Vec<_> = folders.iter().map(|folder| folder.trim_matches('/')).collect();
     names.retain(|name| {

@@ -14,38 +14,29 @@ use crate::{
 use althing_capsules::{Attributes, Change, WHOLE};
 use althing_protocol::Kind;
 use futures::TryStreamExt;
-use hyper::HeaderMap;
 use s3s::{
-    S3ErrorCode as Code, S3Request,
+    S3ErrorCode as Code,
     dto::{CopyObjectInput, CopyObjectOutput, CopyObjectResult, CopySource},
 };
 use std::time::SystemTime;
 
 /// Opens the source of a copy, if its conditions hold.
-pub(crate) async fn source(
-    call: &Call,
-    source: &CopySource,
-    headers: &HeaderMap,
-) -> Answer<(Place, Object)> {
+pub(crate) async fn source(call: &Call, source: &CopySource) -> Answer<(Place, Object)> {
     let CopySource::Bucket { bucket, key, version_id } = source else {
         return Err(Refusal::missing("access point"));
     };
     let place = Place::new(bucket, key);
     let object = Object::open(call, &place, version_id.as_deref()).await?;
-    Conditions::of_source(headers).check(&object)?;
+    Conditions::of_source(&call.headers).check(&object)?;
     Ok((place, object))
 }
 
-pub(crate) async fn copy(
-    call: Call,
-    request: S3Request<CopyObjectInput>,
-) -> Answer<CopyObjectOutput> {
-    let S3Request { input, headers, .. } = request;
+pub(crate) async fn copy(call: Call, input: CopyObjectInput) -> Answer<CopyObjectOutput> {
     let place = Place::new(&input.bucket, &input.key);
-    let mut plan = Plan::of(&headers, input.metadata)?;
+    let mut plan = Plan::of(&call.headers, input.metadata)?;
     plan.check(&call, &place).await?;
-    let write = Write::begin(&call, place, Conditions::of(&headers)).await?;
-    let (from, object) = source(&call, &input.copy_source, &headers).await?;
+    let write = Write::begin(&call, place, Conditions::of(&call.headers)).await?;
+    let (from, object) = source(&call, &input.copy_source).await?;
     let (etag, notes) = (object.measure.etag.clone(), Notes::of(&object.capsule));
     plan.attributes.etag = Some(etag.clone());
     if input.metadata_directive.is_none_or(|directive| directive.as_str() != "REPLACE") {

@@ -13,7 +13,7 @@ use althing_capsules::Capsules;
 use althing_protocol::{Error, Need, SYS};
 use hyper::{HeaderMap, StatusCode, header, http::request::Parts};
 use s3s::{
-    HttpResponse, S3ErrorCode as Code, S3Request,
+    HttpResponse, S3ErrorCode as Code,
     dto::{
         CORSRule, DeleteBucketCorsInput, DeleteBucketCorsOutput, GetBucketCorsInput,
         GetBucketCorsOutput, PutBucketCorsInput, PutBucketCorsOutput,
@@ -24,12 +24,9 @@ use std::sync::Arc;
 
 const METHOD: &str = "access-control-request-method";
 
-pub(crate) async fn put(
-    call: Call,
-    request: S3Request<PutBucketCorsInput>,
-) -> Answer<PutBucketCorsOutput> {
-    let (bucket, rules) = (request.input.bucket, request.input.cors_configuration.cors_rules);
-    let bytes = text(&request.headers, "content-length").and_then(|length| length.parse().ok());
+pub(crate) async fn put(call: Call, input: PutBucketCorsInput) -> Answer<PutBucketCorsOutput> {
+    let (bucket, rules) = (input.bucket, input.cors_configuration.cors_rules);
+    let bytes = text(&call.headers, "content-length").and_then(|length| length.parse().ok());
     if !(1..=CORS_RULES_MAX).contains(&rules.len()) || bytes > Some(CORS_BYTES_MAX) {
         let message =
             format!("CORS: wants 1 to {CORS_RULES_MAX} rules, in at most {CORS_BYTES_MAX} bytes");
@@ -56,11 +53,8 @@ fn fault(rule: &CORSRule) -> Option<&'static str> {
     }
 }
 
-pub(crate) async fn get(
-    call: Call,
-    request: S3Request<GetBucketCorsInput>,
-) -> Answer<GetBucketCorsOutput> {
-    let bucket = request.input.bucket;
+pub(crate) async fn get(call: Call, input: GetBucketCorsInput) -> Answer<GetBucketCorsOutput> {
+    let bucket = input.bucket;
     call.context.allow(&Need::new(SYS, "list").at(Place::of_bucket(&bucket).path)).await?;
     buckets::require(&call, &bucket).await?;
     let rules = settings::read(&call.capsules, &bucket).await?.cors;
@@ -73,9 +67,9 @@ pub(crate) async fn get(
 
 pub(crate) async fn delete(
     call: Call,
-    request: S3Request<DeleteBucketCorsInput>,
+    input: DeleteBucketCorsInput,
 ) -> Answer<DeleteBucketCorsOutput> {
-    settings::change(&call, &request.input.bucket, |settings| settings.cors.clear()).await?;
+    settings::change(&call, &input.bucket, |settings| settings.cors.clear()).await?;
     Ok(DeleteBucketCorsOutput::default())
 }
 

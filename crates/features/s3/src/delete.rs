@@ -14,7 +14,7 @@ use althing_capsules::VersionId;
 use althing_protocol::Kind;
 use futures::{StreamExt, stream};
 use s3s::{
-    S3ErrorCode as Code, S3Request,
+    S3ErrorCode as Code,
     dto::{
         self, DeleteObjectInput, DeleteObjectOutput, DeleteObjectsInput, DeleteObjectsOutput,
         DeletedObject, ETag, ObjectIdentifier,
@@ -63,12 +63,9 @@ pub(crate) async fn object(
     Ok(is_marker.then_some(version))
 }
 
-pub(crate) async fn one(
-    call: Call,
-    request: S3Request<DeleteObjectInput>,
-) -> Answer<DeleteObjectOutput> {
-    let DeleteObjectInput { bucket, key, version_id, .. } = request.input;
-    let (place, conditions) = (Place::new(&bucket, &key), Conditions::of(&request.headers));
+pub(crate) async fn one(call: Call, input: DeleteObjectInput) -> Answer<DeleteObjectOutput> {
+    let DeleteObjectInput { bucket, key, version_id, .. } = input;
+    let (place, conditions) = (Place::new(&bucket, &key), Conditions::of(&call.headers));
     let marker = object(&call, place, version_id.as_deref(), conditions).await?;
     Ok(DeleteObjectOutput {
         delete_marker: marker.map(|_| true),
@@ -77,11 +74,8 @@ pub(crate) async fn one(
     })
 }
 
-pub(crate) async fn many(
-    call: Call,
-    request: S3Request<DeleteObjectsInput>,
-) -> Answer<DeleteObjectsOutput> {
-    let DeleteObjectsInput { bucket, delete, .. } = request.input;
+pub(crate) async fn many(call: Call, input: DeleteObjectsInput) -> Answer<DeleteObjectsOutput> {
+    let DeleteObjectsInput { bucket, delete, .. } = input;
     if delete.objects.len() > DELETE_KEYS_MAX {
         let message = format!("keys: are too many; delete at most {DELETE_KEYS_MAX} in a request");
         return Err(Refusal::new(Code::MalformedXML, message));

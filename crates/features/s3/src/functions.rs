@@ -13,7 +13,8 @@ use althing_capsules::Capsules;
 use althing_operations::Context;
 use althing_protocol::Error;
 use futures::future::BoxFuture;
-use s3s::{S3, S3Request, S3Response, S3Result, dto};
+use hyper::{HeaderMap, Uri, http::Extensions};
+use s3s::{S3, S3Request, S3Response, S3Result, TrailingHeaders, dto};
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -30,31 +31,43 @@ pub(crate) struct Call {
     pub(crate) uploads: Arc<Uploads>,
     pub(crate) context: Context,
     pub(crate) permit: OwnedSemaphorePermit,
+    pub(crate) uri: Uri,
+    /// As the client sent them. s3s has not seen all of them.
+    pub(crate) headers: HeaderMap,
+    pub(crate) trailers: Option<TrailingHeaders>,
+    pub(crate) extensions: Extensions,
 }
 
-type Function<I, O> = fn(Call, S3Request<I>) -> BoxFuture<'static, Answer<O>>;
+type Function<I, O> = fn(Call, I) -> BoxFuture<'static, Answer<O>>;
 
 impl Api {
+    /// A call without anything of HTTP.
+    pub(crate) fn call(&self, context: Context, permit: OwnedSemaphorePermit) -> Call {
+        let (capsules, uploads) = (Arc::clone(&self.capsules), Arc::clone(&self.uploads));
+        let (uri, headers, extensions) = Default::default();
+        Call { capsules, uploads, context, permit, uri, headers, trailers: None, extensions }
+    }
+
     /// Runs `function` in the name of the token that signed the request.
     async fn run<I: Send, O: Send>(
         &self,
         name: &str,
-        mut request: S3Request<I>,
+        request: S3Request<I>,
         function: Function<I, O>,
     ) -> S3Result<S3Response<O>> {
-        let signed = request.extensions.remove::<Signed>().ok_or_else(credentials::unknown)?;
+        let S3Request { input, uri, mut extensions, .. } = request;
+        let signed = extensions.remove::<Signed>().ok_or_else(credentials::unknown)?;
         let caller = self.gate.caller(signed.secret.expose()).ok_or_else(credentials::unknown)?;
-        request.headers.clone_from(&signed.head.headers);
-        request.trailing_headers.clone_from(&signed.trailers);
-        let (capsules, uploads) = (Arc::clone(&self.capsules), Arc::clone(&self.uploads));
+        let (headers, trailers) = (signed.head.headers.clone(), signed.trailers.clone());
         // The gate knows no type of S3, so the answer goes past it.
         let mut answer = None;
         let slot = &mut answer;
         let work: Work<'_> = Box::new(move |context, permit| {
             Box::pin(async move {
-                let call = Call { capsules, uploads, context, permit };
+                let call =
+                    Call { uri, headers, trailers, extensions, ..self.call(context, permit) };
                 let answer = match signed.check(name.trim_start_matches("s3."), &call).await {
-                    Ok(()) => function(call, request).await,
+                    Ok(()) => function(call, input).await,
                     Err(refusal) => Err(refusal),
                 };
                 slot.insert(answer).as_ref().map(|_| ()).map_err(|refusal| refusal.error.clone())
@@ -79,8 +92,8 @@ macro_rules! functions {
             $(async fn $name(&self, request: S3Request<dto::$input>) -> S3Result<S3Response<dto::$output>> {
                 // Inside a method of `async_trait`, the compiler caches no proof that a type is `Send`.
                 // Without this function, each method takes seconds to check.
-                fn boxed(call: Call, request: S3Request<dto::$input>) -> BoxFuture<'static, Answer<dto::$output>> {
-                    Box::pin($function(call, request))
+                fn boxed(call: Call, input: dto::$input) -> BoxFuture<'static, Answer<dto::$output>> {
+                    Box::pin($function(call, input))
                 }
                 self.run(concat!("s3.", stringify!($name)), request, boxed).await
             })*

@@ -13,9 +13,8 @@ use crate::{
 };
 use althing_capsules::{Capsule, Found, Measure, WHOLE};
 use futures::StreamExt;
-use hyper::HeaderMap;
 use s3s::{
-    S3ErrorCode as Code, S3Request,
+    S3ErrorCode as Code,
     dto::{
         self, ETag, GetObjectInput, GetObjectOutput, HeadObjectInput, HeadObjectOutput,
         ObjectAttributes, Timestamp, TimestampFormat,
@@ -69,9 +68,11 @@ impl Object {
     /// The headers of the response to GET and HEAD alike, and the range that they describe.
     fn describe(
         &self,
-        headers: &HeaderMap,
+        call: &Call,
         range: Option<dto::Range>,
     ) -> Answer<(GetObjectOutput, Range<u64>)> {
+        attributes::give(&self.capsule, &call.extensions);
+        let headers = &call.headers;
         Conditions::of(headers).check_read(self)?;
         let is_unchanged = text(headers, "if-range").is_none_or(|known| {
             let time = Timestamp::parse(TimestampFormat::HttpDate, known).ok();
@@ -97,12 +98,10 @@ impl Object {
     }
 }
 
-pub(crate) async fn get(call: Call, request: S3Request<GetObjectInput>) -> Answer<GetObjectOutput> {
-    let input = request.input;
+pub(crate) async fn get(call: Call, input: GetObjectInput) -> Answer<GetObjectOutput> {
     let place = Place::new(&input.bucket, &input.key);
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
-    attributes::give(&object.capsule, &request.extensions);
-    let (output, range) = object.describe(&request.headers, input.range)?;
+    let (output, range) = object.describe(&call, input.range)?;
     let bytes = call.capsules.read(&call.context, &object.found, range).await?;
     let permit = call.permit;
     let bytes = bytes.inspect(move |piece| {
@@ -115,15 +114,10 @@ pub(crate) async fn get(call: Call, request: S3Request<GetObjectInput>) -> Answe
     Ok(GetObjectOutput { body: Some(body::blob(bytes.boxed())), ..output })
 }
 
-pub(crate) async fn head(
-    call: Call,
-    request: S3Request<HeadObjectInput>,
-) -> Answer<HeadObjectOutput> {
-    let input = request.input;
+pub(crate) async fn head(call: Call, input: HeadObjectInput) -> Answer<HeadObjectOutput> {
     let place = Place::new(&input.bucket, &input.key);
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
-    attributes::give(&object.capsule, &request.extensions);
-    let (get, _) = object.describe(&request.headers, input.range)?;
+    let (get, _) = object.describe(&call, input.range)?;
     Ok(with_checksum!(
         get,
         HeadObjectOutput {
@@ -145,12 +139,11 @@ pub(crate) async fn head(
 /// `GetObjectAttributes`. Of the parts of an upload, only the number in the ETag is left.
 pub(crate) async fn summary(
     call: Call,
-    request: S3Request<dto::GetObjectAttributesInput>,
+    input: dto::GetObjectAttributesInput,
 ) -> Answer<dto::GetObjectAttributesOutput> {
-    let input = request.input;
     let place = Place::new(&input.bucket, &input.key);
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
-    Conditions::of(&request.headers).check_read(&object)?;
+    Conditions::of(&call.headers).check_read(&object)?;
     let last_modified = Some(attributes::modified(&object.capsule));
     let mut output = dto::GetObjectAttributesOutput { last_modified, ..Default::default() };
     output.version_id.clone_from(&object.version_id);

@@ -14,7 +14,7 @@ use althing_protocol::Kind;
 use data_encoding::BASE64URL_NOPAD;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use s3s::{
-    S3ErrorCode as Code, S3Request,
+    S3ErrorCode as Code,
     dto::{
         CommonPrefix, DeleteMarkerEntry, ETag, EncodingType, ListObjectVersionsInput,
         ListObjectVersionsOutput, ListObjectsInput, ListObjectsOutput, ListObjectsV2Input,
@@ -64,18 +64,11 @@ pub(crate) fn owner() -> Owner {
     Owner { id: Some("althing".into()), display_name: Some("althing".into()) }
 }
 
-pub(crate) async fn v1(
-    call: Call,
-    request: S3Request<ListObjectsInput>,
-) -> Answer<ListObjectsOutput> {
-    Ok(page(&call, request.input, true).await?.0)
+pub(crate) async fn v1(call: Call, input: ListObjectsInput) -> Answer<ListObjectsOutput> {
+    Ok(page(&call, input, true).await?.0)
 }
 
-pub(crate) async fn v2(
-    call: Call,
-    request: S3Request<ListObjectsV2Input>,
-) -> Answer<ListObjectsV2Output> {
-    let input = request.input;
+pub(crate) async fn v2(call: Call, input: ListObjectsV2Input) -> Answer<ListObjectsV2Output> {
     let encoding = Encoding::of(input.encoding_type.as_ref())?;
     let token = input.continuation_token.as_deref().filter(|token| !token.is_empty());
     let as_v1 = ListObjectsInput {
@@ -180,9 +173,8 @@ async fn page(
 
 pub(crate) async fn versions(
     call: Call,
-    request: S3Request<ListObjectVersionsInput>,
+    input: ListObjectVersionsInput,
 ) -> Answer<ListObjectVersionsOutput> {
-    let input = request.input;
     let (encoding, limit) =
         (Encoding::of(input.encoding_type.as_ref())?, page_size(input.max_keys)?);
     let (prefix, marker) = (input.prefix.unwrap_or_default(), input.key_marker.unwrap_or_default());

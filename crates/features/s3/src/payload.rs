@@ -2,6 +2,7 @@
 
 use crate::{
     body::Backlog,
+    functions::Call,
     refusal::{Answer, Refusal},
     screen::text,
 };
@@ -11,7 +12,7 @@ use futures::{StreamExt, TryStreamExt};
 use hyper::HeaderMap;
 use parking_lot::Mutex;
 use s3s::{
-    S3ErrorCode as Code, S3Request, TrailingHeaders,
+    S3ErrorCode as Code, TrailingHeaders,
     checksum::ChecksumHasher,
     crypto::{Checksum as _, Md5},
     dto::{Checksum, StreamingBlob},
@@ -140,12 +141,9 @@ impl Payload {
     }
 
     /// The claims of a request, and its body.
-    pub(crate) fn of<T>(
-        decoded: Option<StreamingBlob>,
-        request: &S3Request<T>,
-    ) -> Answer<(Self, Body)> {
-        let backlog = request.extensions.get::<Backlog>().cloned().unwrap_or_default();
-        Ok((Self::new(&request.headers, request.trailing_headers.clone())?, backlog.drain(decoded)))
+    pub(crate) fn of(call: &Call, decoded: Option<StreamingBlob>) -> Answer<(Self, Body)> {
+        let backlog = call.extensions.get::<Backlog>().cloned().unwrap_or_default();
+        Ok((Self::new(&call.headers, call.trailers.clone())?, backlog.drain(decoded)))
     }
 
     pub(crate) fn claimed_length(&self) -> Option<u64> {

@@ -14,7 +14,7 @@ use crate::{
 use althing_capsules::{Announced, Attributes, Body, Change};
 use hyper::HeaderMap;
 use s3s::{
-    S3ErrorCode as Code, S3Request,
+    S3ErrorCode as Code,
     dto::{ETag, Metadata, PutObjectInput, PutObjectOutput, ServerSideEncryption},
 };
 
@@ -86,17 +86,13 @@ fn in_the_clear(place: &Place) -> Refusal {
     Refusal::new(Code::InvalidRequest, format!("capsule {}: {reason}", place.path))
 }
 
-pub(crate) async fn put(
-    call: Call,
-    mut request: S3Request<PutObjectInput>,
-) -> Answer<PutObjectOutput> {
-    let (payload, body) = Payload::of(request.input.body.take(), &request)?;
-    let S3Request { input, headers, .. } = request;
+pub(crate) async fn put(call: Call, input: PutObjectInput) -> Answer<PutObjectOutput> {
+    let (payload, body) = Payload::of(&call, input.body)?;
     let place = Place::new(&input.bucket, &input.key);
-    let mut plan = Plan::of(&headers, input.metadata)?;
+    let mut plan = Plan::of(&call.headers, input.metadata)?;
     plan.check(&call, &place).await?;
     payload.compute(plan.algorithm);
-    let write = Write::begin(&call, place, Conditions::of(&headers)).await?;
+    let write = Write::begin(&call, place, Conditions::of(&call.headers)).await?;
     let (change, digests) =
         store(&call, &write.place, plan.attributes.clone(), payload, body).await?;
     plan.notes.keep(&digests.checksum, &digests.etag());

@@ -10,7 +10,7 @@ use crate::{
 };
 use althing_capsules::Capsule;
 use percent_encoding::percent_decode_str;
-use s3s::{S3ErrorCode as Code, S3Request, dto};
+use s3s::{S3ErrorCode as Code, dto};
 use std::collections::BTreeMap;
 
 pub(crate) type Tags = BTreeMap<String, String>;
@@ -58,9 +58,9 @@ fn checked(pairs: impl Iterator<Item = (String, String)>) -> Answer<Tags> {
 
 pub(crate) async fn get(
     call: Call,
-    request: S3Request<dto::GetObjectTaggingInput>,
+    input: dto::GetObjectTaggingInput,
 ) -> Answer<dto::GetObjectTaggingOutput> {
-    let (input, place) = (&request.input, Place::new(&request.input.bucket, &request.input.key));
+    let place = Place::new(&input.bucket, &input.key);
     let found = versions::open(&call, &place, input.version_id.as_deref()).await?;
     let tags = of(&found.show(&call.context)).into_iter();
     let tag_set =
@@ -71,20 +71,20 @@ pub(crate) async fn get(
 
 pub(crate) async fn put(
     call: Call,
-    request: S3Request<dto::PutObjectTaggingInput>,
+    input: dto::PutObjectTaggingInput,
 ) -> Answer<dto::PutObjectTaggingOutput> {
-    let dto::PutObjectTaggingInput { bucket, key, version_id, tagging, .. } = request.input;
     let pair = |tag: dto::Tag| (tag.key.unwrap_or_default(), tag.value.unwrap_or_default());
-    let tags = checked(tagging.tag_set.into_iter().map(pair))?;
-    let version_id = replace(&call, Place::new(&bucket, &key), version_id, tags).await?;
+    let tags = checked(input.tagging.tag_set.into_iter().map(pair))?;
+    let place = Place::new(&input.bucket, &input.key);
+    let version_id = replace(&call, place, input.version_id, tags).await?;
     Ok(dto::PutObjectTaggingOutput { version_id })
 }
 
 pub(crate) async fn delete(
     call: Call,
-    request: S3Request<dto::DeleteObjectTaggingInput>,
+    input: dto::DeleteObjectTaggingInput,
 ) -> Answer<dto::DeleteObjectTaggingOutput> {
-    let dto::DeleteObjectTaggingInput { bucket, key, version_id, .. } = request.input;
+    let dto::DeleteObjectTaggingInput { bucket, key, version_id, .. } = input;
     let version_id = replace(&call, Place::new(&bucket, &key), version_id, Tags::new()).await?;
     Ok(dto::DeleteObjectTaggingOutput { version_id })
 }

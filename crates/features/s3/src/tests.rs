@@ -18,8 +18,7 @@ use althing_protocol::{Result, SYS, sys, v1};
 use althing_realm::{Realm, now_us};
 use althing_test_host::{OWNER, TestHost, TestNode, context, key};
 use futures::{TryStreamExt, future::BoxFuture};
-use hyper::Method;
-use s3s::{S3Request, dto};
+use s3s::dto;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -50,20 +49,6 @@ fn permit() -> OwnedSemaphorePermit {
     Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap()
 }
 
-fn request<T>(input: T) -> S3Request<T> {
-    S3Request {
-        input,
-        method: Method::GET,
-        uri: Default::default(),
-        headers: Default::default(),
-        extensions: Default::default(),
-        credentials: None,
-        region: None,
-        service: None,
-        trailing_headers: None,
-    }
-}
-
 fn code<T>(answer: Answer<T>) -> String {
     answer.map_or_else(|refusal| refusal.code.as_str().into(), |_| "OK".into())
 }
@@ -88,8 +73,7 @@ impl Server {
     }
 
     fn call(&self, caller: u8) -> Call {
-        let (capsules, uploads) = (Arc::clone(&self.api.capsules), Arc::clone(&self.api.uploads));
-        Call { capsules, uploads, context: context(&self.node.realm, caller), permit: permit() }
+        self.api.call(context(&self.node.realm, caller), permit())
     }
 
     async fn admit_writer(&self) {
@@ -113,7 +97,7 @@ impl Server {
             mfa: None,
             versioning_configuration: dto::VersioningConfiguration { status, mfa_delete: None },
         };
-        code(buckets::put_versioning(self.call(caller), request(input)).await)
+        code(buckets::put_versioning(self.call(caller), input).await)
     }
 
     /// Gives the id of the version.
@@ -162,7 +146,7 @@ impl Server {
                 version_id_marker: markers.1,
                 ..Default::default()
             };
-            let page = list::versions(self.call(caller), request(input)).await.unwrap();
+            let page = list::versions(self.call(caller), input).await.unwrap();
             let versions = page.versions.unwrap().into_iter().map(|it| (it.key, it.version_id));
             let deleted =
                 page.delete_markers.unwrap().into_iter().map(|it| (it.key, it.version_id));
@@ -177,7 +161,7 @@ impl Server {
 
     async fn delete_bucket(&self) -> String {
         let input = dto::DeleteBucketInput { bucket: BUCKET.into(), expected_bucket_owner: None };
-        code(buckets::delete(self.call(OWNER), request(input)).await)
+        code(buckets::delete(self.call(OWNER), input).await)
     }
 
     /// For each version in the trash, whether its time ends within a year.
@@ -201,7 +185,7 @@ impl Server {
             lifecycle_configuration: Some(dto::BucketLifecycleConfiguration { rules }),
             ..Default::default()
         };
-        code(lifecycle::put(self.call(OWNER), request(input)).await)
+        code(lifecycle::put(self.call(OWNER), input).await)
     }
 
     async fn run_after(&self, days: u64) {

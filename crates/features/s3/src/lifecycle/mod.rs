@@ -12,7 +12,7 @@ use crate::{
 };
 use althing_protocol::{Need, SYS};
 use s3s::{
-    S3ErrorCode as Code, S3Request,
+    S3ErrorCode as Code,
     dto::{
         DeleteBucketLifecycleInput, DeleteBucketLifecycleOutput, ExpirationStatus,
         GetBucketLifecycleConfigurationInput, GetBucketLifecycleConfigurationOutput,
@@ -37,9 +37,9 @@ pub(crate) struct Lifecycle {
 
 pub(crate) async fn put(
     call: Call,
-    request: S3Request<PutBucketLifecycleConfigurationInput>,
+    input: PutBucketLifecycleConfigurationInput,
 ) -> Answer<PutBucketLifecycleConfigurationOutput> {
-    let mut rules = request.input.lifecycle_configuration.unwrap_or_default().rules;
+    let mut rules = input.lifecycle_configuration.unwrap_or_default().rules;
     if !(1..=LIFECYCLE_RULES_MAX).contains(&rules.len()) {
         let message = format!("lifecycle: wants 1 to {LIFECYCLE_RULES_MAX} rules");
         return Err(Refusal::new(Code::MalformedXML, message));
@@ -58,15 +58,15 @@ pub(crate) async fn put(
     }
     let lifecycle =
         Lifecycle { rules, access_key: call.context.caller.key.to_string(), run_seconds: 0 };
-    settings::change(&call, &request.input.bucket, |it| it.lifecycle = Some(lifecycle)).await?;
+    settings::change(&call, &input.bucket, |it| it.lifecycle = Some(lifecycle)).await?;
     Ok(PutBucketLifecycleConfigurationOutput::default())
 }
 
 pub(crate) async fn get(
     call: Call,
-    request: S3Request<GetBucketLifecycleConfigurationInput>,
+    input: GetBucketLifecycleConfigurationInput,
 ) -> Answer<GetBucketLifecycleConfigurationOutput> {
-    let bucket = request.input.bucket;
+    let bucket = input.bucket;
     call.context.allow(&Need::new(SYS, "list").at(Place::of_bucket(&bucket).path)).await?;
     buckets::require(&call, &bucket).await?;
     let lifecycle = settings::read(&call.capsules, &bucket).await?.lifecycle.ok_or_else(|| {
@@ -78,9 +78,9 @@ pub(crate) async fn get(
 
 pub(crate) async fn delete(
     call: Call,
-    request: S3Request<DeleteBucketLifecycleInput>,
+    input: DeleteBucketLifecycleInput,
 ) -> Answer<DeleteBucketLifecycleOutput> {
-    settings::change(&call, &request.input.bucket, |it| it.lifecycle = None).await?;
+    settings::change(&call, &input.bucket, |it| it.lifecycle = None).await?;
     Ok(DeleteBucketLifecycleOutput::default())
 }
 

@@ -82,10 +82,10 @@ async fn follow(
             "bucket {bucket}: the token that put its lifecycle has ended; put the lifecycle again"
         ))
     })?;
-    let (capsules, uploads) = (Arc::clone(&api.capsules), Arc::clone(&api.uploads));
+
     let work: Work<'_> = Box::new(move |context, permit| {
         Box::pin(async move {
-            let call = Call { capsules, uploads, context, permit };
+            let call = api.call(context, permit);
             expire_all(&call, bucket, &rules, now).await.map_err(|refusal| refusal.error)
         })
     });

@@ -14,7 +14,7 @@ use data_encoding::{BASE64, HEXLOWER};
 use futures::{StreamExt, stream};
 use hyper::HeaderMap;
 use s3s::{
-    S3ErrorCode as Code, S3Request,
+    S3ErrorCode as Code,
     checksum::ChecksumHasher,
     crypto::{Checksum as _, Md5},
     dto::{
@@ -26,21 +26,21 @@ use tokio::sync::OwnedMutexGuard;
 
 pub(crate) async fn complete(
     call: Call,
-    request: S3Request<CompleteMultipartUploadInput>,
+    input: CompleteMultipartUploadInput,
 ) -> Answer<CompleteMultipartUploadOutput> {
-    let S3Request { input, headers, uri, .. } = request;
     let name = Name::new(&call, input.bucket.clone(), input.key.clone(), input.upload_id.clone());
     let hash = Md5::checksum(format!("{} {input:?}", name.owner).as_bytes());
     let completing = call.uploads.read(&name, |upload| Arc::clone(&upload.completing));
     let turn = completing.unwrap_or_default().lock_owned().await;
+    let location = Some(call.uri.path().to_owned());
     let put = match call.uploads.answer(hash) {
         Some(put) => put,
-        None => assemble(call, name.clone(), input, headers, hash, turn).await?,
+        None => assemble(call, name.clone(), input, hash, turn).await?,
     };
     Ok(with_checksum!(
         put,
         CompleteMultipartUploadOutput {
-            location: Some(uri.path().to_owned()),
+            location,
             bucket: Some(name.bucket),
             key: Some(name.key),
             e_tag: put.e_tag,
@@ -55,10 +55,10 @@ async fn assemble(
     call: Call,
     name: Name,
     input: CompleteMultipartUploadInput,
-    headers: HeaderMap,
     hash: RequestHash,
     turn: OwnedMutexGuard<()>,
 ) -> Answer<PutObjectOutput> {
+    let Call { capsules, context, headers, .. } = &call;
     let (mut plan, kept) =
         call.uploads.read(&name, |upload| (upload.plan.clone(), upload.parts.clone()))?;
     let parts =
@@ -67,7 +67,7 @@ async fn assemble(
     if input.mpu_object_size.is_some_and(|claimed| claimed != size as i64) {
         return Err(mismatch("x-amz-mp-object-size"));
     }
-    let (etag, claims) = (etag(&parts), open_claims(&headers, &parts));
+    let (etag, claims) = (etag(&parts), open_claims(headers, &parts));
     if plan.algorithm.is_none() {
         plan.algorithm = headers.keys().find_map(|name| Algorithm::of_header(name.as_str()));
         plan.is_composite = claims.is_empty();
@@ -78,9 +78,8 @@ async fn assemble(
         Some((it, format!("{}-{}", composite(it, &parts)?, parts.len()), etag.clone()))
     });
     plan.check(&call, &name.place()).await?;
-    let write = Write::begin(&call, name.place(), Conditions::of(&headers)).await?;
+    let write = Write::begin(&call, name.place(), Conditions::of(headers)).await?;
 
-    let Call { capsules, context, .. } = &call;
     let (reader, payload) = (Arc::clone(capsules), Payload::new(&claims, None)?);
     payload.compute(plan.algorithm.filter(|_| !plan.is_composite));
     let body = stream::iter(parts).flat_map(move |part| reader.read_part(&part.content)).boxed();

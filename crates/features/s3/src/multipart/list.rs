@@ -8,20 +8,13 @@ use crate::{
     payload::with_checksum,
     refusal::Answer,
 };
-use s3s::{
-    S3Request,
-    dto::{
-        CommonPrefix, ETag, ListMultipartUploadsInput, ListMultipartUploadsOutput, ListPartsInput,
-        ListPartsOutput, MultipartUpload, Part,
-    },
+use s3s::dto::{
+    CommonPrefix, ETag, ListMultipartUploadsInput, ListMultipartUploadsOutput, ListPartsInput,
+    ListPartsOutput, MultipartUpload, Part,
 };
 use std::ops::Bound;
 
-pub(crate) async fn parts(
-    call: Call,
-    request: S3Request<ListPartsInput>,
-) -> Answer<ListPartsOutput> {
-    let input = request.input;
+pub(crate) async fn parts(call: Call, input: ListPartsInput) -> Answer<ListPartsOutput> {
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
     let (limit, after) = (page_size(input.max_parts)?, input.part_number_marker.unwrap_or(0));
     let (parts, is_truncated, algorithm, is_composite) = call.uploads.read(&name, |upload| {
@@ -59,9 +52,8 @@ fn show(number: i32, part: &uploads::Part) -> Part {
 
 pub(crate) async fn uploads(
     call: Call,
-    request: S3Request<ListMultipartUploadsInput>,
+    input: ListMultipartUploadsInput,
 ) -> Answer<ListMultipartUploadsOutput> {
-    let input = request.input;
     let (encoding, limit) =
         (Encoding::of(input.encoding_type.as_ref())?, page_size(input.max_uploads)?);
     let items = items(&call, &input);

@@ -19,7 +19,7 @@ use crate::{
 };
 use althing_capsules::{Announced, Body, WHOLE, path, write_need};
 use s3s::{
-    S3ErrorCode as Code, S3Request,
+    S3ErrorCode as Code,
     dto::{
         AbortMultipartUploadInput, AbortMultipartUploadOutput, ChecksumType, CopyPartResult,
         CreateMultipartUploadInput, CreateMultipartUploadOutput, ETag, Range, UploadPartCopyInput,
@@ -41,13 +41,12 @@ impl Name {
 
 pub(crate) async fn create(
     call: Call,
-    request: S3Request<CreateMultipartUploadInput>,
+    input: CreateMultipartUploadInput,
 ) -> Answer<CreateMultipartUploadOutput> {
-    let input = request.input;
     let name =
         Name::new(&call, input.bucket, input.key, format!("{:032x}", rand::random::<u128>()));
     call.context.allow(&write_need(&path::parse(&name.place().path)?, false)).await?;
-    let mut plan = Plan::of(&request.headers, input.metadata)?;
+    let mut plan = Plan::of(&call.headers, input.metadata)?;
     plan.is_composite =
         is_composite(plan.algorithm, input.checksum_type.as_ref().map(ChecksumType::as_str))?;
     plan.check(&call, &name.place()).await?;
@@ -80,12 +79,8 @@ fn is_composite(algorithm: Option<Algorithm>, asked: Option<&str>) -> Answer<boo
     }
 }
 
-pub(crate) async fn put_part(
-    call: Call,
-    mut request: S3Request<UploadPartInput>,
-) -> Answer<UploadPartOutput> {
-    let (payload, body) = Payload::of(request.input.body.take(), &request)?;
-    let input = request.input;
+pub(crate) async fn put_part(call: Call, input: UploadPartInput) -> Answer<UploadPartOutput> {
+    let (payload, body) = Payload::of(&call, input.body)?;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
     let part = store(&call, &name, input.part_number, payload, body).await?;
     let (e_tag, server_side_encryption) =
@@ -95,11 +90,10 @@ pub(crate) async fn put_part(
 
 pub(crate) async fn copy_part(
     call: Call,
-    request: S3Request<UploadPartCopyInput>,
+    input: UploadPartCopyInput,
 ) -> Answer<UploadPartCopyOutput> {
-    let input = request.input;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    let (_, source) = copy::source(&call, &input.copy_source, &request.headers).await?;
+    let (_, source) = copy::source(&call, &input.copy_source).await?;
     let range = match input.copy_source_range.as_deref().map(Range::parse) {
         None => WHOLE,
         Some(Ok(range @ Range::Int { last: Some(last), .. })) => {
@@ -156,9 +150,8 @@ async fn store(
 
 pub(crate) async fn abort(
     call: Call,
-    request: S3Request<AbortMultipartUploadInput>,
+    input: AbortMultipartUploadInput,
 ) -> Answer<AbortMultipartUploadOutput> {
-    let input = request.input;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
     call.uploads.read(&name, |_| ())?;
     call.uploads.forget(&name);

@@ -19,10 +19,9 @@ use s3s::{
     S3ErrorCode as Code,
     dto::{
         Bucket, BucketVersioningStatus as Status, CreateBucketInput, CreateBucketOutput,
-        DeleteBucketInput, DeleteBucketOutput, GetBucketLocationInput, GetBucketLocationOutput,
-        GetBucketVersioningInput, GetBucketVersioningOutput, HeadBucketInput, HeadBucketOutput,
-        ListBucketsInput, ListBucketsOutput, MFADelete, PutBucketVersioningInput,
-        PutBucketVersioningOutput, Timestamp,
+        DeleteBucketInput, GetBucketLocationInput, GetBucketVersioningInput,
+        GetBucketVersioningOutput, HeadBucketInput, ListBucketsInput, ListBucketsOutput, MFADelete,
+        PutBucketVersioningInput, Timestamp,
     },
     path::check_bucket_name,
 };
@@ -77,7 +76,7 @@ pub(crate) async fn create(call: Call, input: CreateBucketInput) -> Answer<Creat
 }
 
 /// Succeeds for a missing bucket too: a bucket without a mark has gone with its last object.
-pub(crate) async fn delete(call: Call, input: DeleteBucketInput) -> Answer<DeleteBucketOutput> {
+pub(crate) async fn delete(call: Call, input: DeleteBucketInput) -> Answer<()> {
     let bucket = input.bucket;
     let mark = Place::of_bucket(&bucket);
     call.context.allow(&Need::new(SYS, "delete").at(mark.path.as_str())).await?;
@@ -93,19 +92,16 @@ pub(crate) async fn delete(call: Call, input: DeleteBucketInput) -> Answer<Delet
     }
     settings::forget(&call.capsules, &bucket).await?;
     delete::remove(&call, mark, Conditions::default()).await?;
-    Ok(DeleteBucketOutput::default())
+    Ok(())
 }
 
-pub(crate) async fn head(call: Call, input: HeadBucketInput) -> Answer<HeadBucketOutput> {
-    require(&call, &input.bucket).await.map(|()| HeadBucketOutput::default())
+pub(crate) async fn head(call: Call, input: HeadBucketInput) -> Answer<()> {
+    require(&call, &input.bucket).await
 }
 
 /// An empty location means us-east-1. The node takes signatures for any region.
-pub(crate) async fn location(
-    call: Call,
-    input: GetBucketLocationInput,
-) -> Answer<GetBucketLocationOutput> {
-    require(&call, &input.bucket).await.map(|()| GetBucketLocationOutput::default())
+pub(crate) async fn location(call: Call, input: GetBucketLocationInput) -> Answer<()> {
+    require(&call, &input.bucket).await
 }
 
 /// An empty status means that the bucket never had versions.
@@ -122,10 +118,7 @@ pub(crate) async fn versioning(
     Ok(GetBucketVersioningOutput { status, mfa_delete: None })
 }
 
-pub(crate) async fn put_versioning(
-    call: Call,
-    input: PutBucketVersioningInput,
-) -> Answer<PutBucketVersioningOutput> {
+pub(crate) async fn put_versioning(call: Call, input: PutBucketVersioningInput) -> Answer<()> {
     let PutBucketVersioningInput { bucket, versioning_configuration: asked, .. } = input;
     let state = match asked.status.as_ref().map(Status::as_str) {
         Some(Status::ENABLED) => Versioning::Enabled,
@@ -139,8 +132,7 @@ pub(crate) async fn put_versioning(
         return Err(Refusal::missing("versioning of a bucket that a contract keeps"));
     }
     settings::prepare(&call, &bucket).await?;
-    call.capsules.set_versioning(Place::name_of(&bucket), Some(state)).await?;
-    Ok(PutBucketVersioningOutput::default())
+    Ok(call.capsules.set_versioning(Place::name_of(&bucket), Some(state)).await?)
 }
 
 pub(crate) async fn list(call: Call, input: ListBucketsInput) -> Answer<ListBucketsOutput> {

@@ -15,8 +15,8 @@ use hyper::{HeaderMap, StatusCode, header, http::request::Parts};
 use s3s::{
     HttpResponse, S3ErrorCode as Code,
     dto::{
-        CORSRule, DeleteBucketCorsInput, DeleteBucketCorsOutput, GetBucketCorsInput,
-        GetBucketCorsOutput, PutBucketCorsInput, PutBucketCorsOutput,
+        CORSRule, DeleteBucketCorsInput, GetBucketCorsInput, GetBucketCorsOutput,
+        PutBucketCorsInput,
     },
     path::check_bucket_name,
 };
@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 const METHOD: &str = "access-control-request-method";
 
-pub(crate) async fn put(call: Call, input: PutBucketCorsInput) -> Answer<PutBucketCorsOutput> {
+pub(crate) async fn put(call: Call, input: PutBucketCorsInput) -> Answer<()> {
     let (bucket, rules) = (input.bucket, input.cors_configuration.cors_rules);
     let bytes = text(&call.headers, "content-length").and_then(|length| length.parse().ok());
     if !(1..=CORS_RULES_MAX).contains(&rules.len()) || bytes > Some(CORS_BYTES_MAX) {
@@ -35,8 +35,7 @@ pub(crate) async fn put(call: Call, input: PutBucketCorsInput) -> Answer<PutBuck
     if let Some(fault) = rules.iter().find_map(fault) {
         return Err(Error::invalid(format!("CORS rule: {fault}")).into());
     }
-    settings::change(&call, &bucket, move |settings| settings.cors = rules).await?;
-    Ok(PutBucketCorsOutput::default())
+    settings::change(&call, &bucket, move |settings| settings.cors = rules).await
 }
 
 fn fault(rule: &CORSRule) -> Option<&'static str> {
@@ -65,12 +64,8 @@ pub(crate) async fn get(call: Call, input: GetBucketCorsInput) -> Answer<GetBuck
     Ok(GetBucketCorsOutput { cors_rules: Some(rules) })
 }
 
-pub(crate) async fn delete(
-    call: Call,
-    input: DeleteBucketCorsInput,
-) -> Answer<DeleteBucketCorsOutput> {
-    settings::change(&call, &input.bucket, |settings| settings.cors.clear()).await?;
-    Ok(DeleteBucketCorsOutput::default())
+pub(crate) async fn delete(call: Call, input: DeleteBucketCorsInput) -> Answer<()> {
+    settings::change(&call, &input.bucket, |settings| settings.cors.clear()).await
 }
 
 /// The headers that the first matching rule adds to a response. Empty if no rule matches.

@@ -12,7 +12,7 @@ use crate::{
 use althing_capsules::Capsules;
 use althing_operations::Context;
 use althing_protocol::Error;
-use futures::future::BoxFuture;
+use futures::{TryFutureExt, future::BoxFuture};
 use hyper::{HeaderMap, Uri, http::Extensions};
 use s3s::{S3, S3Request, S3Response, S3Result, TrailingHeaders, dto};
 use std::sync::Arc;
@@ -85,15 +85,20 @@ impl Api {
     }
 }
 
+/// The output of a function that has nothing to tell but its success.
+fn empty<O: Default>((): ()) -> O {
+    O::default()
+}
+
 macro_rules! functions {
-    ($($name:ident($input:ident) -> $output:ident = $function:path;)*) => {
+    ($($name:ident($input:ident) -> $output:ident = $function:path $(=> $output_of:path)?;)*) => {
         #[async_trait::async_trait]
         impl S3 for Api {
             $(async fn $name(&self, request: S3Request<dto::$input>) -> S3Result<S3Response<dto::$output>> {
                 // Inside a method of `async_trait`, the compiler caches no proof that a type is `Send`.
                 // Without this function, each method takes seconds to check.
                 fn boxed(call: Call, input: dto::$input) -> BoxFuture<'static, Answer<dto::$output>> {
-                    Box::pin($function(call, input))
+                    Box::pin($function(call, input)$(.map_ok($output_of))?)
                 }
                 self.run(concat!("s3.", stringify!($name)), request, boxed).await
             })*
@@ -104,18 +109,18 @@ macro_rules! functions {
 functions! {
     list_buckets(ListBucketsInput) -> ListBucketsOutput = buckets::list;
     create_bucket(CreateBucketInput) -> CreateBucketOutput = buckets::create;
-    delete_bucket(DeleteBucketInput) -> DeleteBucketOutput = buckets::delete;
-    head_bucket(HeadBucketInput) -> HeadBucketOutput = buckets::head;
-    get_bucket_location(GetBucketLocationInput) -> GetBucketLocationOutput = buckets::location;
+    delete_bucket(DeleteBucketInput) -> DeleteBucketOutput = buckets::delete => empty;
+    head_bucket(HeadBucketInput) -> HeadBucketOutput = buckets::head => empty;
+    get_bucket_location(GetBucketLocationInput) -> GetBucketLocationOutput = buckets::location => empty;
     get_bucket_versioning(GetBucketVersioningInput) -> GetBucketVersioningOutput = buckets::versioning;
-    put_bucket_versioning(PutBucketVersioningInput) -> PutBucketVersioningOutput = buckets::put_versioning;
-    put_bucket_lifecycle_configuration(PutBucketLifecycleConfigurationInput) -> PutBucketLifecycleConfigurationOutput = lifecycle::put;
+    put_bucket_versioning(PutBucketVersioningInput) -> PutBucketVersioningOutput = buckets::put_versioning => empty;
+    put_bucket_lifecycle_configuration(PutBucketLifecycleConfigurationInput) -> PutBucketLifecycleConfigurationOutput = lifecycle::put => empty;
     get_bucket_lifecycle_configuration(GetBucketLifecycleConfigurationInput) -> GetBucketLifecycleConfigurationOutput = lifecycle::get;
-    delete_bucket_lifecycle(DeleteBucketLifecycleInput) -> DeleteBucketLifecycleOutput = lifecycle::delete;
+    delete_bucket_lifecycle(DeleteBucketLifecycleInput) -> DeleteBucketLifecycleOutput = lifecycle::delete => empty;
     list_object_versions(ListObjectVersionsInput) -> ListObjectVersionsOutput = list::versions;
     get_bucket_cors(GetBucketCorsInput) -> GetBucketCorsOutput = cors::get;
-    put_bucket_cors(PutBucketCorsInput) -> PutBucketCorsOutput = cors::put;
-    delete_bucket_cors(DeleteBucketCorsInput) -> DeleteBucketCorsOutput = cors::delete;
+    put_bucket_cors(PutBucketCorsInput) -> PutBucketCorsOutput = cors::put => empty;
+    delete_bucket_cors(DeleteBucketCorsInput) -> DeleteBucketCorsOutput = cors::delete => empty;
     list_objects(ListObjectsInput) -> ListObjectsOutput = list::v1;
     list_objects_v2(ListObjectsV2Input) -> ListObjectsV2Output = list::v2;
     get_object(GetObjectInput) -> GetObjectOutput = get::get;
@@ -132,7 +137,7 @@ functions! {
     upload_part(UploadPartInput) -> UploadPartOutput = multipart::put_part;
     upload_part_copy(UploadPartCopyInput) -> UploadPartCopyOutput = multipart::copy_part;
     complete_multipart_upload(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput = multipart::complete;
-    abort_multipart_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput = multipart::abort;
+    abort_multipart_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput = multipart::abort => empty;
     list_parts(ListPartsInput) -> ListPartsOutput = multipart::list::parts;
     list_multipart_uploads(ListMultipartUploadsInput) -> ListMultipartUploadsOutput = multipart::list::uploads;
 }

@@ -14,11 +14,9 @@ use althing_protocol::{Need, SYS};
 use s3s::{
     S3ErrorCode as Code,
     dto::{
-        DeleteBucketLifecycleInput, DeleteBucketLifecycleOutput, ExpirationStatus,
-        GetBucketLifecycleConfigurationInput, GetBucketLifecycleConfigurationOutput,
-        LifecycleExpiration, LifecycleRule, LifecycleRuleAndOperator,
-        PutBucketLifecycleConfigurationInput, PutBucketLifecycleConfigurationOutput, Timestamp,
-        TimestampFormat,
+        DeleteBucketLifecycleInput, ExpirationStatus, GetBucketLifecycleConfigurationInput,
+        GetBucketLifecycleConfigurationOutput, LifecycleExpiration, LifecycleRule,
+        LifecycleRuleAndOperator, PutBucketLifecycleConfigurationInput, Timestamp, TimestampFormat,
     },
 };
 use serde::{Deserialize, Serialize};
@@ -35,10 +33,7 @@ pub(crate) struct Lifecycle {
     run_seconds: u64,
 }
 
-pub(crate) async fn put(
-    call: Call,
-    input: PutBucketLifecycleConfigurationInput,
-) -> Answer<PutBucketLifecycleConfigurationOutput> {
+pub(crate) async fn put(call: Call, input: PutBucketLifecycleConfigurationInput) -> Answer<()> {
     let mut rules = input.lifecycle_configuration.unwrap_or_default().rules;
     if !(1..=LIFECYCLE_RULES_MAX).contains(&rules.len()) {
         let message = format!("lifecycle: wants 1 to {LIFECYCLE_RULES_MAX} rules");
@@ -58,8 +53,7 @@ pub(crate) async fn put(
     }
     let lifecycle =
         Lifecycle { rules, access_key: call.context.caller.key.to_string(), run_seconds: 0 };
-    settings::change(&call, &input.bucket, |it| it.lifecycle = Some(lifecycle)).await?;
-    Ok(PutBucketLifecycleConfigurationOutput::default())
+    settings::change(&call, &input.bucket, |it| it.lifecycle = Some(lifecycle)).await
 }
 
 pub(crate) async fn get(
@@ -76,12 +70,8 @@ pub(crate) async fn get(
     Ok(GetBucketLifecycleConfigurationOutput { rules: Some(lifecycle.rules), ..Default::default() })
 }
 
-pub(crate) async fn delete(
-    call: Call,
-    input: DeleteBucketLifecycleInput,
-) -> Answer<DeleteBucketLifecycleOutput> {
-    settings::change(&call, &input.bucket, |it| it.lifecycle = None).await?;
-    Ok(DeleteBucketLifecycleOutput::default())
+pub(crate) async fn delete(call: Call, input: DeleteBucketLifecycleInput) -> Answer<()> {
+    settings::change(&call, &input.bucket, |it| it.lifecycle = None).await
 }
 
 /// The filter of a rule, in the one form that can stand for all others.

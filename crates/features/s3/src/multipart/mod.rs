@@ -21,9 +21,9 @@ use althing_capsules::{Announced, Body, WHOLE, path, write_need};
 use s3s::{
     S3ErrorCode as Code,
     dto::{
-        AbortMultipartUploadInput, AbortMultipartUploadOutput, ChecksumType, CopyPartResult,
-        CreateMultipartUploadInput, CreateMultipartUploadOutput, ETag, Range, UploadPartCopyInput,
-        UploadPartCopyOutput, UploadPartInput, UploadPartOutput,
+        AbortMultipartUploadInput, ChecksumType, CopyPartResult, CreateMultipartUploadInput,
+        CreateMultipartUploadOutput, ETag, Range, UploadPartCopyInput, UploadPartCopyOutput,
+        UploadPartInput, UploadPartOutput,
     },
 };
 use std::{sync::Arc, time::SystemTime};
@@ -148,14 +148,11 @@ async fn store(
     Ok(part)
 }
 
-pub(crate) async fn abort(
-    call: Call,
-    input: AbortMultipartUploadInput,
-) -> Answer<AbortMultipartUploadOutput> {
+pub(crate) async fn abort(call: Call, input: AbortMultipartUploadInput) -> Answer<()> {
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
     call.uploads.read(&name, |_| ())?;
     call.uploads.forget(&name);
-    Ok(AbortMultipartUploadOutput::default())
+    Ok(())
 }
 
 #[cfg(test)]

@@ -131,8 +131,7 @@ fn names(etags: &str, etag: &str) -> bool {
 }
 
 fn failed(path: &str) -> Refusal {
-    Refusal::new(
-        Code::PreconditionFailed,
-        format!("capsule {path}: does not meet the condition of the request; look at it again"),
-    )
+    let message =
+        format!("capsule {path}: does not meet the condition of the request; look at it again");
+    Refusal::new(Code::PreconditionFailed, message)
 }

@@ -104,9 +104,8 @@ pub(crate) async fn headers(
 /// The answer to `OPTIONS`, which has no signature. `allowed` is the result of [`headers`].
 pub(crate) fn preflight(head: &Parts, allowed: &HeaderMap) -> Answer<HttpResponse> {
     if !head.headers.contains_key(header::ORIGIN) || !head.headers.contains_key(METHOD) {
-        return Err(
-            Error::invalid(format!("OPTIONS: wants the headers origin and {METHOD}")).into()
-        );
+        let message = format!("OPTIONS: wants the headers origin and {METHOD}");
+        return Err(Error::invalid(message).into());
     }
     if !allowed.is_empty() {
         return Ok(HttpResponse::default());

@@ -109,7 +109,7 @@ async fn named(call: &Call, bucket: &str, named: &ObjectIdentifier) -> Answer<Op
         return Err(Refusal::missing("size or time of a key"));
     }
     if named.key.is_empty() {
-        return Err(Refusal::new(Code::InvalidArgument, "key: is empty; name an object"));
+        return Err(Refusal::argument("key: is empty; name an object"));
     }
     let conditions = Conditions::matching(named.e_tag.clone().map(ETag::into_value));
     object(call, Place::new(bucket, &named.key), named.version_id.as_deref(), conditions).await

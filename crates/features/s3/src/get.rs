@@ -58,10 +58,8 @@ impl Object {
     pub(crate) fn cut(&self, range: dto::Range) -> Answer<Range<u64>> {
         let (path, size) = (&self.capsule.path, self.measure.size);
         range.check(size).ok().filter(|range| !range.is_empty()).ok_or_else(|| {
-            Refusal::new(
-                Code::InvalidRange,
-                format!("capsule {path}: has {size} bytes; ask for a range within them"),
-            )
+            let message = format!("capsule {path}: has {size} bytes; ask for a range within them");
+            Refusal::new(Code::InvalidRange, message)
         })
     }
 
@@ -160,7 +158,7 @@ pub(crate) async fn summary(
             }
             other => {
                 let message = format!("attribute {other}: is unknown; leave it out");
-                return Err(Refusal::new(Code::InvalidArgument, message));
+                return Err(Refusal::argument(message));
             }
         }
     }

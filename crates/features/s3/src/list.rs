@@ -38,9 +38,7 @@ impl Encoding {
         match asked.map(EncodingType::as_str) {
             None => Ok(Self::Plain),
             Some(EncodingType::URL) => Ok(Self::Url),
-            Some(_) => {
-                Err(Refusal::new(Code::InvalidArgument, "encoding-type: is unknown; use url"))
-            }
+            Some(_) => Err(Refusal::argument("encoding-type: is unknown; use url")),
         }
     }
 
@@ -54,9 +52,8 @@ impl Encoding {
 
 pub(crate) fn page_size(asked: Option<i32>) -> Answer<usize> {
     let size = asked.map_or(Ok(PAGE_ITEMS_MAX), usize::try_from);
-    size.map(|size| size.min(PAGE_ITEMS_MAX)).map_err(|_| {
-        Refusal::new(Code::InvalidArgument, "size of the page: is negative; leave it out")
-    })
+    size.map(|size| size.min(PAGE_ITEMS_MAX))
+        .map_err(|_| Refusal::argument("size of the page: is negative; leave it out"))
 }
 
 /// Grants do the work of owners, so all buckets and objects have the same one.
@@ -104,10 +101,7 @@ fn key_in(token: &str) -> Answer<String> {
     let key =
         BASE64URL_NOPAD.decode(token.as_bytes()).ok().and_then(|key| String::from_utf8(key).ok());
     key.ok_or_else(|| {
-        Refusal::new(
-            Code::InvalidArgument,
-            "continuation-token: comes from no list; begin the list anew",
-        )
+        Refusal::argument("continuation-token: comes from no list; begin the list anew")
     })
 }
 
@@ -181,7 +175,7 @@ pub(crate) async fn versions(
     let after_id = input.version_id_marker.as_deref().filter(|id| !id.is_empty());
     let after_id = after_id.map(versions::parse).transpose()?;
     if after_id.is_some() && marker.is_empty() {
-        return Err(Refusal::new(Code::InvalidArgument, "version-id-marker: needs a key-marker"));
+        return Err(Refusal::argument("version-id-marker: needs a key-marker"));
     }
     let delimiter = input.delimiter.filter(|it| !it.is_empty());
     let selection = selection(&input.bucket, &prefix, delimiter.clone(), &marker, limit);
@@ -240,10 +234,9 @@ async fn measure(call: &Call, found: &Found, capsule: &Capsule, until: Instant) 
     }
     let measured = timeout_at(until, call.capsules.measure(found)).await.map_err(|_| {
         let path = &capsule.path;
-        Refusal::new(
-            Code::SlowDown,
-            format!("capsule {path}: its size after the transforms is not known yet; try again"),
-        )
+        let message =
+            format!("capsule {path}: its size after the transforms is not known yet; try again");
+        Refusal::new(Code::SlowDown, message)
     })?;
     Ok(except(Kind::GuestFailed, measured)?.unwrap_or_else(of_failure))
 }

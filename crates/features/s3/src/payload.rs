@@ -199,8 +199,6 @@ impl State {
 }
 
 pub(crate) fn mismatch(name: &str) -> Refusal {
-    Refusal::new(
-        Code::BadDigest,
-        format!("{name}: does not match the bytes that arrived; send them again"),
-    )
+    let message = format!("{name}: does not match the bytes that arrived; send them again");
+    Refusal::new(Code::BadDigest, message)
 }

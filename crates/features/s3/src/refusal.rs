@@ -28,12 +28,15 @@ impl Refusal {
         Self { code, error: Error::new(kind, message), headers: None }
     }
 
+    /// For a parameter, header or field that has a wrong value.
+    pub(crate) fn argument(message: impl Into<String>) -> Self {
+        Self::new(Code::InvalidArgument, message)
+    }
+
     /// For a feature of S3 that Althing lacks.
     pub(crate) fn missing(feature: impl Display) -> Self {
-        Self::new(
-            Code::NotImplemented,
-            format!("{feature}: Althing does not have this feature; leave it out"),
-        )
+        let message = format!("{feature}: Althing does not have this feature; leave it out");
+        Self::new(Code::NotImplemented, message)
     }
 }
 

@@ -77,13 +77,17 @@ pub(crate) fn prepare(head: &mut Parts) -> Answer<()> {
     for (name, value) in parameters(&head.uri) {
         let name = name.to_ascii_lowercase();
         if !seen.insert(name.clone()) {
-            return Err(invalid(format!("parameter {name}: is there twice; send it once")));
+            return Err(Refusal::argument(format!(
+                "parameter {name}: is there twice; send it once"
+            )));
         }
         let is_no_claim = name.starts_with("x-amz-checksum-") && has(EMPTY_CHECKSUMS, &value);
         if name.starts_with(AMZ) && !is_of_signature(&name) && !is_no_claim {
             let (name, value) = header_of(&name, &value)?;
             if head.headers.insert(&name, value.clone()).is_some_and(|sent| sent != value) {
-                return Err(invalid(format!("header {name}: differs from the URL; leave it out")));
+                return Err(Refusal::argument(format!(
+                    "header {name}: differs from the URL; leave it out"
+                )));
             }
         }
     }
@@ -129,7 +133,7 @@ pub(crate) fn check_function(function: &str, head: &Parts) -> Answer<()> {
     });
     let parameter = parameter.map(|(name, _)| format!("parameter {name}"));
     let Some(odd) = parameter.or(header.map(|it| format!("header {it}"))) else { return Ok(()) };
-    Err(invalid(format!(
+    Err(Refusal::argument(format!(
         "{odd}: does not fit the rest of the request, which is a {function}; complete the request, or leave this out"
     )))
 }
@@ -178,10 +182,8 @@ fn check_signature(head: &Parts) -> Answer<()> {
     let authorization = text(&head.headers, "authorization");
     // s3s does not check the age of a signature of version 2.
     if authorization.is_some_and(|value| !value.starts_with("AWS4-")) {
-        return Err(Refusal::new(
-            Code::NotImplemented,
-            "authorization: has an unknown scheme; use Signature Version 4",
-        ));
+        let message = "authorization: has an unknown scheme; use Signature Version 4";
+        return Err(Refusal::new(Code::NotImplemented, message));
     }
     let in_header = authorization.unwrap_or_default().split("SignedHeaders=").skip(1);
     let in_header = in_header.filter_map(|rest| rest.split(',').next()).map(String::from);
@@ -194,10 +196,8 @@ fn check_signature(head: &Parts) -> Answer<()> {
         let mut names =
             names.filter(|name| name.starts_with(AMZ) && *name != "x-amz-content-sha256");
         if let Some(name) = names.find(|name| !signed.split(';').any(|signed| signed == *name)) {
-            return Err(Refusal::new(
-                Code::AccessDenied,
-                format!("header {name}: is not signed; sign it, or leave it out"),
-            ));
+            let message = format!("header {name}: is not signed; sign it, or leave it out");
+            return Err(Refusal::new(Code::AccessDenied, message));
         }
     }
     Ok(())
@@ -220,7 +220,9 @@ pub(crate) fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 /// A header that may have text outside ASCII.
 pub(crate) fn header_of(name: &str, value: &str) -> Answer<(HeaderName, HeaderValue)> {
     let header = name.parse().ok().zip(HeaderValue::from_bytes(value.as_bytes()).ok());
-    header.ok_or_else(|| invalid(format!("{name}: has a character that fits no header; remove it")))
+    header.ok_or_else(|| {
+        Refusal::argument(format!("{name}: has a character that fits no header; remove it"))
+    })
 }
 
 /// Names and values, decoded as s3s decodes them.
@@ -237,8 +239,4 @@ pub(crate) fn parameters(uri: &Uri) -> impl Iterator<Item = (String, String)> {
 /// Whether `word` is one of `words`, which have spaces between them.
 pub(crate) fn has(words: &str, word: &str) -> bool {
     words.split(' ').any(|listed| listed == word)
-}
-
-pub(crate) fn invalid(message: String) -> Refusal {
-    Refusal::new(Code::InvalidArgument, message)
 }

@@ -48,10 +48,8 @@ fn checked(pairs: impl Iterator<Item = (String, String)>) -> Answer<Tags> {
             tags.insert(key, value);
             continue;
         };
-        return Err(Refusal::new(
-            Code::InvalidTag,
-            format!("tag {key:.TAG_KEY_CHARS_MAX$}: {fault}"),
-        ));
+        let message = format!("tag {key:.TAG_KEY_CHARS_MAX$}: {fault}");
+        return Err(Refusal::new(Code::InvalidTag, message));
     }
     Ok(tags)
 }

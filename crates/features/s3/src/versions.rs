@@ -13,10 +13,7 @@ use s3s::S3ErrorCode as Code;
 
 pub(crate) fn parse(id: &str) -> Answer<VersionId> {
     id.parse().map_err(|_| {
-        Refusal::new(
-            Code::InvalidArgument,
-            "version id: has the wrong form; take one from a list of versions",
-        )
+        Refusal::argument("version id: has the wrong form; take one from a list of versions")
     })
 }
 

@@ -40,20 +40,16 @@ pub(crate) async fn post(
     }
     // An encoded slash would put a folder in front of the key, which no condition sees.
     if !check_bucket_name(&bucket) {
-        return Err(Refusal::new(
-            Code::InvalidBucketName,
-            format!("bucket {bucket}: is no name of S3; correct the URL"),
-        ));
+        let message = format!("bucket {bucket}: is no name of S3; correct the URL");
+        return Err(Refusal::new(Code::InvalidBucketName, message));
     }
     let mut reader = Reader::new(text(&head.headers, "content-type").unwrap_or_default(), body)?;
     let (mut fields, file_name) = reader.fields().await?;
     let secret = policy::signer(secrets, &fields).await?;
     fields.values_mut().for_each(|value| *value = value.replacen("${filename}", &file_name, 1));
     if fields.insert("bucket".into(), bucket.clone()).is_some_and(|named| named != bucket) {
-        return Err(Error::denied(
-            "field bucket: differs from the URL; post the form to its bucket",
-        )
-        .into());
+        let message = "field bucket: differs from the URL; post the form to its bucket";
+        return Err(Error::denied(message).into());
     }
     let key = policy::field(&fields, "key")?;
     let sizes = policy::check(&fields)?;

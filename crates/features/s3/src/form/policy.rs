@@ -4,7 +4,7 @@ use super::reader::Fields;
 use crate::{
     credentials::Secrets,
     refusal::{Answer, Refusal},
-    screen::{has, invalid},
+    screen::has,
 };
 use althing_protocol::Error;
 use data_encoding::{BASE64, HEXLOWER};
@@ -18,15 +18,16 @@ use std::{ops::RangeInclusive, time::SystemTime};
 
 pub(super) fn field<'a>(fields: &'a Fields, name: &str) -> Answer<&'a str> {
     let value = fields.get(name).map(String::as_str).filter(|value| !value.is_empty());
-    value.ok_or_else(|| invalid(format!("field {name}: is missing; put it before the file")))
+    value.ok_or_else(|| {
+        Refusal::argument(format!("field {name}: is missing; put it before the file"))
+    })
 }
 
 /// The secret that has signed the policy, in version 4 or 2.
 pub(super) async fn signer(secrets: &Secrets, fields: &Fields) -> Answer<SecretKey> {
     if !fields.contains_key("policy") {
-        return Err(
-            Error::denied("form: has no policy; sign one, and send it before the file").into()
-        );
+        let message = "form: has no policy; sign one, and send it before the file";
+        return Err(Error::denied(message).into());
     }
     let (secret, key, signature) = if let Some(credential) = fields.get("x-amz-credential") {
         let (parts, algorithm) =
@@ -35,8 +36,8 @@ pub(super) async fn signer(secrets: &Secrets, fields: &Fields) -> Answer<SecretK
         let ([access_key, _, _, "s3", "aws4_request"], "AWS4-HMAC-SHA256") =
             (&parts[..], algorithm)
         else {
-            return Err(invalid(
-                "form: wants AWS4-HMAC-SHA256, and KEY/DATE/REGION/s3/aws4_request".into(),
+            return Err(Refusal::argument(
+                "form: wants AWS4-HMAC-SHA256, and KEY/DATE/REGION/s3/aws4_request",
             ));
         };
         let signature = HEXLOWER.decode(field(fields, "x-amz-signature")?.as_bytes());
@@ -61,10 +62,8 @@ pub(super) async fn signer(secrets: &Secrets, fields: &Fields) -> Answer<SecretK
 /// Checks the fields against the policy. Returns the sizes that the file may have.
 pub(super) fn check(fields: &Fields) -> Answer<RangeInclusive<u64>> {
     let policy = PostPolicy::from_base64(field(fields, "policy")?).map_err(|error| {
-        Refusal::new(
-            Code::InvalidPolicyDocument,
-            format!("policy: {error}; correct it, and sign it again"),
-        )
+        let message = format!("policy: {error}; correct it, and sign it again");
+        Refusal::new(Code::InvalidPolicyDocument, message)
     })?;
     let denied = |message: String| Err(Error::denied(message).into());
     if policy.expiration <= SystemTime::now().into() {

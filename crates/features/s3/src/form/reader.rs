@@ -3,7 +3,6 @@
 use crate::{
     limits::FORM_FIELDS_BYTES_MAX,
     refusal::{Answer, Refusal},
-    screen::invalid,
 };
 use althing_capsules::Body;
 use bytes::{Buf, Bytes, BytesMut};
@@ -43,7 +42,9 @@ impl Reader {
                 return Ok((fields, file.unwrap_or_default().into()));
             }
             if fields.insert(name.clone(), self.text(&boundary).await?).is_some() {
-                return Err(invalid(format!("field {name}: is there twice; send it once")));
+                return Err(Refusal::argument(format!(
+                    "field {name}: is there twice; send it once"
+                )));
             }
         }
     }

@@ -45,7 +45,7 @@ pub(crate) async fn put(call: Call, input: PutBucketLifecycleConfigurationInput)
         if id.chars().count() > RULE_ID_CHARS_MAX || !ids.insert(id.clone()) {
             let message =
                 format!("rule: wants an id of its own, of at most {RULE_ID_CHARS_MAX} characters");
-            return Err(Refusal::new(Code::InvalidArgument, message));
+            return Err(Refusal::argument(message));
         }
         if let Some((code, fault)) = fault(rule) {
             return Err(Refusal::new(code, format!("rule {id}: {fault}")));

@@ -108,10 +108,8 @@ fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[CompletedPart]) -> Answer<Ve
         return Err(Refusal::new(Code::MalformedXML, "parts: are missing; name at least one"));
     }
     if !named.is_sorted_by(|one, next| one.part_number < next.part_number) {
-        return Err(Refusal::new(
-            Code::InvalidPartOrder,
-            "parts: are out of order; name each once, by ascending number",
-        ));
+        let message = "parts: are out of order; name each once, by ascending number";
+        return Err(Refusal::new(Code::InvalidPartOrder, message));
     }
     let find = |named: &CompletedPart| {
         let number = named.part_number.unwrap_or_default();

@@ -102,8 +102,9 @@ pub(crate) async fn copy_part(
             source.cut(range)?
         }
         Some(_) => {
-            let message = "header x-amz-copy-source-range: wants bytes=FIRST-LAST";
-            return Err(Refusal::new(Code::InvalidArgument, message));
+            return Err(Refusal::argument(
+                "header x-amz-copy-source-range: wants bytes=FIRST-LAST",
+            ));
         }
     };
     call.uploads.read(&name, |_| ())?;
@@ -132,7 +133,7 @@ async fn store(
 ) -> Answer<Arc<Part>> {
     if !(1..=PART_NUMBER_MAX).contains(&number) {
         let message = format!("part {number}: wants a number from 1 to {PART_NUMBER_MAX}");
-        return Err(Refusal::new(Code::InvalidArgument, message));
+        return Err(Refusal::argument(message));
     }
     let plan = call.uploads.read(name, |upload| upload.plan.clone())?;
     plan.check(call, &name.place()).await?;

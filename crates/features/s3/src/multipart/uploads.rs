@@ -149,10 +149,9 @@ fn touch<'a, P>(all: &'a mut HashMap<Name, Upload<P>>, name: &Name) -> Answer<&'
 }
 
 fn full(things: &str, limit: usize) -> Refusal {
-    Refusal::new(
-        Code::SlowDown,
-        format!("{things}: this node holds {limit}, the limit; complete or abort an upload"),
-    )
+    let message =
+        format!("{things}: this node holds {limit}, the limit; complete or abort an upload");
+    Refusal::new(Code::SlowDown, message)
 }
 
 #[cfg(test)]

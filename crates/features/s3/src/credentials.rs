@@ -3,7 +3,8 @@
 //! A request carries a signature and not the secret. So the realm keeps the secret, sealed with the realm keys.
 
 use crate::{
-    Gate, api,
+    api,
+    functions::Api,
     refusal::{Answer, Refusal},
 };
 use althing_capsules::{Capsules, Concluded, path::SECRETS, write_need};
@@ -52,22 +53,16 @@ async fn seal(capsules: Arc<Capsules>, context: Context, input: SealInput) -> Re
     capsules.conclude(&context, change, input.sign).await
 }
 
-/// Finds the secret with which a signature is checked.
-#[derive(Clone)]
-pub(crate) struct Secrets {
-    pub(crate) capsules: Arc<Capsules>,
-    pub(crate) gate: Arc<dyn Gate>,
-}
-
 #[async_trait::async_trait]
-impl S3Auth for Secrets {
+impl S3Auth for Api {
     async fn get_secret_key(&self, access_key: &str) -> S3Result<SecretKey> {
-        Ok(self.find(access_key).await?)
+        Ok(self.secret(access_key).await?)
     }
 }
 
-impl Secrets {
-    pub(crate) async fn find(&self, access_key: &str) -> Answer<SecretKey> {
+impl Api {
+    /// The secret with which a signature is checked.
+    pub(crate) async fn secret(&self, access_key: &str) -> Answer<SecretKey> {
         let name = access_key.parse::<PublicKey>().map_err(|_| unknown())?.to_string();
         // Another node may have made the token a moment ago.
         for read in [Freshness::Local, Freshness::Linearizable] {

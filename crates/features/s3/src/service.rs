@@ -3,7 +3,6 @@
 use crate::{
     body::{self, Backlog},
     cors,
-    credentials::Secrets,
     dispatch::Dispatcher,
     form,
     functions::Api,
@@ -60,7 +59,7 @@ pub struct Service {
     /// Checks the signature, and calls the dispatcher.
     signatures: S3Service,
     dispatcher: Dispatcher,
-    secrets: Secrets,
+
     hosts: Arc<Hosts>,
     api: Api,
 }
@@ -68,7 +67,6 @@ pub struct Service {
 impl Service {
     /// Serves `capsules` to the callers that `gate` admits.
     pub fn new(capsules: Arc<Capsules>, gate: Arc<dyn Gate>, hosts: Hosts) -> Self {
-        let secrets = Secrets { capsules: Arc::clone(&capsules), gate: Arc::clone(&gate) };
         let mut config = S3Config::default();
         config.xml_max_body_size = XML_BYTES_MAX;
         let api = Api { capsules, gate, uploads: Arc::default() };
@@ -76,11 +74,11 @@ impl Service {
         functions.set_config(Arc::new(StaticConfigProvider::new(Arc::new(config))));
         let dispatcher = Dispatcher(functions.build());
         let mut signatures = S3ServiceBuilder::new(api.clone());
-        signatures.set_auth(secrets.clone());
+        signatures.set_auth(api.clone());
         signatures.set_host(hosts.clone());
         // s3s denies a request for a route if it has no signature.
         signatures.set_route(dispatcher.clone());
-        Self { signatures: signatures.build(), dispatcher, secrets, hosts: Arc::new(hosts), api }
+        Self { signatures: signatures.build(), dispatcher, hosts: Arc::new(hosts), api }
     }
 
     /// Answers a request. The future is boxed, so that only this crate compiles the code of s3s.
@@ -128,7 +126,7 @@ impl Service {
             head.headers.entry(header::HOST).or_insert(host);
         }
         let address = self.hosts.address(&head);
-        let allowed = cors::headers(&self.secrets.capsules, address.split().0, &head).await?;
+        let allowed = cors::headers(&self.api.capsules, address.split().0, &head).await?;
         head.extensions.insert(address);
         let answer = match head.method {
             Method::OPTIONS => cors::preflight(&head, &allowed),
@@ -149,7 +147,7 @@ impl Service {
         let body = body.map(|body| backlog.bound(body));
         if screen::is_form(&head) {
             let body = body.unwrap_or_else(|| stream::empty().boxed());
-            return form::post(&self.secrets, &self.dispatcher, head, body).await;
+            return form::post(&self.api, &self.dispatcher, head, body).await;
         }
         let body = body.map_or_else(s3s::Body::empty, |body| body::blob(body).into());
         Ok(ask(self.signatures.clone(), Request::from_parts(head, body)).await)

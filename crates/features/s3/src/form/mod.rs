@@ -5,8 +5,8 @@ mod reader;
 
 use crate::{
     body,
-    credentials::Secrets,
     dispatch::{Dispatcher, encode},
+    functions::Api,
     host::Address,
     refusal::{Answer, Refusal},
     screen::{header_of, text},
@@ -26,7 +26,7 @@ use s3s::{
 use std::{ops::RangeInclusive, sync::Arc};
 
 pub(crate) async fn post(
-    secrets: &Secrets,
+    api: &Api,
     dispatcher: &Dispatcher,
     mut head: Parts,
     body: Body,
@@ -45,7 +45,7 @@ pub(crate) async fn post(
     }
     let mut reader = Reader::new(text(&head.headers, "content-type").unwrap_or_default(), body)?;
     let (mut fields, file_name) = reader.fields().await?;
-    let secret = policy::signer(secrets, &fields).await?;
+    let secret = policy::signer(api, &fields).await?;
     fields.values_mut().for_each(|value| *value = value.replacen("${filename}", &file_name, 1));
     if fields.insert("bucket".into(), bucket.clone()).is_some_and(|named| named != bucket) {
         let message = "field bucket: differs from the URL; post the form to its bucket";

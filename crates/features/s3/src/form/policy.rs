@@ -2,7 +2,7 @@
 
 use super::reader::Fields;
 use crate::{
-    credentials::Secrets,
+    functions::Api,
     refusal::{Answer, Refusal},
     screen::has,
 };
@@ -24,7 +24,7 @@ pub(super) fn field<'a>(fields: &'a Fields, name: &str) -> Answer<&'a str> {
 }
 
 /// The secret that has signed the policy, in version 4 or 2.
-pub(super) async fn signer(secrets: &Secrets, fields: &Fields) -> Answer<SecretKey> {
+pub(super) async fn signer(api: &Api, fields: &Fields) -> Answer<SecretKey> {
     if !fields.contains_key("policy") {
         let message = "form: has no policy; sign one, and send it before the file";
         return Err(Error::denied(message).into());
@@ -41,7 +41,7 @@ pub(super) async fn signer(secrets: &Secrets, fields: &Fields) -> Answer<SecretK
             ));
         };
         let signature = HEXLOWER.decode(field(fields, "x-amz-signature")?.as_bytes());
-        let secret = secrets.find(access_key).await?;
+        let secret = api.secret(access_key).await?;
         let first = Key::new(HMAC_SHA256, format!("AWS4{}", secret.expose()).as_bytes());
         let next = |key: Key, part: &&str| {
             Key::new(HMAC_SHA256, hmac::sign(&key, part.as_bytes()).as_ref())
@@ -49,7 +49,7 @@ pub(super) async fn signer(secrets: &Secrets, fields: &Fields) -> Answer<SecretK
         (secret, parts[1..].iter().fold(first, next), signature)
     } else {
         let signature = BASE64.decode(field(fields, "signature")?.as_bytes());
-        let secret = secrets.find(field(fields, "awsaccesskeyid")?).await?;
+        let secret = api.secret(field(fields, "awsaccesskeyid")?).await?;
         let key = Key::new(HMAC_SHA1_FOR_LEGACY_USE_ONLY, secret.expose().as_bytes());
         (secret, key, signature)
     };

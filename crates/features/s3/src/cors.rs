@@ -1,16 +1,14 @@
 //! The rules by which a browser lets a page of another origin use a bucket. Without a rule, no origin is let in.
 
 use crate::{
-    buckets,
     functions::Call,
     limits::{CORS_BYTES_MAX, CORS_RULES_MAX},
-    place::Place,
     refusal::{Answer, Refusal},
     screen::{has, text},
     service, settings,
 };
 use althing_capsules::Capsules;
-use althing_protocol::{Error, Need, SYS};
+use althing_protocol::Error;
 use hyper::{HeaderMap, StatusCode, header, http::request::Parts};
 use s3s::{
     HttpResponse, S3ErrorCode as Code,
@@ -54,9 +52,7 @@ fn fault(rule: &CORSRule) -> Option<&'static str> {
 
 pub(crate) async fn get(call: Call, input: GetBucketCorsInput) -> Answer<GetBucketCorsOutput> {
     let bucket = input.bucket;
-    call.context.allow(&Need::new(SYS, "list").at(Place::of_bucket(&bucket).path)).await?;
-    buckets::require(&call, &bucket).await?;
-    let rules = settings::read(&call.capsules, &bucket).await?.cors;
+    let rules = settings::show(&call, &bucket).await?.cors;
     if rules.is_empty() {
         let message = format!("bucket {bucket}: has no rules for CORS; put some");
         return Err(Refusal::new(Code::NoSuchCORSConfiguration, message));

@@ -4,7 +4,7 @@ use crate::{buckets, functions::Call, lifecycle::Lifecycle, place::Place, refusa
 use althing_capsules::{Capsules, Change};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Need, Result, SYS, limits::VALUE_BYTES_MAX};
-use althing_realm::{View, kv};
+use althing_realm::kv;
 use s3s::dto::CORSRule;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -19,32 +19,49 @@ const CONFIGURE: &str = "configure";
 pub(crate) struct Settings {
     pub(crate) lifecycle: Option<Lifecycle>,
     pub(crate) cors: Vec<CORSRule>,
+    /// The revision at which the settings were read.
+    #[serde(skip)]
+    revision: u64,
 }
 
 fn key(bucket: &str) -> String {
     format!("{BUCKETS}{}", Place::name_of(bucket))
 }
 
-/// The settings at `key`, and their revision. Blocks.
-fn load(view: &View, key: &str) -> Result<(Settings, u64)> {
-    let Some(stored) = kv::get(view, key)? else { return Ok(Default::default()) };
-    let settings = serde_json::from_slice(&stored.value).map_err(|error| {
-        Error::conflict(format!("{key}: cannot be read ({error}); upgrade this node"))
+async fn load(capsules: &Arc<Capsules>, bucket: &str, read: Freshness) -> Result<Settings> {
+    let at = key(bucket);
+    let stored = capsules.look(read, move |_, view| kv::get(view, &at)).await?;
+    stored.map_or(Ok(Settings::default()), |it| decode(bucket, &it.value, it.modify))
+}
+
+fn decode(bucket: &str, value: &[u8], revision: u64) -> Result<Settings> {
+    let settings = serde_json::from_slice(value).map_err(|error| {
+        Error::conflict(format!("{}: cannot be read ({error}); upgrade this node", key(bucket)))
     })?;
-    Ok((settings, stored.modify))
+    Ok(Settings { revision, ..settings })
 }
 
 /// The settings that this node knows now. No grant is checked, and a missing bucket has the defaults.
-pub(crate) async fn read(capsules: &Arc<Capsules>, bucket: &str) -> Answer<Settings> {
-    let key = key(bucket);
-    Ok(capsules.look(Freshness::Local, move |_, view| load(view, &key)).await?.0)
+pub(crate) async fn read(capsules: &Arc<Capsules>, bucket: &str) -> Result<Settings> {
+    load(capsules, bucket, Freshness::Local).await
+}
+
+/// The settings for a caller that may list the bucket.
+pub(crate) async fn show(call: &Call, bucket: &str) -> Answer<Settings> {
+    allow(call, "list", bucket).await?;
+    Ok(read(&call.capsules, bucket).await?)
+}
+
+/// Refuses a caller that may not use `method` on the bucket, and a missing bucket.
+async fn allow(call: &Call, method: &str, bucket: &str) -> Answer<()> {
+    call.context.allow(&Need::new(SYS, method).at(Place::of_bucket(bucket).path)).await?;
+    buckets::require(call, bucket).await
 }
 
 /// Refuses a caller that may not change the settings, and a missing bucket. From now on, the bucket outlasts its
 /// last object.
 pub(crate) async fn prepare(call: &Call, bucket: &str) -> Answer<()> {
-    call.context.allow(&Need::new(SYS, CONFIGURE).at(Place::of_bucket(bucket).path)).await?;
-    buckets::require(call, bucket).await?;
+    allow(call, CONFIGURE, bucket).await?;
     buckets::mark(call, bucket).await
 }
 
@@ -55,35 +72,29 @@ pub(crate) async fn change(
     edit: impl FnOnce(&mut Settings),
 ) -> Answer<()> {
     prepare(call, bucket).await?;
-    let key = key(bucket);
-    let loaded = call.capsules.look(Freshness::Linearizable, move |_, view| load(view, &key));
-    let (mut settings, revision) = loaded.await?;
+    let mut settings = load(&call.capsules, bucket, Freshness::Linearizable).await?;
     edit(&mut settings);
-    Ok(store(&call.capsules, bucket, &settings, revision).await?)
+    Ok(store(&call.capsules, bucket, &settings).await?)
 }
 
-/// Replaces the settings that have `revision`. No grant is checked.
-pub(crate) async fn store(
-    capsules: &Capsules,
-    bucket: &str,
-    settings: &Settings,
-    revision: u64,
-) -> Result<()> {
+/// Replaces the settings, unless they have changed since they were read. No grant is checked.
+pub(crate) async fn store(capsules: &Capsules, bucket: &str, settings: &Settings) -> Result<()> {
     let (key, value) = (key(bucket), serde_json::to_vec(settings).ok());
     let value = value.filter(|value| value.len() <= VALUE_BYTES_MAX).ok_or_else(|| {
         Error::invalid(format!(
             "bucket {bucket}: its settings do not fit into {VALUE_BYTES_MAX} bytes; use fewer rules"
         ))
     })?;
-    capsules.commit_as_node(Change::default().expect(&key, Some(revision)).put(&key, value)).await
+    let change = Change::default().expect(&key, Some(settings.revision)).put(&key, value);
+    capsules.commit_as_node(change).await
 }
 
-/// Each bucket that has readable settings, with these and their revision. No grant is checked.
-pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Settings, u64)>> {
+/// Each bucket that has readable settings, with these. No grant is checked.
+pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Settings)>> {
     let stored = capsules.look(Freshness::Local, |_, view| kv::below(view, BUCKETS)).await?;
-    let all = stored
-        .into_iter()
-        .filter_map(|(name, it)| Some((name, serde_json::from_slice(&it.value).ok()?, it.modify)));
+    let all = stored.into_iter().filter_map(|(name, it)| {
+        decode(&name, &it.value, it.modify).ok().map(|settings| (name, settings))
+    });
     Ok(all.collect())
 }
 

@@ -3,14 +3,11 @@
 pub(crate) mod runner;
 
 use crate::{
-    buckets,
     functions::Call,
     limits::{LIFECYCLE_RULES_MAX, NEWER_VERSIONS_MAX, RULE_ID_CHARS_MAX},
-    place::Place,
     refusal::{Answer, Refusal},
     settings,
 };
-use althing_protocol::{Need, SYS};
 use s3s::{
     S3ErrorCode as Code,
     dto::{
@@ -61,9 +58,7 @@ pub(crate) async fn get(
     input: GetBucketLifecycleConfigurationInput,
 ) -> Answer<GetBucketLifecycleConfigurationOutput> {
     let bucket = input.bucket;
-    call.context.allow(&Need::new(SYS, "list").at(Place::of_bucket(&bucket).path)).await?;
-    buckets::require(&call, &bucket).await?;
-    let lifecycle = settings::read(&call.capsules, &bucket).await?.lifecycle.ok_or_else(|| {
+    let lifecycle = settings::show(&call, &bucket).await?.lifecycle.ok_or_else(|| {
         let message = format!("bucket {bucket}: has no lifecycle; put one first");
         Refusal::new(Code::NoSuchLifecycleConfiguration, message)
     })?;

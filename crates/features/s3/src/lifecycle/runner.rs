@@ -41,19 +41,13 @@ pub(crate) async fn run(api: &Api) -> Infallible {
 /// Makes the runs that are due at `now`, in seconds since the Unix epoch. A bucket that fails holds up no other one.
 pub(crate) async fn round(api: &Api, now: u64) -> Answer<()> {
     let mut outcome = Ok(());
-    for (bucket, settings, revision) in settings::all(&api.capsules).await? {
-        outcome = follow(api, &bucket, settings, revision, now).await.and(outcome);
+    for (bucket, settings) in settings::all(&api.capsules).await? {
+        outcome = follow(api, &bucket, settings, now).await.and(outcome);
     }
     outcome
 }
 
-async fn follow(
-    api: &Api,
-    bucket: &str,
-    mut settings: Settings,
-    revision: u64,
-    now: u64,
-) -> Answer<()> {
+async fn follow(api: &Api, bucket: &str, mut settings: Settings, now: u64) -> Answer<()> {
     let Some(Lifecycle { rules, access_key, run_seconds }) = settings.lifecycle.clone() else {
         return Ok(());
     };
@@ -71,7 +65,7 @@ async fn follow(
         return Ok(());
     }
     settings.lifecycle = settings.lifecycle.map(|it| Lifecycle { run_seconds: now, ..it });
-    let claimed = settings::store(&api.capsules, bucket, &settings, revision).await;
+    let claimed = settings::store(&api.capsules, bucket, &settings).await;
     if except(Kind::Conflict, claimed)?.is_none() {
         return Ok(());
     }
@@ -95,13 +89,12 @@ async fn follow(
 async fn expire_all(call: &Call, bucket: &str, rules: &[LifecycleRule], now: u64) -> Answer<()> {
     let root = Place::of_bucket(bucket).path;
     let (mut next, mut outcome) = (Some((root.clone(), None)), Ok(()));
-    // Rules that a client has changed meanwhile delete no more.
-    while let Some((after, id)) = next
-        && settings::read(&call.capsules, bucket)
-            .await?
-            .lifecycle
-            .is_some_and(|it| it.rules == rules)
-    {
+    while let Some((after, id)) = next {
+        // Rules that a client has changed meanwhile delete no more.
+        let lifecycle = settings::read(&call.capsules, bucket).await?.lifecycle;
+        if lifecycle.is_none_or(|it| it.rules != rules) {
+            break;
+        }
         let selection = selection(bucket, "", None, &after[root.len()..], PAGE_VERSIONS);
         let page = call.capsules.list_versions(&call.context, selection, id).await?;
         for version in &page.versions {

@@ -53,7 +53,7 @@ pub(crate) fn headers(capsule: &Capsule) -> GetObjectOutput {
         custom.partition(|(name, value)| name.parse::<HeaderName>().is_ok() && fits(value));
     GetObjectOutput {
         content_type: Some(capsule.content_type.clone()),
-        last_modified: Some(modified(capsule)),
+        last_modified: Some(timestamp(capsule.modified_us)),
         metadata: Some(shown),
         missing_meta: Some(missing.len() as i32).filter(|count| *count > 0),
         server_side_encryption: encryption(capsule.encrypted),
@@ -89,6 +89,6 @@ pub(crate) fn drop_md5(metadata: &mut BTreeMap<String, String>) {
 }
 
 /// In whole seconds, so that lists agree with headers.
-pub(crate) fn modified(capsule: &Capsule) -> Timestamp {
-    (UNIX_EPOCH + Duration::from_secs(capsule.modified_us / 1_000_000)).into()
+pub(crate) fn timestamp(time_us: u64) -> Timestamp {
+    (UNIX_EPOCH + Duration::from_secs(time_us / 1_000_000)).into()
 }

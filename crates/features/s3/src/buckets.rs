@@ -1,7 +1,7 @@
 //! Buckets. A bucket exists while its folder holds a capsule, if only the empty one that marks the folder.
 
 use crate::{
-    attributes::modified,
+    attributes::timestamp,
     conditions::Conditions,
     delete,
     functions::Call,
@@ -21,7 +21,7 @@ use s3s::{
         Bucket, BucketVersioningStatus as Status, CreateBucketInput, CreateBucketOutput,
         DeleteBucketInput, GetBucketLocationInput, GetBucketVersioningInput,
         GetBucketVersioningOutput, HeadBucketInput, ListBucketsInput, ListBucketsOutput, MFADelete,
-        PutBucketVersioningInput, Timestamp,
+        PutBucketVersioningInput,
     },
     path::check_bucket_name,
 };
@@ -152,12 +152,8 @@ pub(crate) async fn list(call: Call, input: ListBucketsInput) -> Answer<ListBuck
         // A broken contract must not break the list of all buckets.
         let is_asked = !is_mount(&call, name).await?;
         let found = if is_asked { first(&call, name, None).await? } else { None };
-        let time = found.as_ref().map_or_else(Timestamp::default, modified);
-        buckets.push(Bucket {
-            name: Some((*name).into()),
-            creation_date: Some(time),
-            bucket_region: None,
-        });
+        let creation_date = Some(timestamp(found.map_or(0, |capsule| capsule.modified_us)));
+        buckets.push(Bucket { name: Some((*name).into()), creation_date, bucket_region: None });
     }
     let continuation_token = page.last().filter(|_| !rest.is_empty()).map(|name| (*name).into());
     Ok(ListBucketsOutput {

@@ -1,7 +1,7 @@
 //! `If-Match` and its relatives, for reads and for writes.
 
 use crate::{
-    attributes::modified,
+    attributes::timestamp,
     functions::Call,
     get::Object,
     place::Place,
@@ -52,7 +52,7 @@ impl Conditions {
 
     /// For GET and HEAD. As in RFC 9110, an ETag overrules a time.
     pub(crate) fn check_read(&self, object: &Object) -> Answer<()> {
-        let (etag, time) = (&object.measure.etag, modified(&object.capsule));
+        let (etag, time) = (&object.measure.etag, timestamp(object.capsule.modified_us));
         let is_expected = match &self.matches {
             Some(etags) => names(etags, etag),
             None => self.unmodified_since.as_ref().is_none_or(|since| time <= *since),

@@ -75,7 +75,7 @@ impl Object {
         let is_unchanged = text(headers, "if-range").is_none_or(|known| {
             let time = Timestamp::parse(TimestampFormat::HttpDate, known).ok();
             known.trim_matches('"') == self.measure.etag
-                || time == Some(attributes::modified(&self.capsule))
+                || time == Some(attributes::timestamp(self.capsule.modified_us))
         });
         let range = range.filter(|_| is_unchanged).map(|range| self.cut(range)).transpose()?;
         let (size, part) = (self.measure.size, range.as_ref());
@@ -142,7 +142,7 @@ pub(crate) async fn summary(
     let place = Place::new(&input.bucket, &input.key);
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
     Conditions::of(&call.headers).check_read(&object)?;
-    let last_modified = Some(attributes::modified(&object.capsule));
+    let last_modified = Some(attributes::timestamp(object.capsule.modified_us));
     let mut output = dto::GetObjectAttributesOutput { last_modified, ..Default::default() };
     output.version_id.clone_from(&object.version_id);
     let count = object.measure.etag.split_once('-').and_then(|(_, count)| count.parse().ok());

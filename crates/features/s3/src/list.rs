@@ -1,7 +1,7 @@
 //! Lists of objects, in both versions of the function, and lists of their versions.
 
 use crate::{
-    attributes::modified,
+    attributes::timestamp,
     buckets,
     functions::Call,
     limits::MEASURE_WAIT_MAX,
@@ -9,7 +9,7 @@ use crate::{
     refusal::{Answer, Refusal, except},
     versions,
 };
-use althing_capsules::{Capsule, Found, Measure, Selection, limits::PAGE_ITEMS_MAX};
+use althing_capsules::{Capsule, Found, Listing, Measure, Selection, limits::PAGE_ITEMS_MAX};
 use althing_protocol::Kind;
 use data_encoding::BASE64URL_NOPAD;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -21,7 +21,6 @@ use s3s::{
         ListObjectsV2Output, Object, ObjectStorageClass, ObjectVersion, Owner,
     },
 };
-use std::time::{Duration, UNIX_EPOCH};
 use tokio::time::{Instant, timeout_at};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.');
@@ -61,39 +60,70 @@ pub(crate) fn owner() -> Owner {
     Owner { id: Some("althing".into()), display_name: Some("althing".into()) }
 }
 
+/// The first version differs only in the names and the form of its markers, and always names the owner.
 pub(crate) async fn v1(call: Call, input: ListObjectsInput) -> Answer<ListObjectsOutput> {
-    Ok(page(&call, input, true).await?.0)
+    let page = v2(call, ListObjectsV2Input { fetch_owner: Some(true), ..input.into() }).await?;
+    let encoding = Encoding::of(page.encoding_type.as_ref())?;
+    let last = page.next_continuation_token.as_deref().map(key_in).transpose()?;
+    Ok(ListObjectsOutput {
+        name: page.name,
+        prefix: page.prefix,
+        marker: Some(page.start_after.unwrap_or_default()),
+        max_keys: page.max_keys,
+        is_truncated: page.is_truncated,
+        contents: page.contents,
+        common_prefixes: page.common_prefixes,
+        delimiter: page.delimiter,
+        next_marker: last.map(|key| encoding.apply(&key)),
+        encoding_type: page.encoding_type,
+        request_charged: None,
+    })
 }
 
 pub(crate) async fn v2(call: Call, input: ListObjectsV2Input) -> Answer<ListObjectsV2Output> {
     let encoding = Encoding::of(input.encoding_type.as_ref())?;
     let token = input.continuation_token.as_deref().filter(|token| !token.is_empty());
-    let as_v1 = ListObjectsInput {
-        bucket: input.bucket,
-        delimiter: input.delimiter,
-        encoding_type: input.encoding_type,
-        marker: token.map(key_in).transpose()?.or(input.start_after.clone()),
-        max_keys: input.max_keys,
-        prefix: input.prefix,
-        ..ListObjectsInput::default()
-    };
-    let (page, last) = page(&call, as_v1, input.fetch_owner == Some(true)).await?;
-    let count = page.contents.as_ref().map_or(0, Vec::len)
-        + page.common_prefixes.as_ref().map_or(0, Vec::len);
+    let marker = token.map(key_in).transpose()?.or(input.start_after.clone()).unwrap_or_default();
+    let (prefix, limit) = (input.prefix.unwrap_or_default(), page_size(input.max_keys)?);
+    let delimiter = input.delimiter.filter(|it| !it.is_empty());
+    let selection = selection(&input.bucket, &prefix, delimiter.clone(), &marker, limit);
+    let Listing { capsules, folders, next } = call.capsules.list(&call.context, selection).await?;
+    let count = capsules.len() + folders.len();
+    if count == 0 && marker.is_empty() {
+        buckets::require(&call, &input.bucket).await?;
+    }
+    let root = Place::of_bucket(&input.bucket).path;
+    let key = |path: &str| Some(encoding.apply(&path[root.len()..]));
+    let (mut contents, until) = (Vec::new(), Instant::now() + MEASURE_WAIT_MAX);
+    for found in &capsules {
+        let capsule = found.show(&call.context);
+        let measure = measure(&call, found, &capsule, until).await?;
+        contents.push(Object {
+            key: key(&capsule.path),
+            size: Some(measure.size as i64),
+            e_tag: Some(ETag::Strong(measure.etag)),
+            last_modified: Some(timestamp(capsule.modified_us)),
+            storage_class: Some(ObjectStorageClass::from_static(ObjectStorageClass::STANDARD)),
+            owner: (input.fetch_owner == Some(true)).then(owner),
+            ..Object::default()
+        });
+    }
+    let folders = folders.iter().map(|folder| CommonPrefix { prefix: key(folder) });
     Ok(ListObjectsV2Output {
-        name: page.name,
-        prefix: page.prefix,
-        max_keys: page.max_keys,
+        name: Some(input.bucket),
+        prefix: Some(encoding.apply(&prefix)),
+        max_keys: Some(limit as i32),
         key_count: Some(count as i32),
         continuation_token: input.continuation_token,
-        is_truncated: page.is_truncated,
-        next_continuation_token: last.map(|key| BASE64URL_NOPAD.encode(key.as_bytes())),
-        contents: page.contents,
-        common_prefixes: page.common_prefixes,
-        delimiter: page.delimiter,
-        encoding_type: page.encoding_type,
+        is_truncated: Some(next.is_some()),
+        next_continuation_token: next
+            .map(|path| BASE64URL_NOPAD.encode(&path.as_bytes()[root.len()..])),
+        contents: Some(contents),
+        common_prefixes: Some(folders.collect()),
+        delimiter: delimiter.map(|delimiter| encoding.apply(&delimiter)),
+        encoding_type: input.encoding_type,
         start_after: input.start_after.map(|key| encoding.apply(&key)),
-        ..ListObjectsV2Output::default()
+        request_charged: None,
     })
 }
 
@@ -115,54 +145,6 @@ pub(crate) fn selection(
     let Place { path: prefix, is_raw: raw } = Place::new(bucket, prefix);
     // Even an empty marker leaves out the mark of the bucket.
     Selection { prefix, delimiter, after: Some(Place::new(bucket, marker).path), limit, raw }
-}
-
-/// One page, and its last key if another page follows.
-async fn page(
-    call: &Call,
-    input: ListObjectsInput,
-    names_owner: bool,
-) -> Answer<(ListObjectsOutput, Option<String>)> {
-    let (encoding, limit) =
-        (Encoding::of(input.encoding_type.as_ref())?, page_size(input.max_keys)?);
-    let (prefix, marker) = (input.prefix.unwrap_or_default(), input.marker.unwrap_or_default());
-    let root = Place::of_bucket(&input.bucket).path;
-    let delimiter = input.delimiter.filter(|it| !it.is_empty());
-    let selection = selection(&input.bucket, &prefix, delimiter.clone(), &marker, limit);
-    let listing = call.capsules.list(&call.context, selection).await?;
-    if listing.capsules.is_empty() && listing.folders.is_empty() && marker.is_empty() {
-        buckets::require(call, &input.bucket).await?;
-    }
-    let key = |path: &str| Some(encoding.apply(&path[root.len()..]));
-    let (mut contents, until) = (Vec::new(), Instant::now() + MEASURE_WAIT_MAX);
-    for found in &listing.capsules {
-        let capsule = found.show(&call.context);
-        let measure = measure(call, found, &capsule, until).await?;
-        contents.push(Object {
-            key: key(&capsule.path),
-            size: Some(measure.size as i64),
-            e_tag: Some(ETag::Strong(measure.etag)),
-            last_modified: Some(modified(&capsule)),
-            storage_class: Some(ObjectStorageClass::from_static(ObjectStorageClass::STANDARD)),
-            owner: names_owner.then(owner),
-            ..Object::default()
-        });
-    }
-    let folders = listing.folders.iter().map(|folder| CommonPrefix { prefix: key(folder) });
-    let output = ListObjectsOutput {
-        name: Some(input.bucket),
-        prefix: Some(encoding.apply(&prefix)),
-        marker: Some(encoding.apply(&marker)),
-        max_keys: Some(limit as i32),
-        is_truncated: Some(listing.next.is_some()),
-        contents: Some(contents),
-        common_prefixes: Some(folders.collect()),
-        delimiter: delimiter.map(|delimiter| encoding.apply(&delimiter)),
-        next_marker: listing.next.as_deref().and_then(key),
-        encoding_type: input.encoding_type,
-        ..ListObjectsOutput::default()
-    };
-    Ok((output, listing.next.map(|path| path[root.len()..].to_owned())))
 }
 
 pub(crate) async fn versions(
@@ -188,8 +170,8 @@ pub(crate) async fn versions(
     let (mut versions, mut markers) = (Vec::new(), Vec::new());
     for it in &page.versions {
         let (key, version_id, owner) = (key(&it.path), Some(it.id.to_string()), Some(owner()));
-        let time = UNIX_EPOCH + Duration::from_secs(it.modified_us / 1_000_000);
-        let (is_latest, last_modified) = (Some(it.newer == 0), Some(time.into()));
+
+        let (is_latest, last_modified) = (Some(it.newer == 0), Some(timestamp(it.modified_us)));
         let Some(found) = &it.found else {
             markers.push(DeleteMarkerEntry { is_latest, key, last_modified, owner, version_id });
             continue;

@@ -27,13 +27,13 @@ use s3s::{
 };
 
 /// The first capsule of a bucket, behind the path `after`. Without `after`, the mark comes first.
-async fn first(call: &Call, bucket: &str, after: Option<String>) -> Result<Option<Capsule>> {
-    let selection = Selection {
-        prefix: Place::of_bucket(bucket).path,
-        after,
-        limit: 1,
-        ..Selection::default()
-    };
+pub(crate) async fn first(
+    call: &Call,
+    bucket: &str,
+    after: Option<String>,
+) -> Result<Option<Capsule>> {
+    let prefix = Place::of_bucket(bucket).path;
+    let selection = Selection { prefix, after, limit: 1, ..Selection::default() };
     let listing = call.capsules.list(&call.context, selection).await?;
     Ok(listing.capsules.first().map(|found| found.show(&call.context)))
 }

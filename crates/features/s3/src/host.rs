@@ -1,12 +1,11 @@
 //! Whether the bucket stands in the host name or in the path.
 
 use crate::{
+    buckets,
     functions::Call,
-    place::Place,
     refusal::Answer,
     screen::{has, text},
 };
-use althing_capsules::Selection;
 use althing_protocol::Error;
 use hyper::http::request::Parts;
 use s3s::{
@@ -95,10 +94,7 @@ impl Address {
             if !check_bucket_name(bucket) || bucket == self.split().0 {
                 continue;
             }
-            let prefix = Place::of_bucket(bucket).path;
-            let selection = Selection { prefix, limit: 1, ..Selection::default() };
-            let listing = call.capsules.list(&call.context, selection).await;
-            if listing.is_ok_and(|listing| !listing.capsules.is_empty()) {
+            if buckets::first(call, bucket, None).await.is_ok_and(|first| first.is_some()) {
                 return Err(Error::invalid(format!(
                     "host {host}: may or may not name the bucket {bucket}; add to s3.domains of the node either {domain} for host style, or {host} for path style"
                 ))

@@ -227,10 +227,14 @@ pub(crate) fn header_of(name: &str, value: &str) -> Answer<(HeaderName, HeaderVa
 
 /// Names and values, decoded as s3s decodes them.
 pub(crate) fn parameters(uri: &Uri) -> impl Iterator<Item = (String, String)> {
+    pairs(uri.query().unwrap_or_default())
+}
+
+/// The same for a text that has the form of a query.
+pub(crate) fn pairs(query: &str) -> impl Iterator<Item = (String, String)> {
     let decode =
         |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned();
-    let pairs = uri.query().unwrap_or_default().split('&').filter(|pair| !pair.is_empty());
-    pairs.map(move |pair| {
+    query.split('&').filter(|pair| !pair.is_empty()).map(move |pair| {
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
         (decode(name), decode(value))
     })

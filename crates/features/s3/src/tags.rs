@@ -6,10 +6,9 @@ use crate::{
     notes::Notes,
     place::Place,
     refusal::{Answer, Refusal},
-    versions,
+    screen, versions,
 };
 use althing_capsules::Capsule;
-use percent_encoding::percent_decode_str;
 use s3s::{S3ErrorCode as Code, dto};
 use std::collections::BTreeMap;
 
@@ -21,11 +20,7 @@ pub(crate) fn of(capsule: &Capsule) -> Tags {
 
 /// The tags in the header `x-amz-tagging`, which has the form of a query.
 pub(crate) fn parse(header: &str) -> Answer<Tags> {
-    let decode =
-        |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned();
-    let pairs = header.split('&').filter(|pair| !pair.is_empty());
-    let pairs = pairs.map(|pair| pair.split_once('=').unwrap_or((pair, "")));
-    checked(pairs.map(|(key, value)| (decode(key), decode(value))))
+    checked(screen::pairs(header))
 }
 
 fn checked(pairs: impl Iterator<Item = (String, String)>) -> Answer<Tags> {

@@ -18,7 +18,8 @@ use s3s::{
     checksum::ChecksumHasher,
     crypto::{Checksum as _, Md5},
     dto::{
-        CompleteMultipartUploadInput, CompleteMultipartUploadOutput, CompletedPart, PutObjectOutput,
+        Checksum, CompleteMultipartUploadInput, CompleteMultipartUploadOutput, CompletedPart,
+        PutObjectOutput,
     },
 };
 use std::{collections::BTreeMap, sync::Arc};
@@ -126,18 +127,13 @@ fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[CompletedPart]) -> Answer<Ve
 }
 
 fn is_named(part: &Part, named: &CompletedPart) -> bool {
-    let computed = &part.digests.checksum;
-    let checksums = [
-        (&named.checksum_crc32, &computed.checksum_crc32),
-        (&named.checksum_crc32c, &computed.checksum_crc32c),
-        (&named.checksum_crc64nvme, &computed.checksum_crc64nvme),
-        (&named.checksum_sha1, &computed.checksum_sha1),
-        (&named.checksum_sha256, &computed.checksum_sha256),
-    ];
+    let claimed = with_checksum!(named => Checksum::default());
+    let fits = |algorithm: Algorithm| {
+        let claimed = algorithm.value(&claimed).filter(|value| !value.is_empty());
+        claimed.is_none() || claimed == algorithm.value(&part.digests.checksum)
+    };
     named.e_tag.as_ref().is_some_and(|etag| etag.value() == part.digests.etag())
-        && checksums.iter().all(|(named, computed)| {
-            named.as_deref().is_none_or(str::is_empty) || named == computed
-        })
+        && Algorithm::ALL.into_iter().all(fits)
 }
 
 /// As in S3: the MD5 of the parts' MD5s, and the number of parts.

@@ -202,8 +202,8 @@ pub(crate) async fn versions(
         delete_markers: Some(markers),
         common_prefixes: Some(folders.collect()),
         is_truncated: Some(page.next.is_some()),
-        next_key_marker: page.next.as_ref().and_then(|(path, _)| key(path)),
-        next_version_id_marker: page.next.and_then(|(_, id)| id).map(|id| id.to_string()),
+        next_key_marker: page.next.as_deref().and_then(key),
+        next_version_id_marker: page.next_id.map(|id| id.to_string()),
         request_charged: None,
     })
 }

@@ -88,15 +88,15 @@ async fn follow(api: &Api, bucket: &str, mut settings: Settings, now: u64) -> An
 
 async fn expire_all(call: &Call, bucket: &str, rules: &[LifecycleRule], now: u64) -> Answer<()> {
     let root = Place::of_bucket(bucket).path;
-    let (mut next, mut outcome) = (Some((root.clone(), None)), Ok(()));
-    while let Some((after, id)) = next {
+    let (mut next, mut next_id, mut outcome) = (Some(root.clone()), None, Ok(()));
+    while let Some(after) = next {
         // Rules that a client has changed meanwhile delete no more.
         let lifecycle = settings::read(&call.capsules, bucket).await?.lifecycle;
         if lifecycle.is_none_or(|it| it.rules != rules) {
             break;
         }
         let selection = selection(bucket, "", None, &after[root.len()..], PAGE_VERSIONS);
-        let page = call.capsules.list_versions(&call.context, selection, id).await?;
+        let page = call.capsules.list_versions(&call.context, selection, next_id).await?;
         for version in &page.versions {
             let capsule = version.found.as_ref().map(|found| found.show(&call.context));
             let key = &version.path[root.len()..];
@@ -108,7 +108,7 @@ async fn expire_all(call: &Call, bucket: &str, rules: &[LifecycleRule], now: u64
                 sleep(PAUSE).await;
             }
         }
-        next = page.next;
+        (next, next_id) = (page.next, page.next_id);
         sleep(PAUSE).await;
     }
     outcome

@@ -73,12 +73,10 @@ pub(crate) async fn uploads(
         item.key = encode(item.key);
         output.next_key_marker.clone_from(&item.key);
         output.next_upload_id_marker.clone_from(&item.upload_id);
-        match item.upload_id {
-            Some(_) => output.uploads.get_or_insert_default().push(item),
-            None => output
-                .common_prefixes
-                .get_or_insert_default()
-                .push(CommonPrefix { prefix: item.key }),
+        if item.upload_id.is_some() {
+            output.uploads.get_or_insert_default().push(item);
+        } else {
+            output.common_prefixes.get_or_insert_default().push(CommonPrefix { prefix: item.key });
         }
     }
     Ok(output)
@@ -89,17 +87,13 @@ fn items(call: &Call, input: &ListMultipartUploadsInput) -> Vec<MultipartUpload>
     let prefix = input.prefix.as_deref().unwrap_or_default();
     let delimiter = input.delimiter.as_deref().filter(|text| !text.is_empty());
     let all = call.uploads.list(&call.context.caller.key, &input.bucket);
-    let items = all.into_iter().filter_map(|(key, id, begun)| {
+    let items = all.into_iter().filter_map(|(Name { key, id, .. }, begun)| {
         let rest = key.strip_prefix(prefix)?;
         let folder =
             delimiter.and_then(|text| Some(format!("{prefix}{}{text}", rest.split_once(text)?.0)));
         let (upload_id, initiated) = folder.is_none().then(|| (id, begun.into())).unzip();
-        Some(MultipartUpload {
-            key: folder.or(Some(key)),
-            upload_id,
-            initiated,
-            ..MultipartUpload::default()
-        })
+        let key = folder.or(Some(key));
+        Some(MultipartUpload { key, upload_id, initiated, ..MultipartUpload::default() })
     });
     let is_behind = |item: &MultipartUpload| match input.upload_id_marker {
         Some(_) => (&item.key, &item.upload_id) > (&input.key_marker, &input.upload_id_marker),

@@ -23,7 +23,7 @@ use std::{
     time::{Instant, SystemTime},
 };
 
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Name {
     pub(super) owner: PublicKey,
     pub(super) bucket: String,
@@ -120,18 +120,11 @@ impl<P> Uploads<P> {
             .retain(|name, it| it.begun >= time || !name.place().path.starts_with(&prefix));
     }
 
-    /// Key, id and beginning of each upload of `owner` into `bucket`, in order.
-    pub(super) fn list(
-        &self,
-        owner: &PublicKey,
-        bucket: &str,
-    ) -> Vec<(String, String, SystemTime)> {
+    /// The beginning of each upload of `owner` into `bucket`.
+    pub(super) fn list(&self, owner: &PublicKey, bucket: &str) -> BTreeMap<Name, SystemTime> {
         let all = self.open.lock();
         let own = all.iter().filter(|(name, _)| name.owner == *owner && name.bucket == bucket);
-        let mut own: Vec<_> =
-            own.map(|(name, upload)| (name.key.clone(), name.id.clone(), upload.begun)).collect();
-        own.sort_unstable();
-        own
+        own.map(|(name, upload)| (name.clone(), upload.begun)).collect()
     }
 
     pub(crate) fn expire(&self, now: Instant) {

@@ -36,8 +36,10 @@ pub struct VersionListing {
     pub versions: Vec<PathVersion>,
     /// The folders.
     pub folders: Vec<String>,
-    /// If there is another page, the path or folder that it follows, and the last version if the path may have more.
-    pub next: Option<(String, Option<VersionId>)>,
+    /// If there is another page, the path or folder that it follows.
+    pub next: Option<String>,
+    /// The last version of that path, if the path may have more.
+    pub next_id: Option<VersionId>,
 }
 
 impl Trash {
@@ -214,14 +216,14 @@ impl Capsules {
             }
             // Behind the end of the present capsules, a path would seem to have lost its capsule.
             items.retain(|item, _| end.as_ref().is_none_or(|end| item <= end));
-            let (mut page, mut last) = (VersionListing::default(), None);
+            let mut page = VersionListing::default();
             for (item, found) in items {
                 let room = selection.limit - page.versions.len() - page.folders.len();
                 if room == 0 {
-                    return Ok(VersionListing { next: last, ..page });
+                    return Ok(page);
                 }
                 if selection.folder(&item).is_some() {
-                    last = Some((item.clone(), None));
+                    (page.next, page.next_id) = (Some(item.clone()), None);
                     page.folders.push(item);
                     continue;
                 }
@@ -230,12 +232,13 @@ impl Capsules {
                     trash.shown(view, &check, (&item, found.as_ref()), after_id, room + 1)?;
                 let has_more = shown.len() > room;
                 page.versions.extend(shown.into_iter().take(room));
-                last = Some((item, page.versions.last().map(|it| it.id)));
+                (page.next, page.next_id) = (Some(item), page.versions.last().map(|it| it.id));
                 if has_more {
-                    return Ok(VersionListing { next: last, ..page });
+                    return Ok(page);
                 }
             }
-            Ok(VersionListing { next: end.and(last), ..page })
+            let is_last = end.is_none();
+            Ok(if is_last { VersionListing { next: None, next_id: None, ..page } } else { page })
         });
         let mut page = page.await?;
         if is_raw {

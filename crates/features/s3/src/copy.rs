@@ -74,9 +74,10 @@ pub(crate) async fn copy(call: Call, input: CopyObjectInput) -> Answer<CopyObjec
     }
     let (e_tag, checksum_type) = (put.e_tag, put.checksum_type);
     let last_modified = Some(SystemTime::now().into());
-    let result = with_checksum!(put, CopyObjectResult { e_tag, checksum_type, last_modified });
+    let result = CopyObjectResult { e_tag, checksum_type, last_modified, ..Default::default() };
+
     Ok(CopyObjectOutput {
-        copy_object_result: Some(result),
+        copy_object_result: Some(with_checksum!(put => result)),
         server_side_encryption: put.server_side_encryption,
         version_id: put.version_id,
         copy_source_version_id: object.version_id.clone(),

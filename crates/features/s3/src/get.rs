@@ -116,22 +116,21 @@ pub(crate) async fn head(call: Call, input: HeadObjectInput) -> Answer<HeadObjec
     let place = Place::new(&input.bucket, &input.key);
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
     let (get, _) = object.describe(&call, input.range)?;
-    Ok(with_checksum!(
-        get,
-        HeadObjectOutput {
-            accept_ranges: get.accept_ranges,
-            content_length: get.content_length,
-            content_range: get.content_range,
-            content_type: get.content_type,
-            e_tag: get.e_tag,
-            last_modified: get.last_modified,
-            metadata: get.metadata,
-            missing_meta: get.missing_meta,
-            checksum_type: get.checksum_type,
-            server_side_encryption: get.server_side_encryption,
-            version_id: get.version_id,
-        }
-    ))
+    let output = HeadObjectOutput {
+        accept_ranges: get.accept_ranges,
+        content_length: get.content_length,
+        content_range: get.content_range,
+        content_type: get.content_type,
+        e_tag: get.e_tag,
+        last_modified: get.last_modified,
+        metadata: get.metadata,
+        missing_meta: get.missing_meta,
+        checksum_type: get.checksum_type,
+        server_side_encryption: get.server_side_encryption,
+        version_id: get.version_id,
+        ..Default::default()
+    };
+    Ok(with_checksum!(get => output))
 }
 
 /// `GetObjectAttributes`. Of the parts of an upload, only the number in the ETag is left.

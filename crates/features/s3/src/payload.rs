@@ -69,7 +69,7 @@ impl Algorithm {
     }
 }
 
-/// Builds a type of s3s that has a field for each algorithm, or fills those fields in a value.
+/// Copies the field of each algorithm from one type of s3s into another. These types share no trait.
 macro_rules! with_checksum {
     ($checksum:expr => $built:expr) => {{
         let mut built = $built;
@@ -80,9 +80,6 @@ macro_rules! with_checksum {
         built.checksum_sha256.clone_from(&$checksum.checksum_sha256);
         built
     }};
-    ($checksum:expr, $type:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => {
-        with_checksum!($checksum => $type { $($field $(: $value)?,)* ..Default::default() })
-    };
 }
 pub(crate) use with_checksum;
 

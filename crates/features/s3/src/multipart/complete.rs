@@ -38,18 +38,17 @@ pub(crate) async fn complete(
         Some(put) => put,
         None => assemble(call, name.clone(), input, hash, turn).await?,
     };
-    Ok(with_checksum!(
-        put,
-        CompleteMultipartUploadOutput {
-            location,
-            bucket: Some(name.bucket),
-            key: Some(name.key),
-            e_tag: put.e_tag,
-            checksum_type: put.checksum_type,
-            server_side_encryption: put.server_side_encryption,
-            version_id: put.version_id,
-        }
-    ))
+    let output = CompleteMultipartUploadOutput {
+        location,
+        bucket: Some(name.bucket),
+        key: Some(name.key),
+        e_tag: put.e_tag,
+        checksum_type: put.checksum_type,
+        server_side_encryption: put.server_side_encryption,
+        version_id: put.version_id,
+        ..Default::default()
+    };
+    Ok(with_checksum!(put => output))
 }
 
 async fn assemble(

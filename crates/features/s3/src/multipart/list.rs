@@ -39,15 +39,14 @@ pub(crate) async fn parts(call: Call, input: ListPartsInput) -> Answer<ListParts
 }
 
 fn show(number: i32, part: &uploads::Part) -> Part {
-    with_checksum!(
-        part.digests.checksum,
-        Part {
-            e_tag: Some(ETag::Strong(part.digests.etag())),
-            last_modified: Some(part.time.into()),
-            part_number: Some(number),
-            size: Some(part.content.size() as i64),
-        }
-    )
+    let shown = Part {
+        e_tag: Some(ETag::Strong(part.digests.etag())),
+        last_modified: Some(part.time.into()),
+        part_number: Some(number),
+        size: Some(part.content.size() as i64),
+        ..Default::default()
+    };
+    with_checksum!(part.digests.checksum => shown)
 }
 
 pub(crate) async fn uploads(

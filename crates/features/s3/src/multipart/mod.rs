@@ -83,9 +83,10 @@ pub(crate) async fn put_part(call: Call, input: UploadPartInput) -> Answer<Uploa
     let (payload, body) = Payload::of(&call, input.body)?;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
     let part = store(&call, &name, input.part_number, payload, body).await?;
-    let (e_tag, server_side_encryption) =
-        (Some(ETag::Strong(part.digests.etag())), part.encryption.clone());
-    Ok(with_checksum!(part.digests.checksum, UploadPartOutput { e_tag, server_side_encryption }))
+    let e_tag = Some(ETag::Strong(part.digests.etag()));
+    let server_side_encryption = part.encryption.clone();
+    let output = UploadPartOutput { e_tag, server_side_encryption, ..Default::default() };
+    Ok(with_checksum!(part.digests.checksum => output))
 }
 
 pub(crate) async fn copy_part(
@@ -111,13 +112,11 @@ pub(crate) async fn copy_part(
     copy::guard_result(&call, &source, &name.place()).await?;
     let body = call.capsules.read(&call.context, &source.found, range).await?;
     let part = store(&call, &name, input.part_number, Payload::default(), body).await?;
-    let (etag, time) = (ETag::Strong(part.digests.etag()), part.time.into());
-    let result = with_checksum!(
-        part.digests.checksum,
-        CopyPartResult { e_tag: Some(etag), last_modified: Some(time) }
-    );
+    let (e_tag, last_modified) = (Some(ETag::Strong(part.digests.etag())), Some(part.time.into()));
+    let result = CopyPartResult { e_tag, last_modified, ..Default::default() };
+
     Ok(UploadPartCopyOutput {
-        copy_part_result: Some(result),
+        copy_part_result: Some(with_checksum!(part.digests.checksum => result)),
         copy_source_version_id: source.version_id,
         server_side_encryption: part.encryption.clone(),
         ..UploadPartCopyOutput::default()

@@ -70,9 +70,8 @@ pub(crate) async fn mark(call: &Call, bucket: &str) -> Answer<()> {
 
 /// Succeeds for an existing bucket too, as the region us-east-1 does.
 pub(crate) async fn create(call: Call, input: CreateBucketInput) -> Answer<CreateBucketOutput> {
-    let bucket = input.bucket;
-    mark(&call, &bucket).await?;
-    Ok(CreateBucketOutput { location: Some(format!("/{bucket}")) })
+    mark(&call, &input.bucket).await?;
+    Ok(CreateBucketOutput { location: Some(format!("/{}", input.bucket)) })
 }
 
 /// Succeeds for a missing bucket too: a bucket without a mark has gone with its last object.

@@ -86,7 +86,8 @@ pub(crate) async fn v2(call: Call, input: ListObjectsV2Input) -> Answer<ListObje
     let marker = token.map(key_in).transpose()?.or(input.start_after.clone()).unwrap_or_default();
     let (prefix, limit) = (input.prefix.unwrap_or_default(), page_size(input.max_keys)?);
     let delimiter = input.delimiter.filter(|it| !it.is_empty());
-    let selection = selection(&input.bucket, &prefix, delimiter.clone(), &marker, limit);
+    let mut selection = selection(&input.bucket, &prefix, &marker, limit);
+    selection.delimiter.clone_from(&delimiter);
     let Listing { capsules, folders, next } = call.capsules.list(&call.context, selection).await?;
     let count = capsules.len() + folders.len();
     if count == 0 && marker.is_empty() {
@@ -135,16 +136,11 @@ fn key_in(token: &str) -> Answer<String> {
     })
 }
 
-pub(crate) fn selection(
-    bucket: &str,
-    prefix: &str,
-    delimiter: Option<String>,
-    marker: &str,
-    limit: usize,
-) -> Selection {
+/// A page of keys, without folders.
+pub(crate) fn selection(bucket: &str, prefix: &str, marker: &str, limit: usize) -> Selection {
     let Place { path: prefix, is_raw: raw } = Place::new(bucket, prefix);
     // Even an empty marker leaves out the mark of the bucket.
-    Selection { prefix, delimiter, after: Some(Place::new(bucket, marker).path), limit, raw }
+    Selection { prefix, delimiter: None, after: Some(Place::new(bucket, marker).path), limit, raw }
 }
 
 pub(crate) async fn versions(
@@ -160,7 +156,8 @@ pub(crate) async fn versions(
         return Err(Refusal::argument("version-id-marker: needs a key-marker"));
     }
     let delimiter = input.delimiter.filter(|it| !it.is_empty());
-    let selection = selection(&input.bucket, &prefix, delimiter.clone(), &marker, limit);
+    let mut selection = selection(&input.bucket, &prefix, &marker, limit);
+    selection.delimiter.clone_from(&delimiter);
     let page = call.capsules.list_versions(&call.context, selection, after_id).await?;
     if page.versions.is_empty() && page.folders.is_empty() && marker.is_empty() {
         buckets::require(&call, &input.bucket).await?;
@@ -170,7 +167,6 @@ pub(crate) async fn versions(
     let (mut versions, mut markers) = (Vec::new(), Vec::new());
     for it in &page.versions {
         let (key, version_id, owner) = (key(&it.path), Some(it.id.to_string()), Some(owner()));
-
         let (is_latest, last_modified) = (Some(it.newer == 0), Some(timestamp(it.modified_us)));
         let Some(found) = &it.found else {
             markers.push(DeleteMarkerEntry { is_latest, key, last_modified, owner, version_id });

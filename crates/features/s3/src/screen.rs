@@ -77,17 +77,15 @@ pub(crate) fn prepare(head: &mut Parts) -> Answer<()> {
     for (name, value) in parameters(&head.uri) {
         let name = name.to_ascii_lowercase();
         if !seen.insert(name.clone()) {
-            return Err(Refusal::argument(format!(
-                "parameter {name}: is there twice; send it once"
-            )));
+            let message = format!("parameter {name}: is there twice; send it once");
+            return Err(Refusal::argument(message));
         }
         let is_no_claim = name.starts_with("x-amz-checksum-") && has(EMPTY_CHECKSUMS, &value);
         if name.starts_with(AMZ) && !is_of_signature(&name) && !is_no_claim {
             let (name, value) = header_of(&name, &value)?;
             if head.headers.insert(&name, value.clone()).is_some_and(|sent| sent != value) {
-                return Err(Refusal::argument(format!(
-                    "header {name}: differs from the URL; leave it out"
-                )));
+                let message = format!("header {name}: differs from the URL; leave it out");
+                return Err(Refusal::argument(message));
             }
         }
     }

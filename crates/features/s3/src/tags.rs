@@ -77,8 +77,8 @@ pub(crate) async fn delete(
     call: Call,
     input: dto::DeleteObjectTaggingInput,
 ) -> Answer<dto::DeleteObjectTaggingOutput> {
-    let dto::DeleteObjectTaggingInput { bucket, key, version_id, .. } = input;
-    let version_id = replace(&call, Place::new(&bucket, &key), version_id, Tags::new()).await?;
+    let place = Place::new(&input.bucket, &input.key);
+    let version_id = replace(&call, place, input.version_id, Tags::new()).await?;
     Ok(dto::DeleteObjectTaggingOutput { version_id })
 }
 

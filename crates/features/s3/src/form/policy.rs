@@ -36,9 +36,8 @@ pub(super) async fn signer(api: &Api, fields: &Fields) -> Answer<SecretKey> {
         let ([access_key, _, _, "s3", "aws4_request"], "AWS4-HMAC-SHA256") =
             (&parts[..], algorithm)
         else {
-            return Err(Refusal::argument(
-                "form: wants AWS4-HMAC-SHA256, and KEY/DATE/REGION/s3/aws4_request",
-            ));
+            let message = "form: wants AWS4-HMAC-SHA256, and KEY/DATE/REGION/s3/aws4_request";
+            return Err(Refusal::argument(message));
         };
         let signature = HEXLOWER.decode(field(fields, "x-amz-signature")?.as_bytes());
         let secret = api.secret(access_key).await?;

@@ -42,9 +42,8 @@ impl Reader {
                 return Ok((fields, file.unwrap_or_default().into()));
             }
             if fields.insert(name.clone(), self.text(&boundary).await?).is_some() {
-                return Err(Refusal::argument(format!(
-                    "field {name}: is there twice; send it once"
-                )));
+                let message = format!("field {name}: is there twice; send it once");
+                return Err(Refusal::argument(message));
             }
         }
     }

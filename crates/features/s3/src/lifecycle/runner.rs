@@ -76,12 +76,9 @@ async fn follow(api: &Api, bucket: &str, mut settings: Settings, now: u64) -> An
             "bucket {bucket}: the token that put its lifecycle has ended; put the lifecycle again"
         ))
     })?;
-
     let work: Work<'_> = Box::new(move |context, permit| {
-        Box::pin(async move {
-            let call = api.call(context, permit);
-            expire_all(&call, bucket, &rules, now).await.map_err(|refusal| refusal.error)
-        })
+        let call = api.call(context, permit);
+        Box::pin(async move { expire_all(&call, bucket, &rules, now).await.map_err(|it| it.error) })
     });
     Ok(Arc::clone(&api.gate).admit("s3.lifecycle", caller, work).await?)
 }
@@ -95,7 +92,7 @@ async fn expire_all(call: &Call, bucket: &str, rules: &[LifecycleRule], now: u64
         if lifecycle.is_none_or(|it| it.rules != rules) {
             break;
         }
-        let selection = selection(bucket, "", None, &after[root.len()..], PAGE_VERSIONS);
+        let selection = selection(bucket, "", &after[root.len()..], PAGE_VERSIONS);
         let page = call.capsules.list_versions(&call.context, selection, next_id).await?;
         for version in &page.versions {
             let capsule = version.found.as_ref().map(|found| found.show(&call.context));

@@ -103,9 +103,8 @@ pub(crate) async fn copy_part(
             source.cut(range)?
         }
         Some(_) => {
-            return Err(Refusal::argument(
-                "header x-amz-copy-source-range: wants bytes=FIRST-LAST",
-            ));
+            let message = "header x-amz-copy-source-range: wants bytes=FIRST-LAST";
+            return Err(Refusal::argument(message));
         }
     };
     call.uploads.read(&name, |_| ())?;

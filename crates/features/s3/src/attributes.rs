@@ -12,10 +12,7 @@ use hyper::{
     header::{HeaderName, HeaderValue},
     http::Extensions,
 };
-use s3s::{
-    dto::{GetObjectOutput, Metadata, ServerSideEncryption, Timestamp},
-    header::X_AMZ_TAGGING_COUNT,
-};
+use s3s::{dto, header::X_AMZ_TAGGING_COUNT};
 use std::{
     collections::BTreeMap,
     time::{Duration, UNIX_EPOCH},
@@ -25,7 +22,7 @@ use std::{
 const STANDARD: &str = "http:";
 
 /// The attributes that a put, a copy or an upload names.
-pub(crate) fn of(headers: &HeaderMap, metadata: Option<Metadata>) -> Answer<Attributes> {
+pub(crate) fn of(headers: &HeaderMap, metadata: Option<dto::Metadata>) -> Answer<Attributes> {
     let mut metadata = BTreeMap::from_iter(metadata.unwrap_or_default());
     for name in KEPT.split(' ').filter(|name| *name != "content-encoding") {
         metadata
@@ -45,19 +42,19 @@ pub(crate) fn of(headers: &HeaderMap, metadata: Option<Metadata>) -> Answer<Attr
 }
 
 /// The headers of a capsule. The command line can write metadata that fits no header; that is counted and left out.
-pub(crate) fn headers(capsule: &Capsule) -> GetObjectOutput {
+pub(crate) fn headers(capsule: &Capsule) -> dto::GetObjectOutput {
     let fits = |value: &String| !value.contains(char::is_control);
     let custom =
         capsule.metadata.clone().into_iter().filter(|(name, _)| !name.starts_with(STANDARD));
-    let (shown, missing): (Metadata, Metadata) =
+    let (shown, missing): (dto::Metadata, dto::Metadata) =
         custom.partition(|(name, value)| name.parse::<HeaderName>().is_ok() && fits(value));
-    GetObjectOutput {
+    dto::GetObjectOutput {
         content_type: Some(capsule.content_type.clone()),
         last_modified: Some(timestamp(capsule.modified_us)),
         metadata: Some(shown),
         missing_meta: Some(missing.len() as i32).filter(|count| *count > 0),
         server_side_encryption: encryption(capsule.encrypted),
-        ..GetObjectOutput::default()
+        ..dto::GetObjectOutput::default()
     }
 }
 
@@ -72,8 +69,8 @@ pub(crate) fn give(capsule: &Capsule, extensions: &Extensions) {
 }
 
 /// S3 has one name for encryption with the keys of the server, so the name stands for each cipher.
-pub(crate) fn encryption(is_encrypted: bool) -> Option<ServerSideEncryption> {
-    is_encrypted.then(|| ServerSideEncryption::from_static(ServerSideEncryption::AES256))
+pub(crate) fn encryption(is_encrypted: bool) -> Option<dto::ServerSideEncryption> {
+    is_encrypted.then(|| dto::ServerSideEncryption::from_static(dto::ServerSideEncryption::AES256))
 }
 
 /// rclone and s3cmd note the MD5 of a file in its metadata. They would take a result of transforms for damage.
@@ -89,6 +86,6 @@ pub(crate) fn drop_md5(metadata: &mut BTreeMap<String, String>) {
 }
 
 /// In whole seconds, so that lists agree with headers.
-pub(crate) fn timestamp(time_us: u64) -> Timestamp {
+pub(crate) fn timestamp(time_us: u64) -> dto::Timestamp {
     (UNIX_EPOCH + Duration::from_secs(time_us / 1_000_000)).into()
 }

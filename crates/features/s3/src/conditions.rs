@@ -10,17 +10,14 @@ use crate::{
 use althing_capsules::Change;
 use althing_protocol::Kind;
 use hyper::{HeaderMap, header::ETAG};
-use s3s::{
-    S3ErrorCode as Code,
-    dto::{Timestamp, TimestampFormat},
-};
+use s3s::{S3ErrorCode as Code, dto};
 
 #[derive(Default)]
 pub(crate) struct Conditions {
     matches: Option<String>,
     matches_none: Option<String>,
-    modified_since: Option<Timestamp>,
-    unmodified_since: Option<Timestamp>,
+    modified_since: Option<dto::Timestamp>,
+    unmodified_since: Option<dto::Timestamp>,
 }
 
 impl Conditions {
@@ -41,7 +38,7 @@ impl Conditions {
             let value = headers.get(format!("{prefix}{name}"))?;
             Some(String::from_utf8_lossy(value.as_bytes()).into_owned())
         };
-        let time = |name| Timestamp::parse(TimestampFormat::HttpDate, &text(name)?).ok();
+        let time = |name| dto::Timestamp::parse(dto::TimestampFormat::HttpDate, &text(name)?).ok();
         Self {
             matches: text("if-match"),
             matches_none: text("if-none-match"),

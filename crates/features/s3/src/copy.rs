@@ -14,15 +14,12 @@ use crate::{
 use althing_capsules::{Attributes, Change, WHOLE};
 use althing_protocol::Kind;
 use futures::TryStreamExt;
-use s3s::{
-    S3ErrorCode as Code,
-    dto::{CopyObjectInput, CopyObjectOutput, CopyObjectResult, CopySource},
-};
+use s3s::{S3ErrorCode as Code, dto};
 use std::time::SystemTime;
 
 /// Opens the source of a copy, if its conditions hold.
-pub(crate) async fn source(call: &Call, source: &CopySource) -> Answer<(Place, Object)> {
-    let CopySource::Bucket { bucket, key, version_id } = source else {
+pub(crate) async fn source(call: &Call, source: &dto::CopySource) -> Answer<(Place, Object)> {
+    let dto::CopySource::Bucket { bucket, key, version_id } = source else {
         return Err(Refusal::missing("access point"));
     };
     let place = Place::new(bucket, key);
@@ -31,7 +28,7 @@ pub(crate) async fn source(call: &Call, source: &CopySource) -> Answer<(Place, O
     Ok((place, object))
 }
 
-pub(crate) async fn copy(call: Call, input: CopyObjectInput) -> Answer<CopyObjectOutput> {
+pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto::CopyObjectOutput> {
     let place = Place::new(&input.bucket, &input.key);
     let mut plan = Plan::of(&call.headers, input.metadata)?;
     plan.check(&call, &place).await?;
@@ -74,14 +71,15 @@ pub(crate) async fn copy(call: Call, input: CopyObjectInput) -> Answer<CopyObjec
     }
     let (e_tag, checksum_type) = (put.e_tag, put.checksum_type);
     let last_modified = Some(SystemTime::now().into());
-    let result = CopyObjectResult { e_tag, checksum_type, last_modified, ..Default::default() };
+    let result =
+        dto::CopyObjectResult { e_tag, checksum_type, last_modified, ..Default::default() };
 
-    Ok(CopyObjectOutput {
+    Ok(dto::CopyObjectOutput {
         copy_object_result: Some(with_checksum!(put => result)),
         server_side_encryption: put.server_side_encryption,
         version_id: put.version_id,
         copy_source_version_id: object.version_id.clone(),
-        ..CopyObjectOutput::default()
+        ..dto::CopyObjectOutput::default()
     })
 }
 

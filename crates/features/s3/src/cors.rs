@@ -10,19 +10,12 @@ use crate::{
 use althing_capsules::Capsules;
 use althing_protocol::Error;
 use hyper::{HeaderMap, StatusCode, header, http::request::Parts};
-use s3s::{
-    HttpResponse, S3ErrorCode as Code,
-    dto::{
-        CORSRule, DeleteBucketCorsInput, GetBucketCorsInput, GetBucketCorsOutput,
-        PutBucketCorsInput,
-    },
-    path::check_bucket_name,
-};
+use s3s::{HttpResponse, S3ErrorCode as Code, dto, path::check_bucket_name};
 use std::sync::Arc;
 
 const METHOD: &str = "access-control-request-method";
 
-pub(crate) async fn put(call: Call, input: PutBucketCorsInput) -> Answer<()> {
+pub(crate) async fn put(call: Call, input: dto::PutBucketCorsInput) -> Answer<()> {
     let (bucket, rules) = (input.bucket, input.cors_configuration.cors_rules);
     let bytes = text(&call.headers, "content-length").and_then(|length| length.parse().ok());
     if !(1..=CORS_RULES_MAX).contains(&rules.len()) || bytes > Some(CORS_BYTES_MAX) {
@@ -36,7 +29,7 @@ pub(crate) async fn put(call: Call, input: PutBucketCorsInput) -> Answer<()> {
     settings::change(&call, &bucket, move |settings| settings.cors = rules).await
 }
 
-fn fault(rule: &CORSRule) -> Option<&'static str> {
+fn fault(rule: &dto::CORSRule) -> Option<&'static str> {
     let mut patterns = rule.allowed_origins.iter().chain(rule.allowed_headers.iter().flatten());
     let is_name = |name: &String| name != "*" && name.parse::<header::HeaderName>().is_ok();
     if !rule.allowed_methods.iter().all(|method| has("GET PUT POST DELETE HEAD", method)) {
@@ -50,17 +43,20 @@ fn fault(rule: &CORSRule) -> Option<&'static str> {
     }
 }
 
-pub(crate) async fn get(call: Call, input: GetBucketCorsInput) -> Answer<GetBucketCorsOutput> {
+pub(crate) async fn get(
+    call: Call,
+    input: dto::GetBucketCorsInput,
+) -> Answer<dto::GetBucketCorsOutput> {
     let bucket = input.bucket;
     let rules = settings::show(&call, &bucket).await?.cors;
     if rules.is_empty() {
         let message = format!("bucket {bucket}: has no rules for CORS; put some");
         return Err(Refusal::new(Code::NoSuchCORSConfiguration, message));
     }
-    Ok(GetBucketCorsOutput { cors_rules: Some(rules) })
+    Ok(dto::GetBucketCorsOutput { cors_rules: Some(rules) })
 }
 
-pub(crate) async fn delete(call: Call, input: DeleteBucketCorsInput) -> Answer<()> {
+pub(crate) async fn delete(call: Call, input: dto::DeleteBucketCorsInput) -> Answer<()> {
     settings::change(&call, &input.bucket, |settings| settings.cors.clear()).await
 }
 

@@ -13,13 +13,7 @@ use crate::{
 };
 use althing_capsules::{Capsule, Found, Measure, WHOLE};
 use futures::StreamExt;
-use s3s::{
-    S3ErrorCode as Code,
-    dto::{
-        self, ETag, GetObjectInput, GetObjectOutput, HeadObjectInput, HeadObjectOutput,
-        ObjectAttributes, Timestamp, TimestampFormat,
-    },
-};
+use s3s::{S3ErrorCode as Code, dto};
 use std::ops::Range;
 
 /// A capsule, with size and ETag of the bytes that a read gives.
@@ -47,8 +41,8 @@ impl Object {
         Ok(Self { found, capsule, measure, version_id: None })
     }
 
-    pub(crate) fn etag(&self) -> ETag {
-        ETag::Strong(self.measure.etag.clone())
+    pub(crate) fn etag(&self) -> dto::ETag {
+        dto::ETag::Strong(self.measure.etag.clone())
     }
 
     pub(crate) fn checksum(&self) -> Option<dto::Checksum> {
@@ -68,12 +62,12 @@ impl Object {
         &self,
         call: &Call,
         range: Option<dto::Range>,
-    ) -> Answer<(GetObjectOutput, Range<u64>)> {
+    ) -> Answer<(dto::GetObjectOutput, Range<u64>)> {
         attributes::give(&self.capsule, &call.extensions);
         let headers = &call.headers;
         Conditions::of(headers).check_read(self)?;
         let is_unchanged = text(headers, "if-range").is_none_or(|known| {
-            let time = Timestamp::parse(TimestampFormat::HttpDate, known).ok();
+            let time = dto::Timestamp::parse(dto::TimestampFormat::HttpDate, known).ok();
             known.trim_matches('"') == self.measure.etag
                 || time == Some(attributes::timestamp(self.capsule.modified_us))
         });
@@ -83,7 +77,7 @@ impl Object {
             && text(headers, "x-amz-checksum-mode")
                 .is_some_and(|mode| mode.eq_ignore_ascii_case("ENABLED"));
         let checksum = self.checksum().filter(|_| is_asked).unwrap_or_default();
-        let output = GetObjectOutput {
+        let output = dto::GetObjectOutput {
             checksum_type: checksum.checksum_type,
             accept_ranges: Some("bytes".into()),
             content_length: Some(part.map_or(size, |part| part.end - part.start) as i64),
@@ -96,7 +90,7 @@ impl Object {
     }
 }
 
-pub(crate) async fn get(call: Call, input: GetObjectInput) -> Answer<GetObjectOutput> {
+pub(crate) async fn get(call: Call, input: dto::GetObjectInput) -> Answer<dto::GetObjectOutput> {
     let place = Place::new(&input.bucket, &input.key);
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
     let (output, range) = object.describe(&call, input.range)?;
@@ -109,14 +103,14 @@ pub(crate) async fn get(call: Call, input: GetObjectInput) -> Answer<GetObjectOu
             tracing::warn!(%error, "a download over S3 broke off");
         }
     });
-    Ok(GetObjectOutput { body: Some(body::blob(bytes.boxed())), ..output })
+    Ok(dto::GetObjectOutput { body: Some(body::blob(bytes.boxed())), ..output })
 }
 
-pub(crate) async fn head(call: Call, input: HeadObjectInput) -> Answer<HeadObjectOutput> {
+pub(crate) async fn head(call: Call, input: dto::HeadObjectInput) -> Answer<dto::HeadObjectOutput> {
     let place = Place::new(&input.bucket, &input.key);
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
     let (get, _) = object.describe(&call, input.range)?;
-    let output = HeadObjectOutput {
+    let output = dto::HeadObjectOutput {
         accept_ranges: get.accept_ranges,
         content_length: get.content_length,
         content_range: get.content_range,
@@ -148,11 +142,15 @@ pub(crate) async fn summary(
     let parts = dto::GetObjectAttributesParts { total_parts_count: count, ..Default::default() };
     for name in input.object_attributes.iter().flat_map(|names| names.as_str().split(',')) {
         match name.trim() {
-            ObjectAttributes::ETAG => output.e_tag = Some(object.etag()),
-            ObjectAttributes::CHECKSUM => output.checksum = object.checksum(),
-            ObjectAttributes::OBJECT_PARTS => output.object_parts = count.map(|_| parts.clone()),
-            ObjectAttributes::OBJECT_SIZE => output.object_size = Some(object.measure.size as i64),
-            ObjectAttributes::STORAGE_CLASS => {
+            dto::ObjectAttributes::ETAG => output.e_tag = Some(object.etag()),
+            dto::ObjectAttributes::CHECKSUM => output.checksum = object.checksum(),
+            dto::ObjectAttributes::OBJECT_PARTS => {
+                output.object_parts = count.map(|_| parts.clone())
+            }
+            dto::ObjectAttributes::OBJECT_SIZE => {
+                output.object_size = Some(object.measure.size as i64)
+            }
+            dto::ObjectAttributes::STORAGE_CLASS => {
                 output.storage_class = Some("STANDARD".to_owned().into())
             }
             other => {

@@ -13,10 +13,7 @@ use crate::{
 };
 use althing_capsules::{Announced, Attributes, Body, Change};
 use hyper::HeaderMap;
-use s3s::{
-    S3ErrorCode as Code,
-    dto::{ETag, Metadata, PutObjectInput, PutObjectOutput, ServerSideEncryption},
-};
+use s3s::{S3ErrorCode as Code, dto};
 
 /// The things that a put, a copy or an upload asks for.
 #[derive(Clone, Default)]
@@ -30,9 +27,9 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    pub(crate) fn of(headers: &HeaderMap, metadata: Option<Metadata>) -> Answer<Self> {
+    pub(crate) fn of(headers: &HeaderMap, metadata: Option<dto::Metadata>) -> Answer<Self> {
         let encryption = text(headers, "x-amz-server-side-encryption");
-        if let Some(other) = encryption.filter(|name| *name != ServerSideEncryption::AES256) {
+        if let Some(other) = encryption.filter(|name| *name != dto::ServerSideEncryption::AES256) {
             return Err(Refusal::missing(format!("encryption {other}")));
         }
         let tags =
@@ -62,7 +59,7 @@ impl Plan {
         write: &Write,
         change: Change,
         etag: String,
-    ) -> Answer<PutObjectOutput> {
+    ) -> Answer<dto::PutObjectOutput> {
         let (place, checksum) = (&write.place, self.notes.checksum(&etag).unwrap_or_default());
         let (change, is_encrypted) =
             call.capsules.annotate(change, &place.path, self.notes.encode()).await?;
@@ -70,12 +67,12 @@ impl Plan {
         if self.must_encrypt && !is_encrypted {
             return Err(in_the_clear(place));
         }
-        let put = PutObjectOutput {
-            e_tag: Some(ETag::Strong(etag)),
+        let put = dto::PutObjectOutput {
+            e_tag: Some(dto::ETag::Strong(etag)),
             checksum_type: checksum.checksum_type,
             server_side_encryption: attributes::encryption(is_encrypted),
             version_id: versions::written(change.version_id),
-            ..PutObjectOutput::default()
+            ..dto::PutObjectOutput::default()
         };
         write.commit(call, change).await.map(|_| with_checksum!(checksum => put))
     }
@@ -86,7 +83,7 @@ fn in_the_clear(place: &Place) -> Refusal {
     Refusal::new(Code::InvalidRequest, format!("capsule {}: {reason}", place.path))
 }
 
-pub(crate) async fn put(call: Call, input: PutObjectInput) -> Answer<PutObjectOutput> {
+pub(crate) async fn put(call: Call, input: dto::PutObjectInput) -> Answer<dto::PutObjectOutput> {
     let (payload, body) = Payload::of(&call, input.body)?;
     let place = Place::new(&input.bucket, &input.key);
     let mut plan = Plan::of(&call.headers, input.metadata)?;

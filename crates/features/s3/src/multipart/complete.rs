@@ -17,18 +17,15 @@ use s3s::{
     S3ErrorCode as Code,
     checksum::ChecksumHasher,
     crypto::{Checksum as _, Md5},
-    dto::{
-        Checksum, CompleteMultipartUploadInput, CompleteMultipartUploadOutput, CompletedPart,
-        PutObjectOutput,
-    },
+    dto,
 };
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::OwnedMutexGuard;
 
 pub(crate) async fn complete(
     call: Call,
-    input: CompleteMultipartUploadInput,
-) -> Answer<CompleteMultipartUploadOutput> {
+    input: dto::CompleteMultipartUploadInput,
+) -> Answer<dto::CompleteMultipartUploadOutput> {
     let name = Name::new(&call, input.bucket.clone(), input.key.clone(), input.upload_id.clone());
     let hash = Md5::checksum(format!("{} {input:?}", name.owner).as_bytes());
     let completing = call.uploads.read(&name, |upload| Arc::clone(&upload.completing));
@@ -38,7 +35,7 @@ pub(crate) async fn complete(
         Some(put) => put,
         None => assemble(call, name.clone(), input, hash, turn).await?,
     };
-    let output = CompleteMultipartUploadOutput {
+    let output = dto::CompleteMultipartUploadOutput {
         location,
         bucket: Some(name.bucket),
         key: Some(name.key),
@@ -54,10 +51,10 @@ pub(crate) async fn complete(
 async fn assemble(
     call: Call,
     name: Name,
-    input: CompleteMultipartUploadInput,
+    input: dto::CompleteMultipartUploadInput,
     hash: RequestHash,
     turn: OwnedMutexGuard<()>,
-) -> Answer<PutObjectOutput> {
+) -> Answer<dto::PutObjectOutput> {
     let Call { capsules, context, headers, .. } = &call;
     let (mut plan, kept) =
         call.uploads.read(&name, |upload| (upload.plan.clone(), upload.parts.clone()))?;
@@ -103,7 +100,7 @@ async fn assemble(
     commit.await.map_err(|error| Error::internal(format!("completion: {error}")))?
 }
 
-fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[CompletedPart]) -> Answer<Vec<Arc<Part>>> {
+fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[dto::CompletedPart]) -> Answer<Vec<Arc<Part>>> {
     if named.is_empty() {
         return Err(Refusal::new(Code::MalformedXML, "parts: are missing; name at least one"));
     }
@@ -111,7 +108,7 @@ fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[CompletedPart]) -> Answer<Ve
         let message = "parts: are out of order; name each once, by ascending number";
         return Err(Refusal::new(Code::InvalidPartOrder, message));
     }
-    let find = |named: &CompletedPart| {
+    let find = |named: &dto::CompletedPart| {
         let number = named.part_number.unwrap_or_default();
         kept.get(&number).filter(|part| is_named(part, named)).cloned().ok_or_else(|| {
             Refusal::new(
@@ -125,8 +122,8 @@ fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[CompletedPart]) -> Answer<Ve
     named.iter().map(find).collect()
 }
 
-fn is_named(part: &Part, named: &CompletedPart) -> bool {
-    let claimed = with_checksum!(named => Checksum::default());
+fn is_named(part: &Part, named: &dto::CompletedPart) -> bool {
+    let claimed = with_checksum!(named => dto::Checksum::default());
     let fits = |algorithm: Algorithm| {
         let claimed = algorithm.value(&claimed).filter(|value| !value.is_empty());
         claimed.is_none() || claimed == algorithm.value(&part.digests.checksum)

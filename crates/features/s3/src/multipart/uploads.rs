@@ -13,10 +13,7 @@ use crate::{
 use althing_capsules::Content;
 use althing_protocol::PublicKey;
 use parking_lot::Mutex;
-use s3s::{
-    S3ErrorCode as Code,
-    dto::{PutObjectOutput, ServerSideEncryption},
-};
+use s3s::{S3ErrorCode as Code, dto};
 use std::{
     collections::{BTreeMap, HashMap, VecDeque},
     sync::Arc,
@@ -36,7 +33,7 @@ pub(crate) struct Part {
     pub(super) content: Content,
     pub(super) digests: Digests,
     pub(super) time: SystemTime,
-    pub(super) encryption: Option<ServerSideEncryption>,
+    pub(super) encryption: Option<dto::ServerSideEncryption>,
 }
 
 /// The MD5 of a completion's request and its token.
@@ -54,7 +51,7 @@ pub(super) struct Upload<P> {
 pub(crate) struct Uploads<P = Arc<Part>> {
     open: Mutex<HashMap<Name, Upload<P>>>,
     /// The oldest comes first.
-    completed: Mutex<VecDeque<(RequestHash, Instant, PutObjectOutput)>>,
+    completed: Mutex<VecDeque<(RequestHash, Instant, dto::PutObjectOutput)>>,
 }
 
 impl<P> Default for Uploads<P> {
@@ -99,7 +96,7 @@ impl<P> Uploads<P> {
     }
 
     /// Ends an upload, and keeps the answer for a repetition of `request`.
-    pub(super) fn complete(&self, name: &Name, request: RequestHash, answer: PutObjectOutput) {
+    pub(super) fn complete(&self, name: &Name, request: RequestHash, answer: dto::PutObjectOutput) {
         let mut completed = self.completed.lock();
         if completed.len() == COMPLETIONS_MAX {
             completed.pop_front();
@@ -108,7 +105,7 @@ impl<P> Uploads<P> {
         self.forget(name);
     }
 
-    pub(super) fn answer(&self, request: RequestHash) -> Option<PutObjectOutput> {
+    pub(super) fn answer(&self, request: RequestHash) -> Option<dto::PutObjectOutput> {
         self.completed.lock().iter().find(|it| it.0 == request).map(|it| it.2.clone())
     }
 

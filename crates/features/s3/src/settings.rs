@@ -1,6 +1,12 @@
 //! The settings of a bucket. They lie in the corner of the nodes, which no put reaches.
 
-use crate::{buckets, functions::Call, lifecycle::Lifecycle, place::Place, refusal::Answer};
+use crate::{
+    buckets,
+    functions::Call,
+    lifecycle::Lifecycle,
+    place::{Place, RAW_SUFFIX},
+    refusal::Answer,
+};
 use althing_capsules::{Capsules, Change};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Need, Result, SYS, limits::VALUE_BYTES_MAX};
@@ -93,7 +99,9 @@ pub(crate) async fn store(capsules: &Capsules, bucket: &str, settings: &Settings
 pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Settings)>> {
     let stored = capsules.look(Freshness::Local, |_, view| kv::below(view, BUCKETS)).await?;
     let all = stored.into_iter().filter_map(|(name, it)| {
-        decode(&name, &it.value, it.modify).ok().map(|settings| (name, settings))
+        // Alone, the name of such a folder means the originals of another folder.
+        let bucket = if name.ends_with(RAW_SUFFIX) { name + RAW_SUFFIX } else { name };
+        decode(&bucket, &it.value, it.modify).ok().map(|settings| (bucket, settings))
     });
     Ok(all.collect())
 }

@@ -393,3 +393,14 @@ async fn a_faulty_lifecycle_is_refused_and_not_stored() {
     }
     assert!(settings::read(&server.api.capsules, BUCKET).await.unwrap().lifecycle.is_none());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_settings_of_a_folder_that_ends_like_a_raw_bucket_reach_no_other_folder() {
+    let server = Server::new().await;
+    let (call, bucket) = (server.call(OWNER), "box--raw--raw");
+    buckets::mark(&call, bucket).await.unwrap();
+    settings::change(&call, bucket, |_| ()).await.unwrap();
+    let all = settings::all(&call.capsules).await.unwrap();
+    let folders = Vec::from_iter(all.iter().map(|(bucket, _)| Place::of_bucket(bucket).path));
+    assert_eq!(folders, ["/box--raw/"]);
+}

@@ -73,7 +73,6 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
     let last_modified = Some(SystemTime::now().into());
     let result =
         dto::CopyObjectResult { e_tag, checksum_type, last_modified, ..Default::default() };
-
     Ok(dto::CopyObjectOutput {
         copy_object_result: Some(with_checksum!(put => result)),
         server_side_encryption: put.server_side_encryption,

@@ -13,7 +13,10 @@ use crate::{
 };
 use althing_capsules::{Capsule, Found, Measure, WHOLE};
 use futures::StreamExt;
-use s3s::{S3ErrorCode as Code, dto};
+use s3s::{
+    S3ErrorCode as Code,
+    dto::{self, ObjectAttributes},
+};
 use std::ops::Range;
 
 /// A capsule, with size and ETag of the bytes that a read gives.
@@ -142,15 +145,11 @@ pub(crate) async fn summary(
     let parts = dto::GetObjectAttributesParts { total_parts_count: count, ..Default::default() };
     for name in input.object_attributes.iter().flat_map(|names| names.as_str().split(',')) {
         match name.trim() {
-            dto::ObjectAttributes::ETAG => output.e_tag = Some(object.etag()),
-            dto::ObjectAttributes::CHECKSUM => output.checksum = object.checksum(),
-            dto::ObjectAttributes::OBJECT_PARTS => {
-                output.object_parts = count.map(|_| parts.clone())
-            }
-            dto::ObjectAttributes::OBJECT_SIZE => {
-                output.object_size = Some(object.measure.size as i64)
-            }
-            dto::ObjectAttributes::STORAGE_CLASS => {
+            ObjectAttributes::ETAG => output.e_tag = Some(object.etag()),
+            ObjectAttributes::CHECKSUM => output.checksum = object.checksum(),
+            ObjectAttributes::OBJECT_PARTS => output.object_parts = count.map(|_| parts.clone()),
+            ObjectAttributes::OBJECT_SIZE => output.object_size = Some(object.measure.size as i64),
+            ObjectAttributes::STORAGE_CLASS => {
                 output.storage_class = Some("STANDARD".to_owned().into())
             }
             other => {

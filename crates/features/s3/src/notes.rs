@@ -29,7 +29,7 @@ impl Notes {
 
     /// The checksum of the bytes that have `etag`. Bytes that a transform has changed have another ETag.
     pub(crate) fn checksum(&self, etag: &str) -> Option<Checksum> {
-        let (algorithm, value, _) = self.checksum.as_ref().filter(|kept| kept.2 == etag)?;
+        let (algorithm, value, _) = self.checksum.as_ref().filter(|(.., of)| of == etag)?;
         let of = |wanted| (*algorithm == wanted).then(|| value.clone());
         Some(Checksum {
             checksum_crc32: of(Algorithm::Crc32),

@@ -113,7 +113,6 @@ pub(crate) async fn copy_part(
     let part = store(&call, &name, input.part_number, Payload::default(), body).await?;
     let (e_tag, last_modified) = (Some(ETag::Strong(part.digests.etag())), Some(part.time.into()));
     let result = CopyPartResult { e_tag, last_modified, ..Default::default() };
-
     Ok(UploadPartCopyOutput {
         copy_part_result: Some(with_checksum!(part.digests.checksum => result)),
         copy_source_version_id: source.version_id,

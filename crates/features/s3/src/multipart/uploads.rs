@@ -106,7 +106,8 @@ impl<P> Uploads<P> {
     }
 
     pub(super) fn answer(&self, request: RequestHash) -> Option<dto::PutObjectOutput> {
-        self.completed.lock().iter().find(|it| it.0 == request).map(|it| it.2.clone())
+        let completed = self.completed.lock();
+        completed.iter().find(|(hash, ..)| *hash == request).map(|(.., answer)| answer.clone())
     }
 
     /// Aborts the uploads of all tokens below `prefix` that began before `time`, also in the raw bucket.
@@ -126,7 +127,7 @@ impl<P> Uploads<P> {
 
     pub(crate) fn expire(&self, now: Instant) {
         self.open.lock().retain(|_, upload| now.duration_since(upload.touched) < UPLOAD_IDLE_MAX);
-        self.completed.lock().retain(|it| now.duration_since(it.1) < COMPLETION_AGE_MAX);
+        self.completed.lock().retain(|(_, time, _)| now.duration_since(*time) < COMPLETION_AGE_MAX);
     }
 }
 
@@ -178,7 +179,7 @@ mod tests {
         let request = |number: usize| (number as u128).to_le_bytes();
         uploads.begin(name.clone(), Plan::default()).unwrap();
         for number in 0..=COMPLETIONS_MAX {
-            uploads.complete(&name, request(number), PutObjectOutput::default());
+            uploads.complete(&name, request(number), dto::PutObjectOutput::default());
         }
         assert_eq!(uploads.read(&name, |_| ()).unwrap_err().code, Code::NoSuchUpload);
         uploads.expire(Instant::now());

@@ -214,23 +214,13 @@ fn factory() -> Factory {
         .byte(0x92, 88)
         .word(0x94, 7310)
         .word(0x96, -129)
-        .byte(0x98, 46)
-        .byte(0x99, 30)
+        .bytes(0x98, &[46, 30])
         .word(0x9C, -3177)
         .word(0x9E, -2379)
         .byte(0xA0, 30);
     // H1 and H2 have twelve bits each and lie in three registers.
     let shared = (h2 & 0xF) << 4 | h1 & 0xF;
-    let humidity = pressure
-        .byte(0xE1, h2 >> 4)
-        .byte(0xE2, shared)
-        .byte(0xE3, h1 >> 4)
-        .byte(0xE4, h3)
-        .byte(0xE5, h4)
-        .byte(0xE6, h5)
-        .byte(0xE7, h6)
-        .byte(0xE8, h7);
-    plate::factory(humidity)
+    plate::factory(pressure.bytes(0xE1, &[h2 >> 4, shared, h1 >> 4, h3, h4, h5, h6, h7]))
 }
 
 /// The relative humidity behind a raw value, in percent.

@@ -221,8 +221,7 @@ fn factory(words: &Words) -> Factory {
     let Some([h1, h2, h3, h4, h5, h6]) = words.humidity else { return factory };
     // H4 and H5 have twelve bits each and lie in three registers.
     let shared = h4 & 0xF | (h5 & 0xF) << 4;
-    let factory = factory.byte(0xA1, h1).word(0xE1, h2).byte(0xE3, h3);
-    factory.byte(0xE4, h4 >> 4).byte(0xE5, shared).byte(0xE6, h5 >> 4).byte(0xE7, h6)
+    factory.byte(0xA1, h1).word(0xE1, h2).bytes(0xE3, &[h3, h4 >> 4, shared, h5 >> 4, h6])
 }
 
 /// The relative humidity behind a raw value, in percent.

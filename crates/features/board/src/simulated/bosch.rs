@@ -189,6 +189,11 @@ impl Factory {
         self
     }
 
+    /// The registers from `first` on.
+    pub(super) fn bytes(self, first: u8, values: &[i32]) -> Factory {
+        values.iter().zip(first..).fold(self, |factory, (value, at)| factory.byte(at, *value))
+    }
+
     /// Two bytes, the low one first.
     pub(super) fn word(self, address: u8, value: i32) -> Factory {
         self.byte(address, value).byte(address + 1, value >> 8)

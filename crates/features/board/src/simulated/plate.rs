@@ -14,25 +14,12 @@ const HEATER_VALUE: i32 = 48;
 /// A number with a sign, in the upper half of a byte.
 const SWITCHING_ERROR: i32 = -1;
 
-/// How much each measuring range is off, in percent: its span, then its end.
-const RANGES: [(f64, f64); 16] = [
-    (0.0, 0.0),
-    (0.0, 0.0),
-    (0.0, 0.0),
-    (0.0, 0.0),
-    (0.0, 0.1),
-    (-1.0, 0.7),
-    (0.0, 0.0),
-    (-0.8, -0.8),
-    (0.0, -0.1),
-    (0.0, 0.0),
-    (-0.2, 0.0),
-    (-0.5, 0.0),
-    (0.0, 0.0),
-    (-1.0, 0.0),
-    (0.0, 0.0),
-    (0.0, 0.0),
-];
+/// How much the span of each measuring range is off, in percent.
+const SPANS_OFF: [f64; 16] =
+    [0.0, 0.0, 0.0, 0.0, 0.0, -1.0, 0.0, -0.8, 0.0, 0.0, -0.2, -0.5, 0.0, -1.0, 0.0, 0.0];
+/// How much the end of each measuring range is off, in percent.
+const ENDS_OFF: [f64; 16] =
+    [0.0, 0.0, 0.0, 0.0, 0.1, 0.7, 0.0, -0.8, -0.1, 0.0, 0.0, 0.0, 0.0, 0.0, 0.0, 0.0];
 const RAW_MAX: u32 = 1023;
 
 /// The heat at which [`Air::gas`] counts, in degrees Celsius.
@@ -73,13 +60,13 @@ pub(super) fn raw(ohms: f64) -> (u8, u32) {
 
 pub(super) fn factory(factory: Factory) -> Factory {
     let [g1, g2, g3] = HEATER;
-    let heater = factory.word(0xEB, g2).byte(0xED, g1).byte(0xEE, g3);
+    let heater = factory.word(0xEB, g2).bytes(0xED, &[g1, g3]);
     heater.byte(0x00, HEATER_VALUE).byte(0x02, HEATER_RANGE << 4).byte(0x04, SWITCHING_ERROR << 4)
 }
 
 /// The resistance behind a raw value, in ohms.
 fn resistance(raw: u32, range: u8, switching_error: f64) -> f64 {
-    let (span_off, end_off) = RANGES[usize::from(range & 0xF)];
+    let [span_off, end_off] = [SPANS_OFF, ENDS_OFF].map(|all| all[usize::from(range & 0xF)]);
     let span = (1340.0 + 5.0 * switching_error) * (1.0 + span_off / 100.0);
     let middle = 8_000_000.0 / f64::from(1_u32 << range) / (1.0 + end_off / 100.0);
     middle / (1.0 + (f64::from(raw) - 512.0) / span)

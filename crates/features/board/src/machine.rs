@@ -46,14 +46,12 @@ impl Machine {
     pub(crate) fn memory(&self) -> Result<Memory, Fault> {
         let file = self.read("proc/meminfo")?;
         let bytes = |field: &str| {
-            let line = file.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':'));
-            let kibibytes =
-                line.and_then(|line| line.trim().strip_suffix("kB")?.trim().parse::<u64>().ok());
-            kibibytes
-                .and_then(|number| number.checked_mul(1024))
-                .ok_or_else(|| unreadable("proc/meminfo"))
+            let line = file.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':'))?;
+            line.trim().strip_suffix("kB")?.trim().parse::<u64>().ok()?.checked_mul(1024)
         };
-        Ok(Memory { total_bytes: bytes("MemTotal")?, available_bytes: bytes("MemAvailable")? })
+        let both = bytes("MemTotal").zip(bytes("MemAvailable"));
+        let (total_bytes, available_bytes) = both.ok_or_else(|| unreadable("proc/meminfo"))?;
+        Ok(Memory { total_bytes, available_bytes })
     }
 
     pub(crate) fn uptime(&self) -> Result<u64, Fault> {

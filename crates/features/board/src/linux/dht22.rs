@@ -39,7 +39,7 @@ enum Answer {
 
 impl Sensors {
     pub(super) fn new(iio: &Path) -> Sensors {
-        Sensors { iio: iio.into(), ports: Ports::new() }
+        Sensors { iio: iio.into(), ports: Ports::default() }
     }
 
     /// The pause counts from the start of the first question, so the driver's own wait is a part of it. A
@@ -62,8 +62,8 @@ impl Sensors {
 
     /// The numbers of IIO devices change from boot to boot. The device tree knows the pin of each.
     fn find(&self, pin: u8) -> Option<PathBuf> {
-        let folders = fs::read_dir(&self.iio).ok()?.flatten().map(|entry| entry.path());
-        folders.into_iter().find(|folder| {
+        let mut folders = fs::read_dir(&self.iio).ok()?.flatten().map(|entry| entry.path());
+        folders.find(|folder| {
             let property = |name| fs::read(folder.join("of_node").join(name)).unwrap_or_default();
             // The cells of `gpios` are the chip, the line and flags.
             property("compatible").split(|byte| *byte == 0).any(|name| name == b"dht11")
@@ -105,9 +105,8 @@ fn garbling(error: &io::Error) -> Option<&'static str> {
 fn measure(folder: &Path) -> io::Result<Climate> {
     let value = |name| {
         let text = fs::read_to_string(folder.join(name))?;
-        let thousandths = text.trim().parse::<i32>();
-        let thousandths =
-            thousandths.map_err(|_| io::Error::other(format!("{name} has no number")));
+        let no_number = |_| io::Error::other(format!("{name} has no number"));
+        let thousandths = text.trim().parse::<i32>().map_err(no_number);
         thousandths.map(|number| f64::from(number) / 1000.0)
     };
     let celsius = with_frost(value("in_temp_input")?);

@@ -63,9 +63,9 @@ impl Linux {
     pub fn new(wiring: Wiring) -> Linux {
         let pins = Arc::new(Pins::new(&wiring));
         let shared = Shared {
-            i2c: Ports::new(),
-            spi: Ports::new(),
-            uart: Ports::new(),
+            i2c: Ports::default(),
+            spi: Ports::default(),
+            uart: Ports::default(),
             buzzer: wiring.buzzer.map(|pin| Buzzer::start(Arc::clone(&pins), pin)),
             dht22: dht22::Sensors::new(&wiring.iio),
             pins,

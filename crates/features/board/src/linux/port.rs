@@ -118,13 +118,10 @@ impl Drop for Turn {
 }
 
 /// One port for each file, so that two names of a bus share its turns.
+#[derive(Default)]
 pub(super) struct Ports<D>(Mutex<BTreeMap<PathBuf, Arc<Port<D>>>>);
 
 impl<D: Default + Send + 'static> Ports<D> {
-    pub(super) fn new() -> Ports<D> {
-        Ports(Mutex::default())
-    }
-
     pub(super) fn at(&self, path: &Path) -> Arc<Port<D>> {
         let mut ports = self.0.lock();
         Arc::clone(ports.entry(path.into()).or_insert_with(|| Arc::new(Port::new(path))))

@@ -118,15 +118,10 @@ impl Bmx280 {
     }
 
     fn start(&mut self, moment: &Moment) {
-        let period = match self.measure & 3 {
-            0 => {
-                self.run = None;
-                return;
-            }
-            3 => Some(self.measuring_time() + self.pause()),
-            _ => None,
-        };
-        self.run = Some(Run { since: moment.now, period, done: 0, air: moment.air });
+        let mode = self.measure & 3;
+        let period = (mode == 3).then(|| self.measuring_time() + self.pause());
+        let run = Run { since: moment.now, period, done: 0, air: moment.air };
+        self.run = (mode != 0).then_some(run);
     }
 
     /// The two data registers of humidity.

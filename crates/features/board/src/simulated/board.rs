@@ -44,12 +44,9 @@ impl Simulated {
         }
         let device = devices.iter_mut().find(|device| device.part.bus == Bus::I2c(address));
         let device = device.ok_or(Fault::NoAnswer)?;
-        match (device.fault, &mut device.model) {
-            (Some(DeviceFault::Unplugged | DeviceFault::NoAnswer), _) | (_, None) => {
-                Err(Fault::NoAnswer)
-            }
-            (fault, Some(model)) => Ok(act(model.as_mut(), &self.moment(fault))),
-        }
+        let answers = !matches!(device.fault, Some(DeviceFault::Unplugged | DeviceFault::NoAnswer));
+        let model = device.model.as_mut().filter(|_| answers).ok_or(Fault::NoAnswer)?;
+        Ok(act(model.as_mut(), &self.moment(device.fault)))
     }
 
     /// Takes in what the GPS has sent until now.

@@ -101,12 +101,9 @@ impl Instance {
 
     /// The kinds of plugin that it is.
     pub(crate) fn kinds(&self) -> Vec<&'static str> {
-        let kinds = [
-            ("driver", self.driver.is_some()),
-            ("display", self.is_display()),
-            ("page", self.page.is_some()),
-        ];
-        kinds.into_iter().filter_map(|(kind, is_one)| is_one.then_some(kind)).collect()
+        let has = [self.driver.is_some(), self.is_display(), self.page.is_some()];
+        let kinds = ["driver", "display", "page"].into_iter().zip(has);
+        kinds.filter_map(|(kind, is_one)| is_one.then_some(kind)).collect()
     }
 
     pub(crate) fn is_display(&self) -> bool {

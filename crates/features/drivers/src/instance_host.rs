@@ -53,8 +53,7 @@ impl InstanceHost {
     /// # Errors
     /// When there is no such world.
     pub(crate) fn limit_to(&mut self, name: &str) -> Result<(), String> {
-        let world = WORLDS.iter().find(|(world, _)| *world == name);
-        self.world = *world.ok_or_else(|| {
+        self.world = *WORLDS.iter().find(|(world, _)| *world == name).ok_or_else(|| {
             let all: Vec<_> = WORLDS.iter().map(|(name, _)| *name).collect();
             format!("world {name:?}: does not exist; there are {}", all.join(", "))
         })?;

@@ -123,7 +123,7 @@ fn fault(shared: Option<&Shared>, FaultInput { device, fault }: FaultInput) -> R
         Error::not_found("board: this machine has no simulated one; set board.kind = \"simulated\"")
     })?;
     let parsed = fault.as_deref().map(str::parse::<DeviceFault>).transpose();
-    let parsed = parsed.map_err(|error| Error::invalid(error.to_string()))?;
-    board.set_fault(&device, parsed).map_err(|error| Error::invalid(error.to_string()))?;
+    let set = parsed.and_then(|parsed| board.set_fault(&device, parsed));
+    set.map_err(|error| Error::invalid(error.to_string()))?;
     Ok(FaultOutput { device, fault })
 }

@@ -5,7 +5,7 @@ use serde::{
     Deserialize, Deserializer,
     de::{SeqAccess, Visitor},
 };
-use std::{collections::BTreeSet, fmt, marker::PhantomData};
+use std::{collections::BTreeSet, fmt};
 
 /// Something that needs a permission.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -130,14 +130,12 @@ impl<T: Ord> Allowed<T> {
 
 impl<'de, T: Deserialize<'de> + Ord> Deserialize<'de> for Allowed<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(ListOrBool(PhantomData))
+        deserializer.deserialize_any(Self { is_all: false, listed: BTreeSet::new() })
     }
 }
 
 /// An untagged enum would hide which item of a list is wrong.
-struct ListOrBool<T>(PhantomData<T>);
-
-impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for ListOrBool<T> {
+impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for Allowed<T> {
     type Value = Allowed<T>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -145,7 +143,7 @@ impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for ListOrBool<T> {
     }
 
     fn visit_bool<E>(self, is_all: bool) -> Result<Allowed<T>, E> {
-        Ok(Allowed { is_all, listed: BTreeSet::new() })
+        Ok(Self { is_all, ..self })
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Allowed<T>, A::Error> {

@@ -264,8 +264,7 @@ impl Plugin {
     fn permit(&mut self) {
         let permit = self.shared.permissions.of(&self.name);
         self.shared.lights.retain(&self.name, |at| permit.allows(&Access::Led(at)));
-        let is_granted = self.version.as_ref().is_some_and(|it| it.reach.forget_granted());
-        if is_granted {
+        if self.version.as_ref().is_some_and(|it| it.reach.forget_granted()) {
             self.retry = self.instance.is_none().then(Instant::now);
             self.shared.tell(&self.name, News::Due);
         }

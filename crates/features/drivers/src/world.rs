@@ -70,16 +70,13 @@ impl spi::Host for Of {
 
 impl uart::Host for Of {
     fn read(&mut self, max_len: u32) -> Answer<Vec<u8>> {
-        InstanceHost::of(self, "uart")?
-            .measures(&Access::Uart)?
-            .uart_read(max_len as usize)
-            .map_err(fault)
+        let board = InstanceHost::of(self, "uart")?.measures(&Access::Uart)?;
+        board.uart_read(max_len as usize).map_err(fault)
     }
 
     fn write(&mut self, data: Vec<u8>) -> Answer<u32> {
-        let taken =
-            InstanceHost::of(self, "uart")?.may(&Access::Uart)?.uart_write(&data).map_err(fault)?;
-        Ok(u32::try_from(taken).unwrap_or(u32::MAX))
+        let board = InstanceHost::of(self, "uart")?.may(&Access::Uart)?;
+        Ok(u32::try_from(board.uart_write(&data).map_err(fault)?).unwrap_or(u32::MAX))
     }
 
     fn set_baud(&mut self, rate: u32) -> Answer<()> {
@@ -142,10 +139,8 @@ impl leds::Host for Of {
 
 impl system::Host for Of {
     fn cpu_temperature(&mut self) -> Answer<f64> {
-        let temperature = InstanceHost::of(self, "system")?
-            .may(&Access::System)?
-            .cpu_temperature()
-            .map_err(fault);
+        let board = InstanceHost::of(self, "system")?.may(&Access::System)?;
+        let temperature = board.cpu_temperature().map_err(fault);
         self.data.is_simulated |= self.data.version.board.is_cpu_simulated();
         temperature
     }
@@ -155,9 +150,8 @@ impl system::Host for Of {
     }
 
     fn memory(&mut self) -> Answer<system::MemoryUse> {
-        let memory =
-            InstanceHost::of(self, "system")?.may(&Access::System)?.memory().map_err(fault)?;
-        let board::Memory { total_bytes, available_bytes } = memory;
+        let machine = InstanceHost::of(self, "system")?.may(&Access::System)?;
+        let board::Memory { total_bytes, available_bytes } = machine.memory().map_err(fault)?;
         Ok(system::MemoryUse { total_bytes, available_bytes })
     }
 

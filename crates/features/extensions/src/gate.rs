@@ -117,15 +117,8 @@ impl Gate {
             input.and_then(|input| self.reply(&self.run(operation.clone(), input, yields)?));
         let index = Some(self.written.load(Ordering::Relaxed)).filter(|index| *index > before);
         let error = reply.as_ref().err().map(Error::to_string);
-        let time_us = now_us();
-        self.shared_state.journal.add(Called {
-            time_us,
-            operation,
-            target,
-            index,
-            error,
-            count: 1,
-        });
+        let called = Called { time_us: now_us(), operation, target, index, error, count: 1 };
+        self.shared_state.journal.add(called);
         reply
     }
 
@@ -200,11 +193,10 @@ impl Gate {
         work: impl Future<Output = Result<T>> + Send + 'static,
         yields: bool,
     ) -> Result<T> {
+        let tasks = self.extensions.node.tracker();
         let work = async {
             match yields {
-                true => {
-                    AbortOnDropHandle::new(self.extensions.node.tracker().spawn(work)).await.ok()
-                }
+                true => AbortOnDropHandle::new(tasks.spawn(work)).await.ok(),
                 false => Some(work.await),
             }
         };

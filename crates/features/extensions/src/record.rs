@@ -173,10 +173,9 @@ impl Record {
             change = old.member_keys.iter().fold(change, |change, key| change.delete(key));
         }
         change = change.expect(&key, Some(old.revision));
-        if self.versions().next().is_some() {
-            change.put(&key, encode(self))
-        } else {
-            change.delete(&key)
+        match self.versions().next() {
+            Some(_) => change.put(&key, encode(self)),
+            None => change.delete(&key),
         }
     }
 }

@@ -148,9 +148,8 @@ impl Extensions {
 
 async fn submit(context: &Context, instructions: &[v1::Instruction]) -> Result<()> {
     for batch in instructions.chunks(BATCH_PAYLOADS_MAX) {
-        for outcome in context.authority.submit(&context.caller, batch.to_vec()).await? {
-            outcome.into_output()?;
-        }
+        let outcomes = context.authority.submit(&context.caller, batch.to_vec()).await?;
+        outcomes.into_iter().try_for_each(|outcome| outcome.into_output().map(drop))?;
     }
     Ok(())
 }

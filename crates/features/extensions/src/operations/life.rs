@@ -186,12 +186,8 @@ async fn rollback(owner: Owner, RollbackInput { name, to }: RollbackInput) -> Re
     edit.run(new).await
 }
 
-async fn switch(
-    owner: Owner,
-    NameInput { name }: NameInput,
-    is_disabled: bool,
-) -> Result<Extension> {
-    let edit = owner.edit(&name).await?;
+async fn switch(owner: Owner, input: NameInput, is_disabled: bool) -> Result<Extension> {
+    let edit = owner.edit(&input.name).await?;
     edit.run(Record { is_disabled, ..edit.draft()? }).await
 }
 

@@ -22,14 +22,12 @@ use serde_json::Value;
 use std::sync::Arc;
 
 pub(crate) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
-    let lists = [
-        look::operations,
-        stage::operations,
-        life::operations,
-        grants::operations,
-        events::operations,
-    ];
-    lists.into_iter().flat_map(|list| list(extensions)).collect()
+    let mut all = look::operations(extensions);
+    all.extend(stage::operations(extensions));
+    all.extend(life::operations(extensions));
+    all.extend(grants::operations(extensions));
+    all.extend(events::operations(extensions));
+    all
 }
 
 /// An extension.

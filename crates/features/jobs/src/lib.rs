@@ -27,10 +27,10 @@ pub use settings::{CommandSettings, Settings, TaskSettings};
 pub use worker::{Labels, Worker, WorkerState};
 
 use althing_operations::task::spawn_blocking;
+use althing_protocol::{Error, Result};
 
 async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> althing_protocol::Result<T> + Send + 'static,
-) -> althing_protocol::Result<T> {
-    let ended = spawn_blocking(work).await;
-    ended.map_err(|error| althing_protocol::Error::internal(format!("worker: {error}")))?
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Result<T> {
+    spawn_blocking(work).await.map_err(|error| Error::internal(format!("worker: {error}")))?
 }

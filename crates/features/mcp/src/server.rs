@@ -82,11 +82,9 @@ impl Server {
 
     /// Clients show a failed result to the model, which can act on it. Only an unknown tool breaks the protocol.
     async fn run(&self, request: CallToolRequestParams) -> Result<CallToolResult, ErrorData> {
-        let tool = self.tools(Some(request.name.into())).await.and_then(|mut tools| {
-            tools
-                .pop()
-                .ok_or_else(|| Error::internal(format!("answer to {MCP_TOOLS}: has no tool")))
-        });
+        let none = || Error::internal(format!("answer to {MCP_TOOLS}: has no tool"));
+        let tools = self.tools(Some(request.name.into())).await;
+        let tool = tools.and_then(|mut tools| tools.pop().ok_or_else(none));
         let input = Value::Object(request.arguments.unwrap_or_default());
         let output = match tool {
             Ok(tool) => self.0.call(&tool.operation.name, input).await,

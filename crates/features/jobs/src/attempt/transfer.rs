@@ -86,6 +86,7 @@ impl Attempt {
     /// Uploads the files of `product`. The result has the transaction that writes their records and the keys.
     pub(super) async fn seal(&self, product: Product) -> Result<v1::JobComplete> {
         let Product { value, mut keys, files } = product;
+        let length = |file: &File| file.metadata().map(|it| it.len()).map_err(disk_error);
         let sizes: Vec<u64> = files.values().map(length).collect::<Result<_>>()?;
         self.check_output(sizes.iter().copied().fold(0, u64::saturating_add))?;
         for ((path, file), size) in files.into_iter().zip(sizes) {
@@ -153,10 +154,6 @@ impl Attempt {
             }
         }
     }
-}
-
-fn length(file: &File) -> Result<u64> {
-    Ok(file.metadata().map_err(disk_error)?.len())
 }
 
 fn pieces(file: Arc<File>, from: u64, size: u64) -> impl Stream<Item = Result<Bytes>> {

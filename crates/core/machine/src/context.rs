@@ -1,6 +1,6 @@
 //! The context, the events and the log lines of an instruction.
 
-use crate::LogLine;
+use crate::{LogLine, bounds::check_filled};
 use althing_protocol::{Error, Hash, PublicKey, Result, limits, v1};
 
 /// Where, when and on whose authority an instruction runs.
@@ -53,13 +53,7 @@ impl Events {
 
     /// Adds an event.
     pub(crate) fn emit(&mut self, program: &str, topic: &str, data: &[u8]) -> Result<()> {
-        if topic.is_empty() || topic.len() > limits::TOPIC_BYTES_MAX {
-            return Err(Error::invalid(format!(
-                "topic of an event: {} bytes, wants 1 to {}",
-                topic.len(),
-                limits::TOPIC_BYTES_MAX
-            )));
-        }
+        check_filled("topic of an event", topic.len(), limits::TOPIC_BYTES_MAX)?;
         let bytes = topic.len() + data.len();
         if !self.has_room(1, bytes) {
             return Err(Error::exhausted(format!(

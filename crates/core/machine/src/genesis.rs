@@ -1,6 +1,6 @@
 //! The initial state of a realm.
 
-use crate::{grants, keyspace, members};
+use crate::{bounds::check_filled, grants, keyspace, members};
 use althing_protocol::{
     Error, FORMAT, NODE_ROLE, PublicKey, Result, SEMANTICS, SEMANTICS_FIRST, SYS, decode, limits,
     v1,
@@ -31,13 +31,7 @@ pub fn check_genesis(bytes: &[u8]) -> Result<v1::Genesis> {
             genesis.name, genesis.format, genesis.semantics
         )));
     }
-    if genesis.name.is_empty() || genesis.name.len() > limits::PROGRAM_ID_BYTES_MAX {
-        return Err(Error::invalid(format!(
-            "name of the realm: {} bytes, wants 1 to {}",
-            genesis.name.len(),
-            limits::PROGRAM_ID_BYTES_MAX
-        )));
-    }
+    check_filled("name of the realm", genesis.name.len(), limits::PROGRAM_ID_BYTES_MAX)?;
     for (who, key) in [("founder", &genesis.founder), ("first node", &genesis.node)] {
         PublicKey::try_from(key.as_slice())
             .map_err(|e| Error::invalid(format!("{who} of the realm: {}", e.message)))?;

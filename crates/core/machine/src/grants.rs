@@ -9,6 +9,7 @@ mod tokens;
 
 use crate::{
     Halt,
+    bounds::check_bytes,
     cached::{self, Cached},
     keyspace,
 };
@@ -312,14 +313,7 @@ pub(crate) fn check_grant(grant: &v1::Grant) -> Result<()> {
             grant.method
         )));
     }
-    if grant.prefix.len() > limits::KEY_BYTES_MAX {
-        return Err(Error::invalid(format!(
-            "prefix of the grant: {} bytes, the limit is {}",
-            grant.prefix.len(),
-            limits::KEY_BYTES_MAX
-        )));
-    }
-    Ok(())
+    check_bytes("prefix of the grant", grant.prefix.len(), limits::KEY_BYTES_MAX)
 }
 
 fn check_subject(subject: &str) -> Result<()> {

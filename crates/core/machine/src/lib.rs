@@ -28,6 +28,7 @@
 
 mod actor;
 mod apply;
+mod bounds;
 mod cached;
 mod calendar;
 pub mod capsules;

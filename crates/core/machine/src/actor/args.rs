@@ -1,6 +1,7 @@
 //! Decodes and checks calls of the program `actor`, and names the grants that they need.
 
 use super::{timers, topics};
+use crate::bounds::check_bytes;
 use althing_protocol::{ACTOR, ActorId, Error, Need, ProgramId, Result, decode, json, limits, v1};
 
 pub(super) enum Args {
@@ -97,14 +98,9 @@ impl Args {
 
 /// A message must arrive as canonical JSON, so that the same bytes are signed, stored and hashed.
 pub(super) fn check_message(actor: &str, message: &[u8]) -> Result<()> {
-    if message.len() > limits::ACTOR_MESSAGE_BYTES_MAX {
-        return Err(Error::invalid(format!(
-            "message to {actor}: {} bytes, the limit is {}",
-            message.len(),
-            limits::ACTOR_MESSAGE_BYTES_MAX
-        )));
-    }
-    json::check_canonical(&format!("message to {actor}"), message)
+    let what = format!("message to {actor}");
+    check_bytes(&what, message.len(), limits::ACTOR_MESSAGE_BYTES_MAX)?;
+    json::check_canonical(&what, message)
 }
 
 fn check_rollback(rollback: &v1::ActorRollback) -> Result<()> {
@@ -112,12 +108,6 @@ fn check_rollback(rollback: &v1::ActorRollback) -> Result<()> {
     if *to == 0 {
         return Err(Error::invalid(format!("rollback of {actor}: wants a step; the first is 1")));
     }
-    match state {
-        Some(state) if state.len() > limits::ACTOR_STATE_BYTES_MAX => Err(Error::invalid(format!(
-            "state of {actor}: {} bytes, the limit is {}",
-            state.len(),
-            limits::ACTOR_STATE_BYTES_MAX
-        ))),
-        _ => Ok(()),
-    }
+    let bytes = state.as_ref().map_or(0, Vec::len);
+    check_bytes(format_args!("state of {actor}"), bytes, limits::ACTOR_STATE_BYTES_MAX)
 }

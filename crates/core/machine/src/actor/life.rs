@@ -6,7 +6,7 @@ use super::{
     records,
     running::{check_running, check_upgrade, unknown},
 };
-use crate::Fault;
+use crate::{Fault, bounds::check_room};
 use althing_protocol::{Error, PublicKey, actor_chain_start, limits, v1};
 use althing_state::Key;
 use std::ops::Bound;
@@ -34,13 +34,8 @@ impl Actors<'_> {
             .into());
         }
         let mut queue = self.queue()?;
-        if queue.actors >= limits::ACTORS_MAX {
-            return Err(Error::exhausted(format!(
-                "actors of the realm: {}, which is the limit; `althing actor remove` makes room",
-                queue.actors
-            ))
-            .into());
-        }
+        let remedy = "`althing actor remove` makes room";
+        check_room("actors", queue.actors, limits::ACTORS_MAX, remedy)?;
         let mut of = self.program(&program)?;
         let mut info = v1::ActorInfo {
             actor,

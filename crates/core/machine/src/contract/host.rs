@@ -1,7 +1,7 @@
 //! The host functions of a contract. They reach its own keyspace and capsules, in the scope of its instruction.
 
 use super::{Contracts, Run, Work, streams::Streams};
-use crate::{Context, LogLine, capsules::Brought, sys};
+use crate::{Context, LogLine, bounds::check_bytes, capsules::Brought, sys};
 use althing_protocol::{Error, Result, limits};
 use althing_sandbox::{
     self as sandbox, CallContext, Callee, CapsuleInfo, Deadline, Deleted, Effort, Export,
@@ -78,13 +78,7 @@ impl sandbox::Host for ContractHost {
 
     fn db_put(&mut self, key: &[u8], value: Arc<[u8]>) -> Result<(), HostError> {
         self.check_writable("put")?;
-        if value.len() > limits::VALUE_BYTES_MAX {
-            return Err(HostError::Refused(Error::invalid(format!(
-                "value: {} bytes, the limit is {}",
-                value.len(),
-                limits::VALUE_BYTES_MAX
-            ))));
-        }
+        check_bytes("value", value.len(), limits::VALUE_BYTES_MAX)?;
         let key = self.key(key)?;
         self.work.scope.put(key, value).map_err(HostError::Refused)
     }

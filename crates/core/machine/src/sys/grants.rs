@@ -1,7 +1,7 @@
 //! Changing the grant table.
 
 use crate::{
-    Fault,
+    Fault, bounds,
     grants::{GrantTable, Read, check_role, role_key, touch},
     keyspace,
     native::Call,
@@ -82,13 +82,7 @@ fn keep_a_grantor(call: &Call<'_>) -> Result<Vec<u8>, Fault> {
 
 fn check_room(call: &Call<'_>, keyspace: &str, what: &str) -> Result<(), Fault> {
     let count = call.scope.pairs(keyspace, b"", limits::GRANTS_MAX)?.len();
-    if count < limits::GRANTS_MAX {
-        return Ok(());
-    }
-    Err(Error::exhausted(format!(
-        "{what} of the realm: {count}, which is the limit; remove some, or use roles"
-    ))
-    .into())
+    Ok(bounds::check_room(what, count, limits::GRANTS_MAX, "remove some, or use roles")?)
 }
 
 fn grant_key(id: u64) -> Key {

@@ -5,6 +5,7 @@
 
 use crate::{
     Fault, Halt,
+    bounds::{check_bytes, check_filled},
     capsules::{dropped, mounts},
     keyspace,
     native::Call,
@@ -47,14 +48,7 @@ pub fn encode_pair(pair: &Pair<'_>) -> Vec<u8> {
 }
 
 pub(crate) fn check_key(key: &[u8]) -> Result<()> {
-    if key.is_empty() || key.len() > limits::KEY_BYTES_MAX {
-        return Err(Error::invalid(format!(
-            "key: {} bytes, wants 1 to {}",
-            key.len(),
-            limits::KEY_BYTES_MAX
-        )));
-    }
-    Ok(())
+    check_filled("key", key.len(), limits::KEY_BYTES_MAX)
 }
 
 pub(super) fn check_put(put: &v1::Put) -> Result<()> {
@@ -77,15 +71,8 @@ pub(super) fn check_swap(args: &v1::CompareAndSwap) -> Result<()> {
 }
 
 fn check_value(key: &[u8], value: &[u8]) -> Result<()> {
-    if value.len() <= limits::VALUE_BYTES_MAX {
-        return Ok(());
-    }
-    Err(Error::invalid(format!(
-        "value of key {}: {} bytes, the limit is {}",
-        key.escape_ascii(),
-        value.len(),
-        limits::VALUE_BYTES_MAX
-    )))
+    let what = format_args!("value of key {}", key.escape_ascii());
+    check_bytes(what, value.len(), limits::VALUE_BYTES_MAX)
 }
 
 pub(super) fn put(call: &mut Call<'_>, put: v1::Put) -> Result<v1::Written, Fault> {

@@ -3,6 +3,7 @@
 use super::grants;
 use crate::{
     Fault, Halt, Machine,
+    bounds::check_room,
     grants::{Read, decode_stored},
     members::{self, invite_key},
     native::Call,
@@ -316,13 +317,8 @@ fn check_member_room(all: &[v1::Member]) -> Result<()> {
 
 fn check_voter_room(all: &[v1::Member]) -> Result<()> {
     let voters = all.iter().filter(|member| member.is_voter()).count();
-    if voters < limits::VOTERS_MAX {
-        return Ok(());
-    }
-    Err(Error::exhausted(format!(
-        "voters of the realm: {voters}, which is the limit; more make it slower and no safer; be a \
-         learner, or demote a voter first"
-    )))
+    let remedy = "more make it slower and no safer; be a learner, or demote a voter first";
+    check_room("voters", voters, limits::VOTERS_MAX, remedy)
 }
 
 fn not_invited(invite: &[u8]) -> Error {

@@ -3,7 +3,10 @@
 //! A rollback is an activation: the image that returns has its `migrate` called, with the version that it
 //! replaces. That version becomes the first of those that are kept.
 
-use crate::{Fault, Halt, Images, contract, grants::Read, keyspace, native::Call, programs};
+use crate::{
+    Fault, Halt, Images, bounds::check_room, contract, grants::Read, keyspace, native::Call,
+    programs,
+};
 use althing_protocol::{
     ACTOR, Error, Hash, ImageClaim, ProgramId, Result, SEMANTICS, SYS, limits, v1,
 };
@@ -50,7 +53,8 @@ pub(super) fn stage(
     let mut info = match programs::find(call.scope, &stage.program)? {
         Some(info) => standing(info)?,
         None => {
-            check_room(call)?;
+            let count = call.scope.pairs(keyspace::PROGRAM, b"", limits::PROGRAMS_MAX)?.len();
+            check_room("programs", count, limits::PROGRAMS_MAX, "`althing remove` makes room")?;
             let owner = call.context.author.0.to_vec();
             v1::ProgramInfo { program: stage.program.clone(), owner, ..Default::default() }
         }
@@ -224,15 +228,4 @@ fn standing(info: v1::ProgramInfo) -> Result<v1::ProgramInfo> {
 
 pub(super) fn save(call: &mut Call<'_>, info: &v1::ProgramInfo) -> Result<(), Fault> {
     Ok(call.scope.put(programs::key(&info.program), info.encode_to_vec())?)
-}
-
-fn check_room(call: &Call<'_>) -> Result<(), Fault> {
-    let count = call.scope.pairs(keyspace::PROGRAM, b"", limits::PROGRAMS_MAX)?.len();
-    if count < limits::PROGRAMS_MAX {
-        return Ok(());
-    }
-    Err(Error::exhausted(format!(
-        "programs of the realm: {count}, which is the limit; `althing remove` makes room"
-    ))
-    .into())
 }

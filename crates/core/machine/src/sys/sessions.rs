@@ -1,19 +1,12 @@
 //! Opening and closing sessions.
 
-use crate::{Fault, keyspace, native::Call, sessions};
+use crate::{Fault, bounds::check_bytes, keyspace, native::Call, sessions};
 use althing_protocol::{Error, Result, limits, v1};
 use althing_state::Key;
 use prost::Message;
 
 pub(super) fn check(open: &v1::SessionOpen) -> Result<()> {
-    if open.label.len() <= limits::SESSION_LABEL_BYTES_MAX {
-        return Ok(());
-    }
-    Err(Error::invalid(format!(
-        "label of the session: {} bytes, the limit is {}",
-        open.label.len(),
-        limits::SESSION_LABEL_BYTES_MAX
-    )))
+    check_bytes("label of the session", open.label.len(), limits::SESSION_LABEL_BYTES_MAX)
 }
 
 /// Opens a session. Its number is the entry's index and the place in it, so it is never reused. At

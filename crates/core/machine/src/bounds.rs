@@ -1,0 +1,32 @@
+//! Checks of sizes and counts. Their texts are outcomes, so the wording never changes.
+
+use althing_protocol::{Error, Result};
+use std::fmt::Display;
+
+pub(crate) fn check_bytes(what: impl Display, bytes: usize, max: usize) -> Result<()> {
+    if bytes > max {
+        return Err(Error::invalid(format!("{what}: {bytes} bytes, the limit is {max}")));
+    }
+    Ok(())
+}
+
+/// As [`check_bytes`], for a thing that may not be empty.
+pub(crate) fn check_filled(what: &str, bytes: usize, max: usize) -> Result<()> {
+    if bytes == 0 || bytes > max {
+        return Err(Error::invalid(format!("{what}: {bytes} bytes, wants 1 to {max}")));
+    }
+    Ok(())
+}
+
+/// Checks that a realm with `count` of `what` may get one more.
+pub(crate) fn check_room<N: Ord + Display>(
+    what: &str,
+    count: N,
+    max: N,
+    remedy: &str,
+) -> Result<()> {
+    if count < max {
+        return Ok(());
+    }
+    Err(Error::exhausted(format!("{what} of the realm: {count}, which is the limit; {remedy}")))
+}

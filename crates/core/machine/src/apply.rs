@@ -4,7 +4,7 @@ use crate::{
     Context, Fault, Halt, Machine,
     actor::Told,
     capsules::Dropped,
-    context::{Events, digest},
+    context::Events,
     contract::Work,
     explain::Notes,
     grants::{self, GrantTable},
@@ -221,15 +221,7 @@ impl<'a> EntryRun<'a> {
         }
         session.highest = session.highest.max(sequence);
         session.used = self.index;
-        let (session_writes, digest) = (&mut self.session_writes, digest(instruction));
-        Ok(sessions::decide(
-            session_writes,
-            &batch.author,
-            batch.session,
-            sequence,
-            digest,
-            outcome,
-        ))
+        Ok(sessions::decide(&mut self.session_writes, &asked, outcome))
     }
 
     /// The verdict on an instruction. If the instruction may run, each of its grants is noted once.

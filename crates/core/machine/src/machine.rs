@@ -7,7 +7,7 @@ use crate::{
     natives::{self, Natives},
     programs,
     semantics::is_switch,
-    sessions::{self, SequenceState},
+    sessions,
 };
 use althing_protocol::{Batch, Error, Hash, Need, RealmId, Result, SEMANTICS, v1};
 use althing_sandbox::Image;
@@ -112,19 +112,10 @@ impl Machine {
         asked: &Asked<'_>,
         mut granted: impl FnMut(u64),
     ) -> Result<Verdict, Halt> {
-        let Asked { batch, highest, sequence, instruction, now_us, .. } = *asked;
+        let Asked { batch, instruction, now_us, .. } = *asked;
         let author = &batch.author;
-        match sessions::sequence_state(
-            state,
-            author,
-            batch.session,
-            highest,
-            sequence,
-            instruction,
-        )? {
-            Ok(SequenceState::Free) => {}
-            Ok(SequenceState::Decided(outcome)) => return Ok(Verdict::Decided(outcome)),
-            Err(error) => return Ok(Verdict::Unseated(error)),
+        if let Some(verdict) = sessions::verdict(state, asked)? {
+            return Ok(verdict);
         }
         let opens = is_session_open(instruction);
         if opens != (batch.session == 0) {

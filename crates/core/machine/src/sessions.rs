@@ -9,6 +9,7 @@ use crate::{
     context::digest,
     grants::{Read, decode_stored},
     keyspace,
+    machine::{Asked, Verdict},
 };
 use althing_protocol::{Error, PublicKey, Result, limits, v1};
 use althing_state::{Key, Writes};
@@ -23,34 +24,21 @@ pub struct Session {
     pub state: v1::SessionState,
 }
 
-#[derive(Debug, PartialEq)]
-pub(crate) enum SequenceState {
-    /// Not decided yet.
-    Free,
-    /// Decided, with the recorded outcome.
-    Decided(v1::Outcome),
-}
-
-/// Looks up `sequence` in a session whose highest decided number is `highest`.
+/// The session's verdict on an instruction. None if its sequence number is free.
 ///
-/// # Errors
-/// `conflict` if the number is below the window or was used for another instruction; `invalid` if the number is 0 or
-/// too far ahead.
-pub(crate) fn sequence_state(
-    state: &impl Read,
-    author: &PublicKey,
-    session: u64,
-    highest: u64,
-    sequence: u64,
-    instruction: &v1::Instruction,
-) -> Result<Result<SequenceState>, Halt> {
+/// A refusal is `conflict` if the number is below the window or was used for another instruction, and `invalid` if the
+/// number is 0 or too far ahead.
+pub(crate) fn verdict(state: &impl Read, asked: &Asked<'_>) -> Result<Option<Verdict>, Halt> {
+    let Asked { batch, highest, sequence, instruction, .. } = *asked;
+    let session = batch.session;
+    let refused = |error| Ok(Some(Verdict::Unseated(error)));
     if sequence == 0 {
-        return Ok(Err(Error::invalid("sequence 0: the first number of a session is 1")));
+        return refused(Error::invalid("sequence 0: the first number of a session is 1"));
     }
     if sequence > highest.saturating_add(limits::SESSION_WINDOW) {
-        return Ok(Err(Error::invalid(format!(
+        return refused(Error::invalid(format!(
             "sequence {sequence} of session {session}: too far ahead, the last one was {highest}"
-        ))));
+        )));
     }
     let decided = || {
         Error::conflict(format!(
@@ -58,23 +46,23 @@ pub(crate) fn sequence_state(
         ))
     };
     if sequence + limits::SESSION_WINDOW <= highest {
-        return Ok(Err(decided()));
+        return refused(decided());
     }
     // Every record raises `highest` to its number, so the usual case needs no read.
     if sequence > highest {
-        return Ok(Ok(SequenceState::Free));
+        return Ok(None);
     }
-    let Some(bytes) = state.read(&decided_key(author, session, sequence))? else {
-        return Ok(Ok(SequenceState::Free));
+    let Some(bytes) = state.read(&decided_key(asked))? else {
+        return Ok(None);
     };
     let record: v1::Decided = decode_stored("decided instruction", &bytes)?;
     if record.sequence != sequence {
-        return Ok(Ok(SequenceState::Free));
+        return Ok(None);
     }
     if record.digest != digest(instruction) {
-        return Ok(Err(decided()));
+        return refused(decided());
     }
-    Ok(Ok(SequenceState::Decided(record.outcome.unwrap_or_default())))
+    Ok(Some(Verdict::Decided(record.outcome.unwrap_or_default())))
 }
 
 /// The author's session.
@@ -98,17 +86,11 @@ pub(crate) fn not_open(author: &PublicKey, session: u64) -> Error {
     ))
 }
 
-/// Records the outcome of `sequence`, and returns that outcome.
-pub(crate) fn decide(
-    writes: &mut Writes,
-    author: &PublicKey,
-    session: u64,
-    sequence: u64,
-    digest: Vec<u8>,
-    outcome: v1::Outcome,
-) -> v1::Outcome {
+/// Records the outcome of `asked`, and returns that outcome.
+pub(crate) fn decide(writes: &mut Writes, asked: &Asked<'_>, outcome: v1::Outcome) -> v1::Outcome {
+    let (sequence, digest) = (asked.sequence, digest(asked.instruction));
     let record = v1::Decided { sequence, digest, outcome: Some(outcome) };
-    writes.put(decided_key(author, session, sequence), record.encode_to_vec());
+    writes.put(decided_key(asked), record.encode_to_vec());
     record.outcome.unwrap_or_default()
 }
 
@@ -137,10 +119,10 @@ pub(crate) fn session_bytes(author: &PublicKey, session: u64) -> [u8; 40] {
     bytes
 }
 
-fn decided_key(author: &PublicKey, session: u64, sequence: u64) -> Key {
-    let slot = (sequence % limits::SESSION_WINDOW) as u16;
+fn decided_key(asked: &Asked<'_>) -> Key {
+    let slot = (asked.sequence % limits::SESSION_WINDOW) as u16;
     let mut bytes = [0; 42];
-    bytes[..40].copy_from_slice(&session_bytes(author, session));
+    bytes[..40].copy_from_slice(&session_bytes(&asked.batch.author, asked.batch.session));
     bytes[40..].copy_from_slice(&slot.to_be_bytes());
     Key::new(keyspace::DECIDED, &bytes)
 }

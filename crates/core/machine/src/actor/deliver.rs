@@ -4,7 +4,12 @@
 //! step of the actor, and a dead letter.
 
 use super::{
-    Actors, history::Happened, mail::Mailbox, records, running, running::Running, topics, upgrade,
+    Actors,
+    history::{self, Happened},
+    mail::Mailbox,
+    records, running,
+    running::Running,
+    topics, upgrade,
 };
 use crate::{DeliveryExplained, Fault, Halt, Subject};
 use althing_protocol::{ACTOR, Error, Need, PublicKey, Result, limits, v1};
@@ -98,21 +103,15 @@ impl Actors<'_> {
         mail: v1::ActorMail,
     ) -> Result<DeliveryExplained, Fault> {
         mailbox.info = upgrade::adopt(self.scope, mailbox.info)?;
-        let answer = self.ask(&mailbox.info, running, mail)?;
-        mailbox.charge(answer.fuel);
+        let (next, fuel) = self.ask(&mailbox.info, running, &mail)?;
+        mailbox.charge(fuel);
         self.enqueue(&mut mailbox)?;
         self.put_mailbox(&mailbox)?;
         let info = mailbox.info;
-        let (actor, fuel, mail) = (info.actor.clone(), answer.fuel, answer.mail);
+        let actor = info.actor.clone();
         let savepoint = self.scope.savepoint();
-        let handled = match answer.result {
-            Ok(next) => {
-                let handled = self.commit(info.clone(), running, mail.clone(), next, fuel);
-                Fault::outcome(handled)?
-            }
-            Err(error) => Err(error),
-        };
-        match handled {
+        let commit = |next| self.commit(info.clone(), running, mail.clone(), next, fuel);
+        match Fault::outcome(next.map_err(Fault::from).and_then(commit))? {
             Ok(handled) => {
                 self.scope.release(savepoint);
                 Ok(DeliveryExplained { actor, step: Some(handled.step), failure: None })
@@ -142,7 +141,7 @@ impl Actors<'_> {
             failure: Some(error.into()),
             sends: Vec::new(),
         };
-        let step = self.append(&mut info, running, happened)?;
+        let step = history::append(self.scope, &mut info, self.at, &running.image, happened)?;
         self.put_info(&info)?;
         self.letter(&info.actor, mail, error)?;
         Ok(step)

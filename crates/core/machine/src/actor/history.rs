@@ -1,12 +1,6 @@
 //! The history of an actor: a hash chain of steps, and rollbacks to earlier steps.
 
-use super::{
-    Actors, At,
-    query::no_step,
-    records,
-    running::{Running, limits_of},
-    upgrade,
-};
+use super::{Actors, At, query::no_step, records, running::limits_of, upgrade};
 use crate::{Fault, Halt};
 use althing_protocol::{Error, Hash, PublicKey, Result, limits, next_actor_chain, v1};
 use althing_state::{Order, Range, Scope, Value};
@@ -100,16 +94,6 @@ fn put_state(
 }
 
 impl Actors<'_> {
-    /// Appends a step to the actor's history. The caller stores `info`.
-    pub(crate) fn append(
-        &mut self,
-        info: &mut v1::ActorInfo,
-        running: &Running,
-        happened: Happened,
-    ) -> Result<v1::ActorStep, Fault> {
-        append(self.scope, info, self.at, &running.image, happened)
-    }
-
     /// Restores the state after an earlier step, if the active version accepts that state. Waiting messages and
     /// messages sent since that step are not affected.
     pub(super) fn rollback(
@@ -129,7 +113,8 @@ impl Actors<'_> {
         let fuel = self.used(&info, &turn);
         turn.result?;
         let back = v1::ActorBack { to: args.to, author: author.0.to_vec() };
-        self.append(&mut info, &running, Happened::new(Kind::Back(back), state, fuel))?;
+        let happened = Happened::new(Kind::Back(back), state, fuel);
+        append(self.scope, &mut info, self.at, &running.image, happened)?;
         self.put_info(&info)?;
         Ok(v1::ActorDone { info: Some(info) })
     }

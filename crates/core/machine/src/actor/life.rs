@@ -2,7 +2,7 @@
 
 use super::{
     Actors,
-    history::Happened,
+    history::{Happened, append},
     records,
     running::{check_running, check_upgrade, unknown},
 };
@@ -50,7 +50,7 @@ impl Actors<'_> {
         let fuel = self.used(&info, &turn);
         let happened =
             Happened::new(Kind::Begun(v1::ActorBegun {}), turn.result?.state.into(), fuel);
-        self.append(&mut info, &running, happened)?;
+        append(self.scope, &mut info, self.at, &running.image, happened)?;
         of.actors += 1;
         queue.actors += 1;
         self.scope.put(records::of_key(&info.program, &info.actor), *b"")?;

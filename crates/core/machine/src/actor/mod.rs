@@ -163,15 +163,9 @@ impl Actors<'_> {
             Args::Retry(args) => self.retry(&args)?.encode_to_vec(),
             Args::SendAt(args) => self.send_at(args, author)?.encode_to_vec(),
             Args::SendEvery(args) => self.send_every(args, author)?.encode_to_vec(),
-            Args::Cancel(args) => {
-                self.cancel(&args)?;
-                Vec::new()
-            }
+            Args::Cancel(args) => self.cancel(&args).map(|()| Vec::new())?,
             Args::Subscribe(args) => self.subscribe(args, author)?.encode_to_vec(),
-            Args::Unsubscribe(args) => {
-                self.unsubscribe(&args)?;
-                Vec::new()
-            }
+            Args::Unsubscribe(args) => self.unsubscribe(&args).map(|()| Vec::new())?,
         };
         Ok((output, event))
     }

@@ -206,8 +206,8 @@ impl Machine {
         let page = page(view, records::SUBSCRIBED, &records::of_actor(actor), after, limit)?;
         let subscription = |(key, _): &(Vec<u8>, Value)| {
             let missing = || records::missing("a subscription", actor);
-            let topic = records::topic_of_subscribed(key).ok_or_else(missing)?;
-            let bytes = view.get(&topic)?.ok_or_else(missing)?;
+            let topic = records::split_subscribed(key).map_err(|_| missing())?;
+            let bytes = view.get(&records::topic_key(&topic))?.ok_or_else(missing)?;
             decode_stored("subscription", &bytes)
         };
         let items = page.pairs.iter().map(subscription).collect::<Result<_, _>>()?;

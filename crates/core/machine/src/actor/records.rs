@@ -9,7 +9,7 @@ use crate::{
     grants::{Read, decode_stored},
 };
 use althing_protocol::{Result, v1};
-use althing_state::{Key, Value};
+use althing_state::{Key, Scope, Value};
 use prost::Message;
 
 /// actor -> `ActorInfo`.
@@ -140,14 +140,6 @@ pub(crate) fn subscribed_key(topic: &v1::ActorTopic) -> Key {
     Key::new(SUBSCRIBED, &joined(&parts))
 }
 
-/// The key of the subscription that a key of [`SUBSCRIBED`] stands for.
-pub(crate) fn topic_of_subscribed(key: &[u8]) -> Option<Key> {
-    let mut parts = key.splitn(4, |b| *b == 0);
-    let mut part = || parts.next();
-    let (actor, program, topic, prefix) = (part()?, part()?, part()?, part()?);
-    Some(Key::new(TOPIC, &joined(&[program, topic, actor, prefix])))
-}
-
 pub(crate) fn split_subscribed(key: &[u8]) -> Result<v1::ActorTopic, Halt> {
     let mut parts = key.splitn(4, |byte| *byte == 0);
     let mut part = || parts.next().map(<[u8]>::to_vec).unwrap_or_default();
@@ -244,6 +236,14 @@ pub(crate) fn letter(state: &impl Read, letter: u64) -> Result<Option<v1::ActorL
     record(state, "dead letter", &letter_key(letter))
 }
 
+/// The deletion of an absent row would still be a write of the entry.
+pub(crate) fn delete_present(scope: &mut Scope, key: Key) -> Result<(), Fault> {
+    if scope.get(&key)?.is_some() {
+        scope.delete(key)?;
+    }
+    Ok(())
+}
+
 /// The halt for a record that must exist and is missing.
 pub(crate) fn missing(what: &str, actor: &str) -> Halt {
     Halt::new(format!("state: {what} of actor {actor} is missing"))
@@ -287,11 +287,10 @@ impl Actors<'_> {
     /// A share that equals the default is not stored.
     pub(crate) fn put_share(&mut self, program: &str, share: &v1::ActorShare) -> Result<(), Fault> {
         let key = share_key(program);
-        match *share == v1::ActorShare::default() {
-            true if self.scope.get(&key)?.is_none() => Ok(()),
-            true => Ok(self.scope.delete(key)?),
-            false => self.put(key, share),
+        if *share == v1::ActorShare::default() {
+            return delete_present(self.scope, key);
         }
+        self.put(key, share)
     }
 
     pub(crate) fn put(&mut self, key: Key, record: &impl Message) -> Result<(), Fault> {

@@ -146,11 +146,10 @@ impl Replayer<'_> {
     fn steps(
         &mut self,
         steps: std::ops::RangeInclusive<u64>,
-        chain: Hash,
-        state: Value,
+        mut chain: Hash,
+        mut state: Value,
     ) -> Result<ActorReplay, Fault> {
         let (from, to) = (*steps.start(), *steps.end());
-        let (mut chain, mut state) = (chain, state);
         let mut replay = ActorReplay {
             steps: 0,
             difference: None,
@@ -384,12 +383,8 @@ fn same(step: u64, what: &str, recorded: &str, replayed: &str) -> Result<(), Act
     if recorded == replayed {
         return Ok(());
     }
-    Err(ActorDifference {
-        step,
-        what: what.to_owned(),
-        recorded: recorded.to_owned(),
-        replayed: replayed.to_owned(),
-    })
+    let [what, recorded, replayed] = [what, recorded, replayed].map(str::to_owned);
+    Err(ActorDifference { step, what, recorded, replayed })
 }
 
 fn same_hash(

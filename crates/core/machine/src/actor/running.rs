@@ -33,6 +33,11 @@ impl Actors<'_> {
         let image = programs::active(self.scope, program)??;
         check_actor(program, &image)?;
         check_upgrade(self.scope, program)?;
+        Ok(self.version(image)?)
+    }
+
+    /// Loads `image`, which need not be the active version.
+    pub(super) fn version(&self, image: v1::ImageInfo) -> Result<Running, Halt> {
         let compiled = self.contracts.compiled(&image)?;
         let limits = limits_of(&image);
         Ok(Running { image, compiled, limits })

@@ -21,7 +21,7 @@ use crate::{
 use althing_protocol::{ACTOR, Error, Need, PublicKey, Result, SYS, limits, v1};
 use althing_state::{Change, Key};
 use std::{
-    collections::{BTreeMap, BTreeSet, btree_map::Entry},
+    collections::{BTreeMap, BTreeSet},
     mem,
     sync::Arc,
 };
@@ -144,13 +144,8 @@ impl<'a> Asked<'a> {
         if !news.is_kv() {
             return true;
         }
-        match self.may_know.entry(*author) {
-            Entry::Occupied(known) => *known.get(),
-            Entry::Vacant(asked) => {
-                let need = topics::need(news.program, news.topic, news.key);
-                *asked.insert((self.allows)(author, &need))
-            }
-        }
+        let need = || topics::need(news.program, news.topic, news.key);
+        *self.may_know.entry(*author).or_insert_with(|| (self.allows)(author, &need()))
     }
 }
 

@@ -1,6 +1,12 @@
 //! One message to one actor: its turn.
 
-use super::{Actors, history::Happened, mail, records, running::Running, upgrade};
+use super::{
+    Actors,
+    history::{Happened, append},
+    mail, records,
+    running::Running,
+    upgrade,
+};
 use crate::Fault;
 use althing_protocol::{Error, Hash, PublicKey, Result, limits, v1};
 use althing_sandbox::{Next, Sent};
@@ -18,26 +24,20 @@ pub(super) struct Handled {
     pub(super) sends: Vec<Sent>,
 }
 
-/// The guest's result for a message, before anything is written.
-pub(super) struct Answer {
-    pub(super) mail: v1::ActorMail,
-    pub(super) result: Result<Next>,
-    pub(super) fuel: u64,
-}
-
 impl Actors<'_> {
+    /// The guest's result for a message, and the fuel used. Writes nothing.
     pub(super) fn ask(
         &mut self,
         info: &v1::ActorInfo,
         running: &Running,
-        mail: v1::ActorMail,
-    ) -> Result<Answer, Fault> {
+        mail: &v1::ActorMail,
+    ) -> Result<(Result<Next>, u64), Fault> {
         let state = records::state(self.scope, &info.actor, info.state_step)?
             .ok_or_else(|| records::missing("the state", &info.actor))?;
         let (actor, limits) = (&info.actor, &running.limits);
         let turn = running.compiled.actor_turn(actor, &mail.message, &state, limits)?;
         let fuel = self.used(info, &turn);
-        Ok(Answer { mail, result: turn.result, fuel })
+        Ok((turn.result, fuel))
     }
 
     /// Stores the state, the step and the sent messages of a turn that passed all contracts. A message that cannot be
@@ -60,7 +60,7 @@ impl Actors<'_> {
             failure: None,
             sends: sends.iter().map(out).collect(),
         };
-        let step = self.append(&mut info, running, happened)?;
+        let step = append(self.scope, &mut info, self.at, &running.image, happened)?;
         self.put_info(&info)?;
         let caused = caused(before, count);
         for sent in &sends {
@@ -101,9 +101,8 @@ impl Actors<'_> {
         self.check_overtakes(&info, author)?;
         let info = upgrade::adopt(self.scope, info)?;
         let mail = mail::signed(author, args.message, self.at.index);
-        let answer = self.ask(&info, &running, mail)?;
-        let handled = self.commit(info, &running, answer.mail, answer.result?, answer.fuel)?;
-        Ok(reply(handled))
+        let (next, fuel) = self.ask(&info, &running, &mail)?;
+        self.commit(info, &running, mail, next?, fuel).map(reply)
     }
 
     /// A request may overtake a limited number of waiting messages, but none of its own author.
@@ -172,19 +171,15 @@ fn reply(handled: Handled) -> v1::ActorReply {
     }
     let room = limits::OUTCOME_BYTES_MAX - REPLY_BYTES;
     let sent: usize = sends.iter().map(|sent| sent.message.len()).sum();
+    let with_message = |(out, sent): (_, Sent)| v1::ActorOut { message: sent.message, ..out };
     let (shown, sends) = match sent <= room {
-        true => (sent, zip(outs, sends)),
+        true => (sent, outs.into_iter().zip(sends).map(with_message).collect()),
         false => (0, outs),
     };
     let state = (shown + state.len() <= room).then(|| state.to_vec());
     let reply = v1::ActorReply { step: Some(step), chain, state, sends };
     debug_assert!(reply.encoded_len() <= limits::OUTCOME_BYTES_MAX);
     reply
-}
-
-fn zip(outs: Vec<v1::ActorOut>, sends: Vec<Sent>) -> Vec<v1::ActorOut> {
-    let outs = outs.into_iter().zip(sends);
-    outs.map(|(out, sent)| v1::ActorOut { message: sent.message, ..out }).collect()
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use super::{
     Actors, At,
     history::{Happened, append},
     records,
-    running::{Running, limits_of},
+    running::Running,
 };
 use crate::{
     Fault, Halt,
@@ -52,17 +52,9 @@ pub(super) fn adopt(scope: &mut Scope, mut info: v1::ActorInfo) -> Result<v1::Ac
         append(scope, &mut info, at, &image, happened)?;
     }
     info.generation = of.generation;
-    drop_shadow(scope, &info.actor)?;
+    records::delete_present(scope, records::shadow_key(&info.actor))?;
     scope.put(records::info_key(&info.actor), info.encode_to_vec())?;
     Ok(info)
-}
-
-fn drop_shadow(scope: &mut Scope, actor: &str) -> Result<(), Fault> {
-    let key = records::shadow_key(actor);
-    match scope.get(&key)? {
-        Some(_) => Ok(scope.delete(key)?),
-        None => Ok(()),
-    }
 }
 
 fn program_info(state: &impl Read, program: &str) -> Result<v1::ProgramInfo, Halt> {
@@ -127,11 +119,7 @@ impl Actors<'_> {
             self.count_upgrading(-1)?;
         }
         self.forget_share(program)?;
-        let key = records::program_key(program);
-        match self.scope.get(&key)? {
-            Some(_) => Ok(self.scope.delete(key)?),
-            None => Ok(()),
-        }
+        records::delete_present(self.scope, records::program_key(program))
     }
 
     fn count_upgrading(&mut self, change: i64) -> Result<(), Fault> {
@@ -154,19 +142,18 @@ impl Actors<'_> {
         let mut programs = self.scope.pairs(records::PROGRAM, b"", limits::PROGRAMS_MAX)?;
         let behind = programs.partition_point(|(key, _)| **key <= *queue.upgraded.as_bytes());
         programs.rotate_left(behind);
-        let mut budget = Budget::new(self, fuel_max);
+        let bytes_before = self.scope.writes().bytes();
+        let mut budget = Budget { actors: limits::TICK_MIGRATIONS_MAX, fuel_max, bytes_before };
         for (_, bytes) in programs {
             if budget.is_spent(self) {
                 break;
             }
             let of: v1::ActorProgram = decode_stored("actors of a program", &bytes)?;
             let program = of.program.clone();
-            match &of {
-                v1::ActorProgram { upgrade: Some(_), .. } => {
-                    self.migrate_some(of, &mut budget, events)?;
-                }
-                v1::ActorProgram { swept: Some(_), .. } => self.sweep_some(of, &mut budget)?,
-                _ => continue,
+            match (&of.upgrade, &of.swept) {
+                (Some(_), _) => self.migrate_some(of, &mut budget, events)?,
+                (None, Some(_)) => self.sweep_some(of, &mut budget)?,
+                (None, None) => continue,
             }
             queue.upgraded = program;
         }
@@ -285,7 +272,7 @@ impl Actors<'_> {
             let info = self.info(&actor)?.ok_or_else(|| records::missing("info", &actor))?;
             let info = adopt(self.scope, info)?;
             // A discarded upgrade may have left a shadow.
-            drop_shadow(self.scope, &actor)?;
+            records::delete_present(self.scope, records::shadow_key(&actor))?;
             if info.waiting > 0 && info.turn == 0 {
                 self.line_up(info)?;
             }
@@ -294,13 +281,6 @@ impl Actors<'_> {
         budget.actors = budget.actors.saturating_sub(1);
         self.put_program(&of)?;
         self.count_upgrading(-1)
-    }
-
-    /// Loads `image`, which need not be the active version.
-    fn version(&self, image: v1::ImageInfo) -> Result<Running, Halt> {
-        let compiled = self.contracts.compiled(&image)?;
-        let limits = limits_of(&image);
-        Ok(Running { image, compiled, limits })
     }
 
     /// The first actor of `program` whose id sorts after `after`.
@@ -341,14 +321,6 @@ struct Budget {
 }
 
 impl Budget {
-    fn new(actors: &Actors<'_>, fuel_max: u64) -> Self {
-        Self {
-            actors: limits::TICK_MIGRATIONS_MAX,
-            fuel_max,
-            bytes_before: actors.scope.writes().bytes(),
-        }
-    }
-
     fn is_spent(&self, actors: &Actors<'_>) -> bool {
         let bytes = actors.scope.writes().bytes().saturating_sub(self.bytes_before);
         self.actors == 0

@@ -82,12 +82,6 @@ pub enum Subject<'a> {
     Program(&'a str),
 }
 
-impl Subject<'_> {
-    fn spoken(self) -> String {
-        self.to_string().replacen(':', " ", 1)
-    }
-}
-
 /// Formats the subject as it appears in a grant.
 impl fmt::Display for Subject<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -273,8 +267,14 @@ impl GrantTable {
     }
 }
 
+/// All grants with their ids.
+pub(crate) fn list(state: &impl Read) -> Result<Vec<(u64, v1::Grant)>, Halt> {
+    let pairs = state.pairs(keyspace::GRANT, b"", limits::GRANTS_MAX + 1)?;
+    pairs.iter().map(|(key, bytes)| Ok((id_of(key), decode_stored("grant", bytes)?))).collect()
+}
+
 /// The id of the grant that is stored under `key`.
-pub(crate) fn id_of(key: &[u8]) -> u64 {
+fn id_of(key: &[u8]) -> u64 {
     key.try_into().map_or(0, u64::from_be_bytes)
 }
 
@@ -288,7 +288,7 @@ fn denial(subject: Subject<'_>, need: &Need, reserved: bool) -> Error {
     Error::denied(format!(
         "{} lacks a grant for {program}/{method}{at}{reserved}; who may grant runs: althing grant \
          {subject} {program}/{method}{prefix}",
-        subject.spoken()
+        subject.to_string().replacen(':', " ", 1)
     ))
 }
 

@@ -2,7 +2,7 @@
 
 use crate::{
     Context, Fault, Halt, LogLine, Machine, actor,
-    grants::{Read, decode_stored, split_role},
+    grants::{self, Read, split_role},
     keyspace, programs, sessions,
     sessions::Session,
 };
@@ -41,11 +41,7 @@ impl Machine {
 
     /// All grants with their ids.
     pub fn grant_list(&self, view: &View) -> Result<Vec<(u64, v1::Grant)>, Halt> {
-        let pairs = view.pairs(keyspace::GRANT, b"", limits::GRANTS_MAX + 1)?;
-        pairs
-            .iter()
-            .map(|(key, bytes)| Ok((crate::grants::id_of(key), decode_stored("grant", bytes)?)))
-            .collect()
+        grants::list(view)
     }
 
     /// All roles with their member keys.

@@ -6,7 +6,7 @@ use crate::{
     grants::{self, Read, decode_stored},
     keyspace, members, programs,
 };
-use althing_protocol::{Error, NODE_ROLE, PublicKey, SYS, limits, v1};
+use althing_protocol::{Error, NODE_ROLE, PublicKey, SYS, v1};
 use althing_state::{Key, Scope, View, Writes};
 use prost::Message;
 
@@ -162,22 +162,17 @@ fn give(scope: &mut Scope, slot: u8, grant: &v1::Grant) -> Result<(), Fault> {
     let bytes = grant.encode_to_vec();
     // The roles may have changed too, so the table needs a new version even without a new grant.
     grants::touch(scope, &bytes)?;
-    if !given(scope)?.contains(grant) {
+    if !grants::list(scope)?.iter().any(|(_, given)| given == grant) {
         let id = scope.applied().index << 8 | u64::from(slot);
         scope.put(Key::new(keyspace::GRANT, &id.to_be_bytes()), bytes)?;
     }
     Ok(())
 }
 
-fn given(scope: &Scope) -> Result<Vec<v1::Grant>, Halt> {
-    let pairs = scope.pairs(keyspace::GRANT, b"", limits::GRANTS_MAX + 1)?;
-    pairs.iter().map(|(_, bytes)| decode_stored("grant", bytes)).collect()
-}
-
 /// `*/*` does not reach a path with exclusive grants. If the realm has none there, a first one would shut all
 /// other keys out.
 fn grant_reserved(scope: &mut Scope, operator: &PublicKey) -> Result<(), Fault> {
-    if !given(scope)?.iter().any(|grant| grant.exclusive && grant.prefix == RESERVED) {
+    if !grants::list(scope)?.iter().any(|(_, grant)| grant.exclusive && grant.prefix == RESERVED) {
         return Ok(());
     }
     let owner = grant_to(operator, SYS, "put|delete");

@@ -162,12 +162,8 @@ impl EntryRun<'_> {
                 self.after_instruction(scope, &mut logs, program, &events)?;
                 scope.release(savepoint);
                 let result = Some(v1::outcome::Result::Output(Vec::new()));
-                (!events.is_empty()).then_some(v1::Outcome {
-                    index: self.index,
-                    result,
-                    events,
-                    fuel,
-                })
+                let outcome = v1::Outcome { index: self.index, result, events, fuel };
+                (!outcome.events.is_empty()).then_some(outcome)
             }
             Err(error) => {
                 scope.rollback(savepoint);

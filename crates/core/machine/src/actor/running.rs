@@ -1,7 +1,7 @@
 //! The active version of an actor's program, and its limits.
 
 use super::{Actors, records};
-use crate::{Fault, Halt, LogLine, grants::Read, programs};
+use crate::{Fault, Halt, LogLine, grants::Read, natives, programs};
 use althing_protocol::{Error, Result, v1};
 use althing_sandbox::{ActorLimits, Image, Turn};
 use std::sync::Arc;
@@ -26,7 +26,7 @@ impl Actors<'_> {
     /// # Errors
     /// `conflict` while the program is disabled or being upgraded.
     pub(crate) fn running(&self, program: &str) -> Result<Running, Fault> {
-        if self.contracts.natives.contains(program) {
+        if natives::PROGRAMS.contains(&program) {
             let text = format!("program {program}: is part of the binary, and has no actors");
             return Err(Error::invalid(text).into());
         }

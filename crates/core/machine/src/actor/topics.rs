@@ -10,7 +10,7 @@ use crate::{
     Fault, Halt,
     cached::{self, Cached},
     grants::Read,
-    programs,
+    natives, programs,
 };
 use althing_protocol::{Error, Need, ProgramId, PublicKey, Result, SYS, limits, v1};
 use althing_state::Key;
@@ -82,7 +82,7 @@ impl Actors<'_> {
         let info = self.info(&topic.actor)?.ok_or_else(|| running::unknown(&topic.actor))?;
         running::check_running(&info)?;
         let program = topic.program.as_str();
-        if !self.contracts.natives.contains(program) {
+        if !natives::PROGRAMS.contains(&program) {
             let found = programs::find(self.scope, program)?;
             check_emits(&found.ok_or_else(|| programs::unknown(program))?)?;
         }

@@ -51,10 +51,8 @@ pub fn list(view: &View, after: u64) -> Result<Vec<(u64, Capsule)>, Halt> {
     let numbered = page.pairs.iter().map(|(key, row)| {
         let v1::HeldCapsule { path, record } = decode_stored(HELD, row)?;
         let size = size_of_record(&record).ok_or_else(|| rows::missing("a held record"))?;
-        Ok((
-            rows::number(key, 0)?,
-            Capsule { id: capsules::id(&path, &record), path, record, size },
-        ))
+        let id = capsules::id(&path, &record);
+        Ok((rows::number(key, 0)?, Capsule { id, path, record, size }))
     });
     numbered.collect()
 }

@@ -118,10 +118,8 @@ impl Inside {
                     self.expected.push(json!({ "path": path, "revision": revision }));
                 }
                 (Some(path), ..) => {
-                    return Err(refusal(
-                        &path,
-                        "lies in a mount; ask only for an equal modify revision",
-                    ));
+                    let reason = "lies in a mount; ask only for an equal modify revision";
+                    return Err(refusal(&path, reason));
                 }
             }
         }
@@ -136,10 +134,8 @@ impl Inside {
                 Some(Op::Put(put)) if size_of_record(&put.value).is_some() => Some(put.value),
                 Some(Op::Delete(_)) => None,
                 _ => {
-                    return Err(refusal(
-                        &path,
-                        "lies in a mount; only put or delete a capsule there",
-                    ));
+                    let reason = "lies in a mount; only put or delete a capsule there";
+                    return Err(refusal(&path, reason));
                 }
             };
             self.writes.insert(path, record);

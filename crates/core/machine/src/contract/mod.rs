@@ -19,7 +19,7 @@ use althing_protocol::{Error, Hash, Result, limits, v1};
 use althing_sandbox::{self as sandbox, Call, Caller, Deadline, Export, Finished};
 use althing_state::{Scope, View};
 use host::ContractHost;
-use std::{collections::BTreeSet, mem, sync::Arc};
+use std::{mem, sync::Arc};
 
 /// The images and caches that all running contracts share.
 pub(crate) struct Contracts {
@@ -27,8 +27,6 @@ pub(crate) struct Contracts {
     contents: Option<Arc<dyn Contents>>,
     pub(crate) grants: GrantCache,
     pub(crate) topics: TopicCache,
-    /// Programs that are part of the binary: no contract can call them.
-    pub(crate) natives: BTreeSet<&'static str>,
 }
 
 /// The writes, events and log lines of an instruction so far.
@@ -100,7 +98,7 @@ impl<'a> Run<'a> {
 impl Contracts {
     pub(crate) fn new(images: Arc<dyn Images>, contents: Option<Arc<dyn Contents>>) -> Self {
         let (grants, topics) = (GrantCache::default(), TopicCache::default());
-        Self { images, contents, grants, topics, natives: natives::PROGRAMS.into() }
+        Self { images, contents, grants, topics }
     }
 
     /// Runs a contract's `apply`. The caller undoes the writes when it failed.
@@ -127,7 +125,7 @@ impl Contracts {
         args: &[u8],
         deadline: Deadline,
     ) -> Result<(Work, Finished), Fault> {
-        if self.natives.contains(program) {
+        if natives::PROGRAMS.contains(&program) {
             return Err(Error::invalid(format!(
                 "program {program}: is native, its queries are operations of their own; \
                  `althing ops list` shows them"

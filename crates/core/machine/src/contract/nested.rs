@@ -5,7 +5,7 @@
 //! of a running program.
 
 use super::{Run, host::ContractHost};
-use crate::{Context, Halt, Subject, programs};
+use crate::{Context, Halt, Subject, natives, programs};
 use althing_protocol::{Error, Result, entry_seed, limits, v1};
 use althing_sandbox::{self as sandbox, Callee, Caller, Export, HostError};
 use std::sync::Arc;
@@ -14,13 +14,6 @@ impl From<Halt> for HostError {
     fn from(halt: Halt) -> Self {
         Self::Halt(sandbox::Halt::new(halt.to_string()))
     }
-}
-
-/// A callee that may be called.
-struct Admitted {
-    image: v1::ImageInfo,
-    /// The grant that allows the call.
-    grant: v1::Grant,
 }
 
 impl ContractHost {
@@ -33,7 +26,7 @@ impl ContractHost {
         callee: Callee<'_>,
         fuel: u64,
     ) -> Result<(Result<Vec<u8>>, u64), HostError> {
-        let Admitted { image, grant } = self.admit(&callee)?;
+        let (image, grant) = self.admit(&callee)?;
         let compiled = self.contracts.compiled(&image)?;
         let start = compiled.nested_start_fuel();
         let Some(fuel_max) = fuel.checked_sub(start) else {
@@ -42,19 +35,14 @@ impl ContractHost {
             return Ok((Err(Error::exhausted(text)), fuel));
         };
         self.work.nested += 1;
-        let waiting = self.chain().map(str::to_owned).collect();
         let run = Run {
-            program: callee.program,
-            image: &image,
-            compiled: &compiled,
             export: if callee.is_query { Export::Query } else { Export::Apply },
-            method: callee.method,
-            args: callee.args,
             caller: Caller::Program(self.call.program.clone()),
-            waiting,
+            waiting: self.chain().map(str::to_owned).collect(),
             fuel_max,
             deadline: self.deadline,
             brought: self.brought.clone(),
+            ..Run::new(callee.program, callee.method, callee.args, &self.context, &image, &compiled)
         };
         let context = Context { seed: self.nested_seed(), ..self.context.clone() };
 
@@ -82,8 +70,9 @@ impl ContractHost {
         self.waiting.iter().map(String::as_str).chain([self.call.program.as_str()])
     }
 
-    /// The checks of an instruction, for a program in place of an author.
-    fn admit(&self, callee: &Callee<'_>) -> Result<Admitted, HostError> {
+    /// The checks of an instruction, for a program in place of an author. Gives the callee's image, and the grant
+    /// that allows the call.
+    fn admit(&self, callee: &Callee<'_>) -> Result<(v1::ImageInfo, v1::Grant), HostError> {
         let program = callee.program;
         if self.export == Export::Query && !callee.is_query {
             let text = format!("call of {program} in a query: it only reads; use `programs.query`");
@@ -96,7 +85,7 @@ impl ContractHost {
             );
             return Err(Error::denied(text).into());
         }
-        if self.contracts.natives.contains(program) {
+        if natives::PROGRAMS.contains(&program) {
             return Err(Error::invalid(format!(
                 "program {program}: is part of the node, and takes instructions from authors only; \
                  programs call contracts"
@@ -127,8 +116,7 @@ impl ContractHost {
         for need in &needs {
             granted = Some(table.granting(subject, need, now_us)?.clone());
         }
-        let image = programs::contract(scope, program)??;
-        Ok(Admitted { image, grant: granted.unwrap_or_default() })
+        Ok((programs::contract(scope, program)??, granted.unwrap_or_default()))
     }
 
     /// Each nested call in an entry has its own seed. A query outside an entry keeps its zero seed at every depth.

@@ -21,22 +21,15 @@ pub(super) fn request(args: &v1::JobRequest) -> Result<()> {
 
 fn spec(spec: Option<&v1::JobSpec>) -> Result<()> {
     let spec = spec.ok_or_else(|| Error::invalid("job: has no spec; name its type"))?;
-    check_size(
-        "arguments and paths of the job",
-        spec.encoded_len(),
-        "bytes",
-        limits::JOB_SPEC_BYTES_MAX,
-    )?;
+    let bytes = spec.encoded_len();
+    check_size("arguments and paths of the job", bytes, "bytes", limits::JOB_SPEC_BYTES_MAX)?;
     check_size("inputs of the job", spec.inputs.len(), "paths", limits::JOB_INPUTS_MAX)?;
     check_size("places of the job", spec.places.len(), "paths", limits::JOB_PLACES_MAX)?;
     check_size("requirements of the job", spec.requires.len(), "labels", limits::JOB_PLACES_MAX)?;
     within("attempts of the job", spec.attempts.into(), 1..=limits::JOB_ATTEMPTS_MAX.into())?;
     let backoff_s = spec.backoff_us.div_ceil(1_000_000);
-    within(
-        "back-off of the job in seconds",
-        backoff_s,
-        0..=limits::JOB_BACKOFF_US_MAX / 1_000_000,
-    )?;
+    let backoff_s_max = limits::JOB_BACKOFF_US_MAX / 1_000_000;
+    within("back-off of the job in seconds", backoff_s, 0..=backoff_s_max)?;
     if spec.job_type.starts_with('/') {
         check_name("package of the job", &spec.job_type)?;
         path("package", &spec.job_type)?;
@@ -127,12 +120,8 @@ pub(super) fn rules(args: &v1::JobRulesChange) -> Result<()> {
     within("open jobs of an author", args.queue_jobs(), 0..=limits::JOBS_OPEN_MAX / 2)?;
     let limited = args.limit.iter().map(|limit| &limit.selector);
     let mut selectors = limited.chain(&args.unlimit).chain(&args.pause).chain(&args.resume);
-    check_size(
-        "change of the rules",
-        selectors.clone().count(),
-        "selectors",
-        4 * limits::JOB_LIMITS_MAX,
-    )?;
+    let count = selectors.clone().count();
+    check_size("change of the rules", count, "selectors", 4 * limits::JOB_LIMITS_MAX)?;
     selectors.try_for_each(|selector| check_name("selector of jobs", selector))
 }
 

@@ -50,12 +50,8 @@ pub(super) fn set(
 }
 
 pub(super) fn remove(editor: &mut Editor<'_>, author: &PublicKey, name: &str) -> Result<(), Fault> {
-    take(editor, author, name)?.map(drop).ok_or_else(|| {
-        Error::not_found(format!(
-            "schedule {name}: does not exist; see `althing job schedule list`"
-        ))
-        .into()
-    })
+    let unknown = || format!("schedule {name}: does not exist; see `althing job schedule list`");
+    take(editor, author, name)?.map(drop).ok_or_else(|| Error::not_found(unknown()).into())
 }
 
 fn take(

@@ -197,9 +197,6 @@ pub(super) fn spec_of(job: &v1::Job) -> Result<&v1::JobSpec, Halt> {
 }
 
 pub(super) fn key_of(stored: &[u8]) -> Result<PublicKey, Halt> {
-    stored
-        .first_chunk()
-        .copied()
-        .map(PublicKey)
-        .ok_or_else(|| rows::missing("a key in a row of jobs"))
+    let key = stored.first_chunk().ok_or_else(|| rows::missing("a key in a row of jobs"))?;
+    Ok(PublicKey(*key))
 }

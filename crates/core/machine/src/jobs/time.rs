@@ -93,11 +93,8 @@ fn by_end(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item = 
     JobState::ENDS.into_iter().filter_map(|state| {
         let count = totals.counts.as_ref()?.of(state);
         let oldest_us = *totals.oldest_us.get(state as usize)?;
-        (count > 0).then_some(FinishedJobs {
-            state,
-            oldest_us,
-            excess: count.saturating_sub(rules.keep_jobs),
-        })
+        let excess = count.saturating_sub(rules.keep_jobs);
+        (count > 0).then_some(FinishedJobs { state, oldest_us, excess })
     })
 }
 
@@ -106,18 +103,15 @@ fn sweep(editor: &mut Editor<'_>) -> Result<bool, Fault> {
     let (mut totals, rules, now_us) =
         (editor.tables().totals()?, editor.tables().rules()?, editor.now_us);
     let is_old = |ended_us: u64| ended_us.saturating_add(rules.keep_us) <= now_us;
-    let Some(finished_jobs) = by_end(&totals, &rules)
-        .find(|finished_jobs| finished_jobs.excess > 0 || is_old(finished_jobs.oldest_us))
-    else {
-        return Ok(false);
-    };
-    let floor = filing::state_key(finished_jobs.state, finished_jobs.oldest_us, 0);
-    let first =
-        rows::first(editor.scope, BY_STATE, &[finished_jobs.state as u8], Bound::Included(&floor))?;
+    let is_due = |finished: &FinishedJobs| finished.excess > 0 || is_old(finished.oldest_us);
+    let due = by_end(&totals, &rules).find(is_due);
+    let Some(FinishedJobs { state, oldest_us, excess }) = due else { return Ok(false) };
+    let floor = filing::state_key(state, oldest_us, 0);
+    let first = rows::first(editor.scope, BY_STATE, &[state as u8], Bound::Included(&floor))?;
     let job = editor.tables().indexed(&first.ok_or_else(|| rows::missing("a counted job"))?)?;
-    *filing::slot(&mut totals.oldest_us, finished_jobs.state) = job.changed_us;
+    *filing::slot(&mut totals.oldest_us, state) = job.changed_us;
     editor.put(META, TOTALS, &totals)?;
-    if finished_jobs.excess > 0 || is_old(job.changed_us) {
+    if excess > 0 || is_old(job.changed_us) {
         filing::forget(editor, &job)?;
     }
     Ok(true)

@@ -20,10 +20,6 @@ pub(super) fn check_invite(args: &v1::MemberInvite) -> Result<()> {
     v1::MemberRole::check(args.role).map(drop)
 }
 
-pub(super) fn check_uninvite(args: &v1::MemberUninvite) -> Result<()> {
-    PublicKey::try_from(args.invite.as_slice()).map(drop)
-}
-
 /// The signature proves possession of the invitation's secret.
 pub(super) fn check_join(realm: &RealmId, args: &v1::MemberJoin) -> Result<()> {
     PublicKey::try_from(args.key.as_slice())?;

@@ -147,7 +147,7 @@ impl Args {
             Self::Rollback(args) => programs::check_rollback(args),
             Self::ProgramRules(args) => lifecycle::check_rules(args),
             Self::MemberInvite(args) => members::check_invite(args),
-            Self::MemberUninvite(args) => members::check_uninvite(args),
+            Self::MemberUninvite(args) => PublicKey::try_from(args.invite.as_slice()).map(drop),
             Self::MemberJoin(args) => members::check_join(realm, args),
             Self::MemberSet(args) => members::check_set(args),
             Self::MemberReport(args) => members::check_said(&args.address, &args.labels),

@@ -115,13 +115,8 @@ fn check_kind(info: &v1::ProgramInfo, kind: Kind) -> Result<()> {
 }
 
 pub(super) fn activate(call: &mut Call<'_>, args: &v1::Activate) -> Result<v1::ProgramInfo, Fault> {
-    let found = programs::find(call.scope, &args.program)?;
-    let Some(info) = found else {
-        return Err(
-            Error::not_found(format!("program {}: stage an image first", args.program)).into()
-        );
-    };
-    let info = standing(info)?;
+    let unknown = || Error::not_found(format!("program {}: stage an image first", args.program));
+    let info = standing(programs::find(call.scope, &args.program)?.ok_or_else(unknown)?)?;
     let is_staged = |image: &v1::ImageInfo| image.image == args.image;
     let Some(image) = info.staged.clone().filter(is_staged) else {
         return Err(Error::conflict(format!(
@@ -139,14 +134,9 @@ pub(super) fn activate(call: &mut Call<'_>, args: &v1::Activate) -> Result<v1::P
 /// before and a rollback is urgent.
 pub(super) fn rollback(call: &mut Call<'_>, args: &v1::Rollback) -> Result<v1::ProgramInfo, Fault> {
     let info = existing(call, &args.program)?;
-    let at = match &args.image {
-        None => (!info.versions.is_empty()).then_some(0),
-        Some(image) => info.versions.iter().position(|version| version.image == *image),
-    };
-    let Some(at) = at else {
-        return Err(not_kept(&info, args.image.as_deref()).into());
-    };
-    let image = info.versions[at].clone();
+    let is_meant = |kept: &&v1::ImageInfo| args.image.as_ref().is_none_or(|it| *it == kept.image);
+    let image = info.versions.iter().find(is_meant).cloned();
+    let image = image.ok_or_else(|| not_kept(&info, args.image.as_deref()))?;
     switch(call, info, image, "program.rolled_back")
 }
 

@@ -1,6 +1,6 @@
 //! The rights at one path, and the rights of one key. Both come from the check that a request passes.
 
-use super::{admin::Grant, blocking, need_sys, sys_query};
+use super::{admin::Grant, blocking, need_sys};
 use crate::{GrantTable, Realm, access::is_shown, api};
 use althing_machine::Subject;
 use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
@@ -29,10 +29,10 @@ const ZFS: &str = "zfs";
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        sys_query(
+        Operation::needing(
             api::ACCESS_PATH,
             "Lists the keys and programs that can read or change a path, each with its grant.",
-            "grants",
+            need_sys("grants"),
             with(realm, of_path),
         )
         .example(json!({"path": "/photos"})),
@@ -169,7 +169,7 @@ async fn of_key(realm: Arc<Realm>, context: Context, input: KeyInput) -> Result<
     realm.view(context.read).await?;
     let ((table, now_us), key) = (realm.grants()?, named.unwrap_or(context.caller.key));
     let manages_node = key == context.caller.key
-        && context.authority.exempts(&context.caller, &need_sys("status")?);
+        && context.authority.exempts(&context.caller, &need_sys("status"));
     blocking(move || {
         let live = table.live_grants(Subject::Key(&key), now_us);
         let live = if has_ended(&table, &key, now_us) { Vec::new() } else { live.collect() };

@@ -1,6 +1,6 @@
 //! Operations for grants, roles, sessions, status, genesis and snapshots.
 
-use super::{Nothing, blocking, need_sys, on_sys, reading, sys_query};
+use super::{Nothing, blocking, need_sys, reading};
 use crate::{Realm, RestoredSnapshot, Status, View, api, halt::internal};
 use althing_machine::Machine;
 use althing_operations::{Context, Operation, session, text, with};
@@ -12,42 +12,41 @@ use std::{path::PathBuf, sync::Arc};
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        sys_query(
+        Operation::needing(
             api::GRANT_LIST,
             "Lists all grants.",
-            "grants",
+            need_sys("grants"),
             reading(realm, grants),
         ),
-        sys_query(
+        Operation::needing(
             api::ROLE_LIST,
             "Lists all roles and the keys that hold them.",
-            "grants",
+            need_sys("grants"),
             reading(realm, roles),
         ),
-        sys_query(
+        Operation::needing(
             session::LIST,
             "Lists the open sessions of an author, and the sequence number that opens the next one.",
-            "sessions",
+            need_sys("sessions"),
             with(realm, sessions),
         )
         .example(json!({})),
-        sys_query(
+        Operation::needing(
             api::REALM_STATUS,
             "Shows the state of the realm on this node.",
-            "status",
+            need_sys("status"),
             with(realm, status),
         ),
-        sys_query(
+        Operation::needing(
             "query:genesis.show.v1",
             "Shows the genesis of the realm. The hash chains of the log begin with its hash.",
-            "status",
+            need_sys("status"),
             with(realm, genesis),
         ),
-        Operation::local_action(
+        Operation::needing(
             api::SNAPSHOT_SAVE,
             "Writes the state to a file on this node.",
-            on_sys("snapshot"),
-            |_: &SaveInput| need_sys("snapshot"),
+            need_sys("snapshot"),
             with(realm, save),
         )
         .example(json!({"name": "before-upgrade"})),

@@ -1,6 +1,6 @@
 //! The audit: which key did what, when, under which grant.
 
-use super::{admin::Grant, need_sys, page_limit, sys_query};
+use super::{admin::Grant, need_sys, page_limit};
 use crate::{Realm, api, audit::Search};
 use althing_operations::{Context, Operation, text, with};
 use althing_protocol::{Error, Result};
@@ -14,10 +14,10 @@ const PAGE_RECORDS_MAX: usize = 1_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        sys_query(
+        Operation::needing(
             api::AUDIT_LIST,
             "Lists the instructions of the log, each with its author, its time and the grants that allowed it.",
-            "log_read",
+            need_sys("log_read"),
             with(realm, list),
         )
         .example(json!({"path": "/notes", "backwards": true, "limit": 10})),
@@ -112,7 +112,7 @@ async fn list(realm: Arc<Realm>, context: Context, input: AuditInput) -> Result<
     let replays = input.replay == Some(true);
     if replays {
         // A replay costs as much as an explanation.
-        context.allow(&need_sys("log_explain")?).await?;
+        context.allow(&need_sys("log_explain")).await?;
     }
     if input.path.as_ref().is_some_and(String::is_empty) {
         return Err(Error::invalid("path: is empty; name a path, like /photos, or leave it out"));

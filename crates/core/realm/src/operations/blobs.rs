@@ -1,6 +1,6 @@
 //! Uploading content-addressed files to this node, in verified chunks.
 
-use super::{blocking, need_sys, on_sys, sys_query};
+use super::{blocking, need_sys};
 use crate::Realm;
 use althing_blobs::{BlobError, Blobs, Chunk};
 use althing_operations::{Context, Operation, blob, text, with};
@@ -11,18 +11,17 @@ use std::sync::Arc;
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let hash = Hash::of(b"hi").to_string();
     vec![
-        Operation::local_action(
+        Operation::needing(
             blob::PUT,
             "Uploads one chunk of a blob; send the chunks in order, also to resume an upload.",
-            on_sys("blob_put"),
-            |_: &blob::PutInput| need_sys("blob_put"),
+            need_sys("blob_put"),
             with(realm, put),
         )
         .example(json!({"hash": hash, "size": 2, "offset": 0, "chunk_base64": "aGk=", "chunk_hash": hash})),
-        sys_query(
+        Operation::needing(
             blob::STAT,
             "Shows how much of a blob this node has.",
-            "blob_stat",
+            need_sys("blob_stat"),
             with(realm, stat),
         )
         .example(json!({"hash": "00".repeat(32)})),

@@ -1,6 +1,6 @@
 //! Lists the programs with their images and managers.
 
-use super::{Nothing, reading, sys_query};
+use super::{Nothing, need_sys, reading};
 use crate::{Realm, api, halt::internal, show::is_zero};
 use althing_machine::{Machine, capsules::holdings};
 use althing_operations::Operation;
@@ -14,16 +14,16 @@ use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        sys_query(
+        Operation::needing(
             api::PROGRAM_LIST,
             "Lists the programs of the realm and their images.",
-            "programs",
+            need_sys("programs"),
             reading(realm, list),
         ),
-        sys_query(
+        Operation::needing(
             api::PROGRAM_SHOW,
             "Shows a program: its images, its owner and, on request, the number of its keys.",
-            "programs",
+            need_sys("programs"),
             reading(realm, show),
         )
         .example(json!({"program": "counter"})),

@@ -1,6 +1,6 @@
 //! Prepares images on this node before they are staged, and reports the progress.
 
-use super::{blocking, need_sys, on_sys, sys_query};
+use super::{blocking, need_sys};
 use crate::{Realm, api, blocking_with, cluster::distribute, images::ImageStatus};
 use althing_operations::{Context, Operation, text, with};
 use althing_protocol::{Hash, Result};
@@ -12,18 +12,17 @@ use std::sync::Arc;
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let example = json!({"image": Hash([0xab; 32]).to_string()});
     vec![
-        Operation::local_action(
+        Operation::needing(
             api::IMAGE_PREPARE,
             "Begins to compile an uploaded image on this node and all voters; shows how far each is.",
-            on_sys("stage"),
-            |_: &ImageInput| need_sys("stage"),
+            need_sys("stage"),
             with(realm, prepare),
         )
         .example(example.clone()),
-        sys_query(
+        Operation::needing(
             api::IMAGE_STATUS,
             "Shows the state of an image on this node: absent, present, compiling, ready or refused.",
-            "programs",
+            need_sys("programs"),
             with(realm, status),
         )
         .example(example),

@@ -1,9 +1,9 @@
 //! Reading leases.
 
-use super::{blocking, on_sys, page_limit, sys_query};
+use super::{blocking, need_sys, page_limit};
 use crate::{Realm, api, halt::internal};
-use althing_operations::{Context, Operation, sys::ShownLease, with};
-use althing_protocol::{Result, leases};
+use althing_operations::{Context, GrantNeeded, Operation, sys::ShownLease, with};
+use althing_protocol::{Result, SYS, leases};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -16,15 +16,15 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         Operation::query(
             api::LEASES_GET,
             "Says whether a name is held. A caller that waits for a name asks here, and writes nothing.",
-            on_sys(leases::HOLD).at("name"),
+            GrantNeeded::new(SYS, leases::HOLD).at("name"),
             |input: &GetInput| Ok(leases::need(&input.name)),
             with(realm, get),
         )
         .example(json!({"name": "backup"})),
-        sys_query(
+        Operation::needing(
             api::LEASES_LIST,
             "Lists leases in the order of their names, a page at a time.",
-            leases::READ,
+            need_sys(leases::READ),
             with(realm, list),
         )
         .example(json!({"limit": 10})),

@@ -1,6 +1,6 @@
 //! Operations that list, verify and explain the entries of the log.
 
-use super::{Nothing, page_limit, sys_query};
+use super::{Nothing, need_sys, page_limit};
 use crate::{
     LogEntry, Realm, ShownEntry, ShownExplanation, Verified, api, show::is_upkeep, show_entry,
 };
@@ -20,23 +20,23 @@ const LOOKED_MAX: u64 = 10_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        sys_query(
+        Operation::needing(
             api::LOG_LIST,
             "Lists entries of the log with their outcomes.",
-            "log_read",
+            need_sys("log_read"),
             with(realm, list),
         )
         .example(json!({"from": 1, "limit": 10})),
-        sys_query(
+        Operation::needing(
             api::LOG_VERIFY,
             "Recomputes the chains of the log, its signatures and the state hash, and compares.",
-            "log_read",
+            need_sys("log_read"),
             with(realm, verify),
         ),
-        sys_query(
+        Operation::needing(
             api::LOG_EXPLAIN,
             "Runs an entry again on a copy of the state, and says what it did step by step.",
-            "log_explain",
+            need_sys("log_explain"),
             with(realm, explain),
         )
         .example(json!({"index": 42})),

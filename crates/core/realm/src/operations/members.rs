@@ -1,6 +1,6 @@
 //! Lists the members, their liveness and the invitations, and transfers the leadership.
 
-use super::{blocking, need_sys, on_sys, sys_query};
+use super::{blocking, need_sys};
 use crate::{
     Freshness, Realm, View, api,
     cluster::{InLog, Live, LiveMember, SILENT_MS_MAX},
@@ -16,18 +16,17 @@ use std::{collections::BTreeMap, sync::Arc};
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        sys_query(
+        Operation::needing(
             api::MEMBER_LIST,
             "Lists the members of the realm, how they are, and the invitations that are open.",
-            "members",
+            need_sys("members"),
             with(realm, list),
         )
         .example(json!({})),
-        Operation::local_action(
+        Operation::needing(
             api::LEADER_TRANSFER,
             "Has the member that leads hand over to another voter.",
-            on_sys("transfer_leader"),
-            |_: &TransferInput| need_sys("transfer_leader"),
+            need_sys("transfer_leader"),
             with(realm, transfer),
         )
         .example(json!({})),

@@ -24,11 +24,9 @@ pub use members::{InviteShown, MemberList, MemberNow, MemberShown};
 
 use crate::{Realm, View, blocking};
 use althing_machine::Machine;
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Op, Operation, with};
+use althing_operations::{Context, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use futures::future::BoxFuture;
-use schemars::JsonSchema;
-use serde::{Serialize, de::DeserializeOwned};
 use std::sync::Arc;
 
 impl Realm {
@@ -53,12 +51,8 @@ impl Realm {
     }
 }
 
-fn on_sys(method: &str) -> GrantNeeded {
-    GrantNeeded::new(SYS, method)
-}
-
-fn need_sys(method: &str) -> Result<Need> {
-    Ok(Need::new(SYS, method))
+fn need_sys(method: &str) -> Need {
+    Need::new(SYS, method)
 }
 
 /// Entries, pairs or lines of one page.
@@ -79,18 +73,4 @@ fn reading<I: Send + 'static, O: Send + 'static>(
         let view = realm.view(context.read).await?;
         blocking(move || read(&realm.core.machine, &view, input)).await
     })
-}
-
-/// A query that needs the grant for `method` of `sys`, whatever its input is.
-fn sys_query<I, O>(
-    op: impl Into<Op<I, O>>,
-    summary: &str,
-    method: &'static str,
-    run: impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + Send + Sync + 'static,
-) -> Operation
-where
-    I: DeserializeOwned + JsonSchema + Send + 'static,
-    O: Serialize + JsonSchema + 'static,
-{
-    Operation::query(op, summary, on_sys(method), move |_: &I| need_sys(method), run)
 }

@@ -1,6 +1,6 @@
 //! The descriptions, queries and logs of programs.
 
-use super::{actors, blocking, catalog, page_limit, sys_query};
+use super::{actors, blocking, catalog, need_sys, page_limit};
 use crate::{LoggedLine, Realm, api, halt::internal};
 use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
 use althing_protocol::{
@@ -15,10 +15,10 @@ use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        sys_query(
+        Operation::needing(
             api::PROGRAM_DESCRIBE,
             "Describes what a program takes: calls and queries of a contract, or messages of actors.",
-            "programs",
+            need_sys("programs"),
             with(realm, describe),
         )
         .example(json!({"program": "counter"})),

@@ -1,6 +1,6 @@
 //! The number of the semantics in force, and whether the members could follow a switch.
 
-use super::{Nothing, blocking, members::view, sys_query};
+use super::{Nothing, blocking, members::view, need_sys};
 use crate::{
     Realm, api,
     cluster::{MemberSemantics, left_behind, old_leader},
@@ -15,17 +15,17 @@ use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        sys_query(
+        Operation::needing(
             api::SEMANTICS_SHOW,
             "Shows the number of the semantics in force, and the highest number that each member runs.",
-            "status",
+            need_sys("status"),
             with(realm, show),
         )
         .example(json!({})),
-        sys_query(
+        Operation::needing(
             api::SEMANTICS_CHECK,
             "Checks whether the members can follow a switch of the semantics; changes nothing.",
-            "status",
+            need_sys("status"),
             with(realm, check),
         )
         .example(json!({"to": 2})),

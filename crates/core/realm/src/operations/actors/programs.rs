@@ -2,7 +2,7 @@
 //! `query:actor.logs.v1`.
 
 use super::{
-    super::{catalog, sys_query},
+    super::{catalog, need_sys},
     PAGE_MAX, blocking, internal, need, on_actor, outcome, page_limit, reading,
 };
 use crate::{Realm, api, operations::programs::Lines};
@@ -21,10 +21,10 @@ use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-    sys_query(
+    Operation::needing(
         api::ACTOR_UPGRADE,
         "Shows how many actors a program has, and how far their upgrade is.",
-        "programs",
+        need_sys("programs"),
         reading(realm, upgrade),
     )
     .example(json!({"program": "ledger"})),

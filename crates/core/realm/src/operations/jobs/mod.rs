@@ -22,11 +22,11 @@ mod tests;
 
 pub use overview::JobTroubles;
 
-use super::{blocking, need_sys, sys_query};
+use super::{blocking, need_sys};
 use crate::{Realm, api, halt::internal};
 use althing_machine::{Fault, GrantTable, jobs::JobTables};
-use althing_operations::{Context, Freshness, Need, Op, Operation, jobs::IdInput, with};
-use althing_protocol::{Result, SYS, jobs};
+use althing_operations::{Context, Freshness, Op, Operation, jobs::IdInput, with};
+use althing_protocol::{Result, jobs};
 use althing_state::View;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
@@ -55,13 +55,12 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         query(realm, api::JOBS_GROUP, "Counts the jobs of a group by state.", overview::group)
             .example(json!({"name": "holiday"})),
         query(realm, api::JOBS_SCHEDULES, "Lists the schedules of jobs.", overview::schedules),
-        sys_query(
+        Operation::needing(
             api::JOBS_CHECKPOINT,
             "Gives a worker the bytes that the next attempt of a job begins with.",
-            jobs::CLAIM,
+            need_sys(jobs::CLAIM),
             with(realm, |realm, context: Context, IdInput { id }| async move {
-                let may_read =
-                    context.authority.allow(&context.caller, &Need::new(SYS, jobs::READ));
+                let may_read = context.authority.allow(&context.caller, &need_sys(jobs::READ));
                 let key = context.caller.key;
                 let look = move |queue: &Queue| lists::checkpoint(queue, id, &key, may_read);
                 realm.queue(context.read).await?.read(look).await
@@ -85,7 +84,7 @@ where
     let run = with(realm, move |realm, context: Context, input| async move {
         realm.queue(context.read).await?.read(move |queue| answer(queue, input)).await
     });
-    sys_query(op, summary, jobs::READ, run)
+    Operation::needing(op, summary, need_sys(jobs::READ), run)
 }
 
 /// The jobs of one view, with its grants and the log's clock.

@@ -5,7 +5,6 @@
 use super::{
     Queue, need_sys,
     pulse::{Beat, Pulse, WorkerId},
-    sys_query,
 };
 use crate::Realm;
 use althing_machine::Fault;
@@ -27,10 +26,10 @@ const RECHECK: Duration = Duration::from_millis(500);
 
 pub(super) fn operation(realm: &Arc<Realm>) -> Operation {
     let polls = Arc::new(Polls { realm: Arc::clone(realm), pulse: Mutex::default() });
-    sys_query(
+    Operation::needing(
         POLL,
         "Waits until a worker's claim would get a job, or until an attempt of the worker is over.",
-        jobs::CLAIM,
+        need_sys(jobs::CLAIM),
         with(&polls, poll),
     )
     .example(json!({"worker": "desktop", "jobs_max": 4}))
@@ -61,7 +60,7 @@ struct Known {
 async fn poll(polls: Arc<Polls>, context: Context, input: PollInput) -> Result<Polled> {
     let asked = Arc::new(Asked::of(input, &context)?);
     if asked.worker.0 != context.caller.key {
-        context.allow(&need_sys(jobs::READ)?).await?;
+        context.allow(&need_sys(jobs::READ)).await?;
     }
     polls.realm.core.cluster.check_decides()?;
     polls.realm.queue(context.read).await?;

@@ -64,20 +64,11 @@ pub struct ShownSubscription {
 
 impl From<v1::ActorSubscription> for ShownSubscription {
     fn from(subscription: v1::ActorSubscription) -> Self {
-        let topic = subscription.topic.unwrap_or_default();
-        let (prefix, prefix_base64) = match topic.prefix.is_empty() {
-            true => (None, None),
-            false => text_or_base64(topic.prefix),
-        };
-        Self {
-            actor: topic.actor,
-            program: topic.program,
-            topic: topic.topic,
-            prefix,
-            prefix_base64,
-            author: hex(&subscription.author),
-            index: subscription.index,
-        }
+        let v1::ActorSubscription { topic, author, index } = subscription;
+        let v1::ActorTopic { actor, program, topic, prefix } = topic.unwrap_or_default();
+        let (prefix, prefix_base64) =
+            if prefix.is_empty() { (None, None) } else { text_or_base64(prefix) };
+        Self { actor, program, topic, prefix, prefix_base64, author: hex(&author), index }
     }
 }
 
@@ -130,7 +121,8 @@ pub struct ShownUpgraded {
 
 impl From<v1::ActorProgram> for ShownUpgrade {
     fn from(program: v1::ActorProgram) -> Self {
-        let upgrade = program.upgrade.map(|upgrade| {
+        let v1::ActorProgram { program, actors, generation, upgrade, last, .. } = program;
+        let upgrade = upgrade.map(|upgrade| {
             let image = upgrade.image.unwrap_or_default();
             ShownUpgrading {
                 image: hex(&image.image),
@@ -139,19 +131,13 @@ impl From<v1::ActorProgram> for ShownUpgrade {
                 migrated: upgrade.migrated,
             }
         });
-        let last = program.last.map(|last| ShownUpgraded {
+        let last = last.map(|last| ShownUpgraded {
             image: hex(&last.image),
             index: last.index,
             migrated: last.migrated,
             failure: last.failure.map(ShownFailure::from),
             actor: Some(last.actor).filter(|actor| !actor.is_empty()),
         });
-        Self {
-            program: program.program,
-            actors: program.actors,
-            generation: program.generation,
-            upgrade,
-            last,
-        }
+        Self { program, actors, generation, upgrade, last }
     }
 }

@@ -97,16 +97,12 @@ fn program(program: String) -> Result<String> {
     Ok(ProgramId::new(program)?.to_string())
 }
 
-fn rollback(input: RollbackInput) -> Result<v1::ActorRollback> {
-    if input.to == 0 {
+fn rollback(RollbackInput { actor, to, state }: RollbackInput) -> Result<v1::ActorRollback> {
+    if to == 0 {
         return Err(Error::invalid("to 0: the first step of an actor is 1"));
     }
-    let state = |state| canonical("state", &state, limits::ACTOR_STATE_BYTES_MAX);
-    Ok(v1::ActorRollback {
-        actor: id(input.actor)?,
-        to: input.to,
-        state: input.state.map(state).transpose()?,
-    })
+    let text = |state| canonical("state", &state, limits::ACTOR_STATE_BYTES_MAX);
+    Ok(v1::ActorRollback { actor: id(actor)?, to, state: state.map(text).transpose()? })
 }
 
 fn info(outcomes: &[v1::Outcome]) -> Result<InfoOutput> {

@@ -85,14 +85,11 @@ pub struct CancelInput {
 }
 
 fn timer(name: String) -> Result<String> {
-    if (1..=limits::ACTOR_TIMER_BYTES_MAX).contains(&name.len()) {
+    let (bytes, max) = (name.len(), limits::ACTOR_TIMER_BYTES_MAX);
+    if (1..=max).contains(&bytes) {
         return Ok(name);
     }
-    Err(Error::invalid(format!(
-        "timer: a name of {} bytes; wants 1 to {}",
-        name.len(),
-        limits::ACTOR_TIMER_BYTES_MAX
-    )))
+    Err(Error::invalid(format!("timer: a name of {bytes} bytes; wants 1 to {max}")))
 }
 
 fn send_at(input: SendAtInput) -> Result<v1::ActorSendAt> {

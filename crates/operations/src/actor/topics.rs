@@ -50,23 +50,16 @@ pub struct TopicInput {
 }
 
 fn topic(input: TopicInput) -> Result<v1::ActorTopic> {
-    let prefix = text::typed_prefix(input.prefix, input.prefix_base64)?;
-    if prefix.is_some() && (input.program.as_str(), input.topic.as_str()) != (SYS, KV) {
+    let TopicInput { actor, program, topic, prefix, prefix_base64 } = input;
+    let prefix = text::typed_prefix(prefix, prefix_base64)?;
+    if prefix.is_some() && (program.as_str(), topic.as_str()) != (SYS, KV) {
         return Err(Error::invalid(format!(
             "prefix: works only with program {SYS} and topic {KV}; leave it out"
         )));
     }
-    if !(1..=limits::TOPIC_BYTES_MAX).contains(&input.topic.len()) {
-        return Err(Error::invalid(format!(
-            "topic: {} bytes; wants 1 to {}",
-            input.topic.len(),
-            limits::TOPIC_BYTES_MAX
-        )));
+    let (bytes, max) = (topic.len(), limits::TOPIC_BYTES_MAX);
+    if !(1..=max).contains(&bytes) {
+        return Err(Error::invalid(format!("topic: {bytes} bytes; wants 1 to {max}")));
     }
-    Ok(v1::ActorTopic {
-        actor: id(input.actor)?,
-        program: input.program,
-        topic: input.topic,
-        prefix: prefix.unwrap_or_default(),
-    })
+    Ok(v1::ActorTopic { actor: id(actor)?, program, topic, prefix: prefix.unwrap_or_default() })
 }

@@ -104,10 +104,8 @@ fn paths(field: &str, given: &[String], trim: fn(&str) -> &str) -> Result<Vec<St
     if given.iter().any(String::is_empty) {
         return Err(Error::invalid(format!("{field}: has an empty path; write it like /photos")));
     }
-    Ok(given
-        .iter()
-        .map(|path| format!("/{}", trim(path.strip_prefix('/').unwrap_or(path))))
-        .collect())
+    let absolute = |path: &String| format!("/{}", trim(path.strip_prefix('/').unwrap_or(path)));
+    Ok(given.iter().map(absolute).collect())
 }
 
 fn moment(field: &str, at_us: Option<u64>, in_us: Option<u64>) -> Result<Option<v1::JobMoment>> {

@@ -102,15 +102,9 @@ pub struct RoleInput {
 }
 
 fn grant(input: AddInput) -> Result<v1::Grant> {
-    let prefix = text::typed_prefix(input.prefix, input.prefix_base64)?;
-    Ok(v1::Grant {
-        subject: input.subject,
-        program: input.program,
-        method: input.method,
-        prefix: prefix.unwrap_or_default(),
-        exclusive: input.exclusive,
-        expires_us: input.expires_us,
-    })
+    let AddInput { subject, program, method, prefix, prefix_base64, exclusive, expires_us } = input;
+    let prefix = text::typed_prefix(prefix, prefix_base64)?.unwrap_or_default();
+    Ok(v1::Grant { subject, program, method, prefix, exclusive, expires_us })
 }
 
 fn member(input: RoleInput) -> Result<v1::RoleMember> {

@@ -87,8 +87,6 @@ fn submitted(outcomes: &[v1::Outcome]) -> Result<SubmitOutput> {
         output_base64: text::encode_base64(output(outcome)),
         fuel: outcome.fuel,
     });
-    Ok(SubmitOutput {
-        index: outcomes.first().map_or(0, |outcome| outcome.index),
-        outcomes: given.collect(),
-    })
+    let index = outcomes.first().map_or(0, |outcome| outcome.index);
+    Ok(SubmitOutput { index, outcomes: given.collect() })
 }

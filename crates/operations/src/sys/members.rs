@@ -122,13 +122,8 @@ fn invite(input: InviteInput) -> Result<v1::MemberInvite> {
     Ok(v1::MemberInvite { invite, role, expires_us: input.expires_us })
 }
 
-fn set(input: SetInput) -> v1::MemberSet {
-    let given = input.given.map(v1::Label::list);
-    v1::MemberSet {
-        id: input.id,
-        role: input.role.map(|role| v1::MemberRole::from(role).into()),
-        priority: input.priority,
-        address: input.address,
-        given: given.map(|labels| v1::Labels { labels }),
-    }
+fn set(SetInput { id, role, priority, address, given }: SetInput) -> v1::MemberSet {
+    let role = role.map(|role| v1::MemberRole::from(role).into());
+    let given = given.map(|given| v1::Labels { labels: v1::Label::list(given) });
+    v1::MemberSet { id, role, priority, address, given }
 }

@@ -284,13 +284,8 @@ fn called(outcomes: &[v1::Outcome]) -> Result<CallOutput> {
         let (data, data_base64) = json_or_base64(&event.data);
         Emitted { program: event.program.clone(), topic: event.topic.clone(), data, data_base64 }
     });
-    Ok(CallOutput {
-        output,
-        output_base64,
-        fuel: outcome.fuel,
-        index: outcome.index,
-        events: events.collect(),
-    })
+    let v1::Outcome { fuel, index, .. } = *outcome;
+    Ok(CallOutput { output, output_base64, fuel, index, events: events.collect() })
 }
 
 /// Nothing for no bytes at all: empty bytes are no JSON, and empty base64 says nothing.

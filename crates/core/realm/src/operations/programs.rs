@@ -145,13 +145,9 @@ async fn query(realm: Arc<Realm>, context: Context, input: QueryInput) -> Result
         let method = (input.program.as_str(), input.method.as_str());
         let (execution, machine) = (&realm.core.execution, &realm.core.machine);
         let (output, fuel) = execution.query(machine, view, caller, method, &args, deadline)?;
-        Ok(match serde_json::from_slice(&output) {
-            Ok(json) => Answer { output: Some(json), output_base64: None, fuel, index },
-            Err(_) => {
-                let output_base64 = Some(text::encode_base64(&output));
-                Answer { output: None, output_base64, fuel, index }
-            }
-        })
+        let json = serde_json::from_slice::<Value>(&output).ok();
+        let output_base64 = json.is_none().then(|| text::encode_base64(&output));
+        Ok(Answer { output: json, output_base64, fuel, index })
     };
     core.execution.queries.run(ask).await
 }

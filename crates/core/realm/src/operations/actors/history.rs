@@ -2,7 +2,7 @@
 
 use super::{PAGE_MAX, need, on_actor, outcome, page_limit, reading};
 use crate::{Realm, api};
-use althing_machine::Machine;
+use althing_machine::{ActorDifference, Machine};
 use althing_operations::{
     Context, Operation,
     actor::{ShownStep, canonical, json as json_of},
@@ -154,11 +154,9 @@ async fn replay(realm: Arc<Realm>, context: Context, input: ReplayInput) -> Resu
             steps: done.steps,
             last: done.step,
             to: input.to.unwrap_or(info.step),
-            first_difference: done.difference.map(|found| Difference {
-                step: found.step,
-                what: found.what,
-                recorded: found.recorded,
-                replayed: found.replayed,
+            first_difference: done.difference.map(|found| {
+                let ActorDifference { step, what, recorded, replayed } = found;
+                Difference { step, what, recorded, replayed }
             }),
             next: done.next,
             state: json_of(&done.state).unwrap_or_default(),

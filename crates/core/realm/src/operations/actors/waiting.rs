@@ -167,13 +167,10 @@ fn subscriptions(
     let limit = page_limit(input.limit, PAGE_MAX)?;
     machine.actor(view, &input.actor).map_err(outcome)?;
     let topic = |after: AfterTopic| -> Result<v1::ActorTopic> {
-        let prefix = text::optional_bytes("after.prefix", after.prefix, after.prefix_base64)?;
-        Ok(v1::ActorTopic {
-            actor: input.actor.clone(),
-            program: after.program,
-            topic: after.topic,
-            prefix: prefix.unwrap_or_default(),
-        })
+        let AfterTopic { program, topic, prefix, prefix_base64 } = after;
+        let prefix =
+            text::optional_bytes("after.prefix", prefix, prefix_base64)?.unwrap_or_default();
+        Ok(v1::ActorTopic { actor: input.actor.clone(), program, topic, prefix })
     };
     let after = input.after.map(topic).transpose()?;
     let page = machine.actor_subscriptions(view, &input.actor, after.as_ref(), limit);

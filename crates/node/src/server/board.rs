@@ -4,11 +4,11 @@
 //! no script runs and nothing is loaded. A frame sends no token, so the address holds a ticket that counts
 //! once.
 
-use super::{admitted::Admitted, refusal::Refusal};
+use super::{admitted::Admitted, refusal::Reply};
 use crate::host::Host;
 use althing_drivers::Drivers;
 use althing_operations::{Authority, Need, Operation};
-use althing_protocol::{Error, Result, SYS};
+use althing_protocol::{Error, SYS};
 use althing_realm::blocking;
 use axum::extract::{Path, State};
 use axum::http::{HeaderName, header};
@@ -105,7 +105,7 @@ fn need() -> Need {
 }
 
 /// `GET /v1/board/screen.png`.
-pub(super) async fn screen(Admitted { host, caller }: Admitted) -> Result<Response, Refusal> {
+pub(super) async fn screen(Admitted { host, caller }: Admitted) -> Reply<Response> {
     host.allow(&caller, &need())?;
     let picture = host.features.drivers.as_ref().and_then(|drivers| drivers.screen());
     let picture = picture
@@ -117,7 +117,7 @@ pub(super) async fn screen(Admitted { host, caller }: Admitted) -> Result<Respon
 pub(super) async fn page(
     State(host): State<Arc<Host>>,
     Path(ticket): Path<String>,
-) -> Result<Response, Refusal> {
+) -> Reply<Response> {
     let html = host.tickets.take(&ticket).ok_or_else(|| {
         Error::not_found("page of a plugin: its address counts once, for a minute; load it anew")
     })?;

@@ -2,7 +2,7 @@
 
 use super::http::parameters;
 use super::watch::{refused, respond, start};
-use super::{admitted::Admitted, refusal::Refusal};
+use super::{admitted::Admitted, refusal::Reply};
 use crate::watch::{Watched, Watcher};
 use althing_protocol::{Error, Result};
 use axum::body::Bytes;
@@ -43,7 +43,7 @@ pub(super) async fn events(
     Admitted { host, caller }: Admitted,
     headers: HeaderMap,
     uri: Uri,
-) -> Result<Response, Refusal> {
+) -> Reply<Response> {
     let Asked { program, topics, from } = Asked::read(&uri)?;
     let start = start(&headers, from)?;
     let watched = Watched::Events { program, topics };

@@ -39,7 +39,7 @@ async fn watch(State(host): State<Arc<Host>>, mut request: Request, next: Next) 
             }
             next.run(request).await
         }
-        Err(refusal) if is_grpc => althing_rpc::to_status(refusal.error()).into_http(),
+        Err(refusal) if is_grpc => althing_rpc::to_status(&refusal.error).into_http(),
         Err(refusal) => refusal.into_response(),
     };
     let headers = response.headers_mut();

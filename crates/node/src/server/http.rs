@@ -1,11 +1,11 @@
 //! HTTP: JSON in and out, and the table of all routes.
 
-use super::events::events;
-use super::live::live;
-use super::log::log;
-use super::watch::watch;
-use super::{admitted::Admitted, refusal::Refusal};
-use super::{board, own_pages, page};
+use super::{
+    admitted::Admitted,
+    refusal::{Refusal, Reply},
+};
+use super::{board, capsules, events, identity, lending, live, log, mcp, openapi};
+use super::{own_pages, page, push, source, watch};
 use crate::host::{Host, head};
 use crate::metrics;
 use althing_operations::{Descriptors, Freshness, text::decode_base64};
@@ -17,7 +17,7 @@ use axum::extract::{Path, Query, Request, State};
 use axum::http::{HeaderMap, HeaderName, StatusCode, Uri, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
+use axum::routing::{any, get, post};
 use axum::{Json, Router};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -30,12 +30,10 @@ const METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-
 pub(super) const LAST_EVENT_ID: &str = "last-event-id";
 const INDEX: HeaderName = HeaderName::from_static(althing_rpc::INDEX);
 
-type Reply<T> = Result<T, Refusal>;
-
 pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
     let resumable = Router::new()
-        .route("/v1/events", get(events))
-        .route("/v1/watch", get(watch))
+        .route("/v1/events", get(events::events))
+        .route("/v1/watch", get(watch::watch))
         .route_layer(from_fn_with_state(host, tell_index));
     Router::new()
         .route("/", get(page::file))
@@ -45,15 +43,29 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .route("/v1/call/{operation}", post(call_operation))
         .route("/v1/submit", post(submit))
         .route("/v1/operations", get(operations))
-        .route("/v1/log", get(log))
+        .route("/v1/openapi.json", get(openapi::openapi))
+        .route("/v1/log", get(log::log))
         .merge(resumable)
-        .route("/v1/live", get(live))
+        .route("/v1/live", get(live::live))
         .route("/v1/board/screen.png", get(board::screen))
         .route("/plugin-pages/{ticket}", get(board::page))
         .route("/metrics", get(metrics))
         .route("/healthz", get(healthz))
         .route("/readyz", get(readyz))
+        // This covers only the routes above.
         .method_not_allowed_fallback(wrong_method)
+        .route(identity::IDENTITY, get(identity::identity))
+        .route(identity::CERTIFICATE, get(identity::certificate))
+        .route(althing_spokes::PUSH, get(push::greet).post(push::push))
+        .route("/v1/capsules/{*path}", any(capsules::serve))
+        .route("/v1/genesis", get(source::genesis))
+        .route("/v1/head", get(source::head))
+        .route("/v1/state", get(source::offer))
+        .route("/v1/state/{file}", get(source::state))
+        .route("/v1/images/{hash}", get(source::image))
+        .route("/v1/keys/{node}", get(lending::keys))
+        .route("/v1/contents/{id}/{chunk}", get(lending::chunk))
+        .route("/mcp", any(mcp::serve))
         .fallback(no_such_path)
 }
 
@@ -170,7 +182,7 @@ async fn readyz(State(host): State<Arc<Host>>) -> Reply<Json<Value>> {
     }
 }
 
-pub(super) async fn wrong_method(uri: Uri) -> Refusal {
+async fn wrong_method(uri: Uri) -> Refusal {
     let error = Error::invalid(format!(
         "{}: does not take this method; /v1/submit, /v1/call and what is below it take POST, all others GET",
         uri.path()

@@ -1,13 +1,12 @@
 //! The identity of this node, for clients that have not shown a token yet.
 
-use super::refusal::Refusal;
+use super::refusal::Reply;
 use crate::host::Host;
 use althing_protocol::Error;
+use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
-use axum::{Json, Router};
 use data_encoding::{BASE64, HEXLOWER};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -40,11 +39,7 @@ pub struct Identity {
     pub is_self_made: Option<bool>,
 }
 
-pub(super) fn routes() -> Router<Arc<Host>> {
-    Router::new().route(IDENTITY, get(identity)).route(CERTIFICATE, get(certificate))
-}
-
-async fn identity(State(host): State<Arc<Host>>) -> Json<Value> {
+pub(super) async fn identity(State(host): State<Arc<Host>>) -> Json<Value> {
     let mut told = Identity {
         realm: host.realm.id().to_string(),
         node: host.node.to_string(),
@@ -61,7 +56,7 @@ async fn identity(State(host): State<Arc<Host>>) -> Json<Value> {
     Json(json!(told))
 }
 
-async fn certificate(State(host): State<Arc<Host>>) -> Result<Response, Refusal> {
+pub(super) async fn certificate(State(host): State<Arc<Host>>) -> Reply<Response> {
     let authority = host.reach.tls().and_then(|tls| tls.current().authority.clone());
     let authority = authority.ok_or_else(|| {
         Error::not_found(

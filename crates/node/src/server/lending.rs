@@ -1,18 +1,11 @@
 //! The chunks and keys for observers that run the entries of contracts with capsules.
 
-use super::{admitted::Admitted, refusal::Refusal};
+use super::{admitted::Admitted, refusal::Reply};
 use crate::host::Host;
 use althing_capsules::GET_KEYS;
 use althing_operations::{Authority, Caller, Freshness};
 use althing_protocol::{Error, Need, Result, SYS};
-use axum::Router;
 use axum::extract::Path;
-use axum::routing::get;
-use std::sync::Arc;
-
-pub(super) fn routes() -> Router<Arc<Host>> {
-    Router::new().route("/v1/keys/{node}", get(keys)).route("/v1/contents/{id}/{chunk}", get(chunk))
-}
 
 /// Some chunks lie in the clear, and the keys open all others. So both need a grant that reaches every path.
 async fn check(host: &Host, caller: &Caller) -> Result<()> {
@@ -27,18 +20,18 @@ async fn check(host: &Host, caller: &Caller) -> Result<()> {
     allow()
 }
 
-async fn keys(
+pub(super) async fn keys(
     Admitted { host, caller }: Admitted,
     Path(node): Path<String>,
-) -> Result<Vec<u8>, Refusal> {
+) -> Reply<Vec<u8>> {
     check(&host, &caller).await?;
     Ok(host.features.supplier.lend_keys(vec![node.parse()?]).await?)
 }
 
-async fn chunk(
+pub(super) async fn chunk(
     Admitted { host, caller }: Admitted,
     Path((id, name)): Path<(String, String)>,
-) -> Result<Vec<u8>, Refusal> {
+) -> Reply<Vec<u8>> {
     check(&host, &caller).await?;
     let stored = host.features.supplier.lend_chunk(id.parse()?, name.parse()?).await?;
     Ok(stored.ok_or_else(|| Error::not_found(format!("chunk {name}: is no longer kept")))?)

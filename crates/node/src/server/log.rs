@@ -2,7 +2,7 @@
 
 use super::admitted::Admitted;
 use super::http::parameters;
-use super::refusal::{self, Refusal};
+use super::refusal::{self, Reply};
 use super::source;
 use crate::feed::{LogFeed, LogQuery, stream_of};
 use crate::records::RecordFeed;
@@ -35,10 +35,7 @@ struct LogParameters {
 }
 
 /// A line an entry. An error on the way is the last line.
-pub(super) async fn log(
-    Admitted { host, caller }: Admitted,
-    uri: Uri,
-) -> Result<Response, Refusal> {
+pub(super) async fn log(Admitted { host, caller }: Admitted, uri: Uri) -> Reply<Response> {
     let LogParameters { from, limit, follow, bytes, results } = parameters(&uri)?;
     if (bytes && limit.is_some()) || (results && !bytes) {
         return Err(Error::invalid(format!(

@@ -110,17 +110,8 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
 }
 
 fn router(host: &Arc<Host>) -> Router {
-    let router = http::routes(Arc::clone(host))
-        .merge(identity::routes())
-        .merge(push::routes())
-        .merge(capsules::routes())
-        .merge(source::routes())
-        .merge(lending::routes())
-        .merge(mcp::routes())
-        .with_state(Arc::clone(host))
-        .merge(openapi::routes(Arc::clone(host)))
-        .merge(grpc::routes(Arc::clone(host)));
-    guard::protect(router, Arc::clone(host))
+    let http = http::routes(Arc::clone(host)).with_state(Arc::clone(host));
+    guard::protect(http.merge(grpc::routes(Arc::clone(host))), Arc::clone(host))
 }
 
 fn builder(head_timeout: Duration) -> Builder<TokioExecutor> {

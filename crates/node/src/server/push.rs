@@ -1,21 +1,16 @@
 //! `/push`: the one path that takes no token and no TLS. Spokes sign each push, and the hub signs each answer.
 
 use super::lingering::Lingering;
-use super::refusal::Refusal;
+use super::refusal::{Refusal, Reply};
 use crate::host::Host;
 use althing_protocol::{Error, Result};
-use althing_spokes::{Greeting, Hub, PUSH};
+use althing_spokes::{Greeting, Hub};
+use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
-use axum::routing::get;
-use axum::{Json, Router};
 use std::sync::Arc;
 use std::time::Duration;
-
-pub(super) fn routes() -> Router<Arc<Host>> {
-    Router::new().route(PUSH, get(greet).post(push))
-}
 
 /// The hub of this node.
 ///
@@ -29,15 +24,15 @@ pub(super) fn hub(host: &Host) -> Result<&Arc<Hub>> {
     })
 }
 
-async fn greet(State(host): State<Arc<Host>>) -> Result<Json<Greeting>, Refusal> {
+pub(super) async fn greet(State(host): State<Arc<Host>>) -> Reply<Json<Greeting>> {
     Ok(Json(hub(&host)?.greeting()))
 }
 
-async fn push(
+pub(super) async fn push(
     State(host): State<Arc<Host>>,
     headers: HeaderMap,
     body: Body,
-) -> Result<Vec<u8>, Refusal> {
+) -> Reply<Vec<u8>> {
     let body = Lingering::of(body);
     if headers.contains_key(header::CONTENT_ENCODING) {
         let error =

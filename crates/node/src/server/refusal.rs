@@ -6,10 +6,13 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 
+/// The answer of a route.
+pub(super) type Reply<T> = Result<T, Refusal>;
+
 /// An error on its way out: `{"error": {"kind", "message", "retry_after_ms"}}`.
 #[derive(Debug)]
 pub(crate) struct Refusal {
-    error: Error,
+    pub(super) error: Error,
     status: StatusCode,
 }
 
@@ -17,10 +20,6 @@ impl Refusal {
     /// An error whose status says more than its kind does.
     pub(crate) fn with_status(error: Error, status: StatusCode) -> Self {
         Self { error, status }
-    }
-
-    pub(crate) fn error(&self) -> &Error {
-        &self.error
     }
 }
 

@@ -3,17 +3,15 @@
 //! All of it is `GET`, so anything that fetches files can keep a copy of a realm.
 
 use super::http::parameters;
-use super::{admitted::Admitted, refusal::Refusal};
-use crate::host::Host;
+use super::{admitted::Admitted, refusal::Reply};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Hash, Head, Result};
 use althing_realm::blocking;
+use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
-use axum::{Json, Router};
 use data_encoding::BASE64;
 use futures::{Stream, stream};
 use serde::Deserialize;
@@ -24,16 +22,7 @@ const BYTES: &str = "application/octet-stream";
 /// A piece of a body.
 const PIECE_BYTES_MAX: usize = 1 << 20;
 
-pub(super) fn routes() -> Router<Arc<Host>> {
-    Router::new()
-        .route("/v1/genesis", get(genesis))
-        .route("/v1/head", get(head))
-        .route("/v1/state", get(offer))
-        .route("/v1/state/{file}", get(state))
-        .route("/v1/images/{hash}", get(image))
-}
-
-async fn genesis(Admitted { host, caller }: Admitted) -> Result<Response, Refusal> {
+pub(super) async fn genesis(Admitted { host, caller }: Admitted) -> Reply<Response> {
     host.allow_log(&caller)?;
     Ok(([(header::CONTENT_TYPE, BYTES)], host.realm.genesis()).into_response())
 }
@@ -48,7 +37,7 @@ struct HeadParameters {
 }
 
 /// The chains after an entry, signed by this node.
-async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Result<Json<Value>, Refusal> {
+pub(super) async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Reply<Json<Value>> {
     let asked: HeadParameters = parameters(&uri)?;
     host.allow_log(&caller)?;
     let read = asked.read.map_or(Ok(Freshness::Local), |read| read.parse())?;
@@ -75,7 +64,7 @@ async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Result<Json<Valu
 }
 
 /// A file with the state of now, and this node's signature of it. Asking keeps the file for a while.
-async fn offer(Admitted { host, caller }: Admitted) -> Result<Json<Value>, Refusal> {
+pub(super) async fn offer(Admitted { host, caller }: Admitted) -> Reply<Json<Value>> {
     host.allow_log(&caller)?;
     let (outgoing, signature) = host.realm.offer_state().await?;
     let offer = outgoing.offer();
@@ -89,11 +78,11 @@ async fn offer(Admitted { host, caller }: Admitted) -> Result<Json<Value>, Refus
     })))
 }
 
-async fn state(
+pub(super) async fn state(
     Admitted { host, caller }: Admitted,
     Path(file): Path<String>,
     headers: HeaderMap,
-) -> Result<Response, Refusal> {
+) -> Reply<Response> {
     host.allow_log(&caller)?;
     let outgoing = host.realm.offered_state(&file.parse()?).ok_or_else(|| {
         Error::not_found(format!(
@@ -112,11 +101,11 @@ async fn state(
     Ok(part(start, size, pieces))
 }
 
-async fn image(
+pub(super) async fn image(
     Admitted { host, caller }: Admitted,
     Path(hash): Path<String>,
     headers: HeaderMap,
-) -> Result<Response, Refusal> {
+) -> Reply<Response> {
     host.allow_log(&caller)?;
     let (hash, start): (Hash, _) = (hash.parse()?, start(&headers)?);
     let realm = Arc::clone(&host.realm);

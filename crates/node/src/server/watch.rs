@@ -2,7 +2,7 @@
 
 use super::admitted::Admitted;
 use super::http::{LAST_EVENT_ID, parameters};
-use super::refusal::{self, Refusal};
+use super::refusal::{self, Reply};
 use crate::feed::stream_of;
 use crate::watch::{Start, Watched, Watcher};
 use althing_operations::text;
@@ -45,7 +45,7 @@ pub(super) async fn watch(
     Admitted { host, caller }: Admitted,
     headers: HeaderMap,
     uri: Uri,
-) -> Result<Response, Refusal> {
+) -> Reply<Response> {
     let asked: Parameters = parameters(&uri)?;
     let start = start(&headers, asked.from)?;
     let watcher = Watcher::open(&host, caller, asked.watched()?, start).await?;

@@ -4,31 +4,30 @@ mod get;
 mod put;
 
 use super::http::parameters;
-use super::{admitted::Admitted, refusal::Refusal};
-use crate::host::Host;
+use super::{
+    admitted::Admitted,
+    refusal::{Refusal, Reply},
+};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Result};
+use axum::Json;
 use axum::extract::Request;
 use axum::http::{Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::any;
-use axum::{Json, Router};
 use percent_encoding::percent_decode_str;
 use serde::Deserialize;
 use serde_json::json;
-use std::sync::Arc;
 
 const ROOT: &str = "/v1/capsules";
-
-pub(super) fn routes() -> Router<Arc<Host>> {
-    Router::new().route("/v1/capsules/{*path}", any(serve))
-}
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NoParameters {}
 
-async fn serve(Admitted { host, caller }: Admitted, request: Request) -> Result<Response, Refusal> {
+pub(super) async fn serve(
+    Admitted { host, caller }: Admitted,
+    request: Request,
+) -> Reply<Response> {
     let path = path(request.uri())?;
     let (head, body) = request.into_parts();
     let answer = match head.method {

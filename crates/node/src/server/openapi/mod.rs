@@ -10,27 +10,18 @@ mod refusals;
 mod schemas;
 mod types;
 
-use super::http::wrong_method;
-use super::refusal::Refusal;
+use super::refusal::Reply;
 use crate::host::Host;
 use althing_operations::Registry;
+use axum::Json;
 use axum::extract::State;
-use axum::routing::get;
-use axum::{Json, Router};
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
 const ABOUT: &str = "A node of Althing. Every operation has a path of its own under `/v1/call/`: the body is the \
      input, the answer is the output. `POST /v1/call` runs the same operations by name.";
 
-pub(crate) fn routes(host: Arc<Host>) -> Router {
-    Router::new()
-        .route("/v1/openapi.json", get(openapi))
-        .method_not_allowed_fallback(wrong_method)
-        .with_state(host)
-}
-
-async fn openapi(State(host): State<Arc<Host>>) -> Result<Json<Value>, Refusal> {
+pub(super) async fn openapi(State(host): State<Arc<Host>>) -> Reply<Json<Value>> {
     let _permit = host.admission.request()?;
     Ok(Json(document(&host.registry)))
 }

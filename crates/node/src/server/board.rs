@@ -5,10 +5,10 @@
 //! once.
 
 use super::{admitted::Admitted, refusal::Reply};
-use crate::host::Host;
+use crate::{host::Host, house::need};
 use althing_drivers::Drivers;
-use althing_operations::{Authority, Need, Operation};
-use althing_protocol::{Error, SYS};
+use althing_operations::{Authority, Operation};
+use althing_protocol::Error;
 use althing_realm::blocking;
 use axum::extract::{Path, State};
 use axum::http::{HeaderName, header};
@@ -97,11 +97,6 @@ pub(crate) fn operations(tickets: &Arc<Tickets>, drivers: Option<&Arc<Drivers>>)
         },
     );
     vec![operation.example(json!({"plugin": "dashboard"}))]
-}
-
-/// The grant that looking at a machine takes.
-fn need() -> Need {
-    Need::new(SYS, "status")
 }
 
 /// `GET /v1/board/screen.png`.

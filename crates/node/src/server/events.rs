@@ -5,7 +5,6 @@ use super::watch::{refused, respond, start};
 use super::{admitted::Admitted, refusal::Reply};
 use crate::watch::{Watched, Watcher};
 use althing_protocol::{Error, Result};
-use axum::body::Bytes;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 
@@ -50,10 +49,7 @@ pub(super) async fn events(
     let watcher = Watcher::open(&host, caller, watched, start).await?;
     // A browser makes an event `error` itself when a connection breaks, so `refused` is what a page
     // listens to. Older programs know the other name.
-    Ok(respond(watcher, |error| {
-        let events = ["refused", "error"].map(|name| refused(name, error));
-        Bytes::from(events.concat())
-    }))
+    Ok(respond(watcher, |error| (refused("refused", error) + &refused("error", error)).into()))
 }
 
 #[cfg(test)]

@@ -20,16 +20,16 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::server::NamedService;
 use tonic::{Request, Response, Status, Streaming};
 
-type Answer<T> = Result<Response<T>, Status>;
+pub(super) type Answer<T> = Result<Response<T>, Status>;
 type Outgoing<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
-pub(crate) fn routes(host: Arc<Host>) -> Router {
-    let path = format!("/{}/{{*method}}", NodeServer::<Grpc>::NAME);
-    Router::new().route_service(&path, althing_rpc::server(Grpc { host }))
+pub(super) fn routes<N: Node>(node: N) -> Router {
+    let path = format!("/{}/{{*method}}", NodeServer::<N>::NAME);
+    Router::new().route_service(&path, althing_rpc::server(node))
 }
 
-struct Grpc {
-    host: Arc<Host>,
+pub(super) struct Grpc {
+    pub(super) host: Arc<Host>,
 }
 
 #[tonic::async_trait]
@@ -40,8 +40,7 @@ impl Node for Grpc {
         let run = async {
             let input: Value = from_json("input_json", &request.input_json)?;
             let read: Option<Freshness> = from_json("read_json", &request.read_json)?;
-            let read = read.unwrap_or_default();
-            self.host.call(caller, &request.operation, input, read).await
+            self.host.call(caller, &request.operation, input, read.unwrap_or_default()).await
         };
         let output = run.await.map_err(|error| to_status(&error))?;
         Ok(Response::new(CallReply { output_json: output.to_string() }))
@@ -169,16 +168,12 @@ fn from_json<T: serde::de::DeserializeOwned>(field: &str, text: &str) -> Result<
 /// Submits one envelope. A refusal is an answer too.
 async fn answer(host: &Host, caller: &Caller, envelope: v1::Envelope) -> SubmitReply {
     let head = head(&envelope);
-    let mut reply = SubmitReply {
-        session: head.as_ref().map_or(0, |head| head.session),
-        sequence: head.as_ref().map_or(0, |head| head.sequence),
-        ..Default::default()
+    let (session, sequence) = head.as_ref().map_or((0, 0), |head| (head.session, head.sequence));
+    let reply = match host.accept_envelope(caller, envelope, head.as_ref()).await {
+        Ok(outcomes) => SubmitReply { outcomes, ..Default::default() },
+        Err(error) => refused(&error),
     };
-    match host.accept_envelope(caller, envelope, head.as_ref()).await {
-        Ok(outcomes) => reply.outcomes = outcomes,
-        Err(error) => reply.failure = Some((&error).into()),
-    }
-    reply
+    SubmitReply { session, sequence, ..reply }
 }
 
 /// Submits all that comes, a window at once, and answers in the order of arrival.

@@ -9,10 +9,9 @@ use crate::host::Host;
 use crate::reach::{Reach, Way};
 use althing_operations::Caller;
 use althing_protocol::{Error, Result};
-use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
-use axum::middleware::{Next, from_fn_with_state};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 
@@ -22,12 +21,11 @@ const OPEN_PATHS: [&str; 5] =
     ["/", "/healthz", "/readyz", identity::IDENTITY, identity::CERTIFICATE];
 const GRPC: &str = "application/grpc";
 
-/// Puts the guard before everything in `router`, what it does not know included.
-pub(crate) fn protect(router: Router, host: Arc<Host>) -> Router {
-    router.layer(from_fn_with_state(host, watch))
-}
-
-async fn watch(State(host): State<Arc<Host>>, mut request: Request, next: Next) -> Response {
+pub(super) async fn watch(
+    State(host): State<Arc<Host>>,
+    mut request: Request,
+    next: Next,
+) -> Response {
     let is_grpc = request
         .headers()
         .get(header::CONTENT_TYPE)
@@ -75,10 +73,8 @@ fn admit(host: &Host, request: &Request) -> Result<Option<Caller>, Refusal> {
         return Ok(None);
     }
     let token = bearer(request.headers());
-    match token.and_then(|token| host.authenticate(token)) {
-        Some(caller) => Ok(Some(caller)),
-        None => Err(Refusal::with_status(unknown_token(token), StatusCode::UNAUTHORIZED)),
-    }
+    let refused = || Refusal::with_status(unknown_token(token), StatusCode::UNAUTHORIZED);
+    token.and_then(|token| host.authenticate(token)).map(Some).ok_or_else(refused)
 }
 
 /// Others on the network may have read a request in the clear. So it is refused, even if it is right.
@@ -122,14 +118,12 @@ fn check_host(
     way: &Way,
 ) -> Result<()> {
     let host = only(headers, header::HOST)?;
-    let named = [authority, host];
-    let mut named = named.into_iter().flatten().peekable();
-    if named.peek().is_none() {
+    if authority.is_none() && host.is_none() {
         return Err(Error::denied(
             "host: missing; send the header `host` with this node's address",
         ));
     }
-    match named.find(|host| !reach.is_own(host, way)) {
+    match authority.into_iter().chain(host).find(|host| !reach.is_own(host, way)) {
         Some(foreign) => Err(Error::denied(format!(
             "host {foreign:?}: is not this node; use {}, or add the name to http.names of the node",
             reach.url(way)

@@ -15,12 +15,8 @@ impl Lingering {
     pub(super) fn of(body: Body) -> althing_capsules::Body {
         let next = |mut this: Self| async move {
             let piece = this.0.as_mut()?.next().await?;
-            Some((
-                piece.map_err(|error| {
-                    Error::invalid(format!("body: broke off ({error}); send it again"))
-                }),
-                this,
-            ))
+            let broke = |error| Error::invalid(format!("body: broke off ({error}); send it again"));
+            Some((piece.map_err(broke), this))
         };
         stream::unfold(Self(Some(body.into_data_stream())), next).boxed()
     }

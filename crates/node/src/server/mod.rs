@@ -29,6 +29,7 @@ use crate::reach::Tls;
 use althing_operations::task::spawn;
 use axum::Router;
 use axum::http::Request;
+use axum::middleware::from_fn_with_state;
 use futures::future::OptionFuture;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
@@ -111,7 +112,9 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
 
 fn router(host: &Arc<Host>) -> Router {
     let http = http::routes(Arc::clone(host)).with_state(Arc::clone(host));
-    guard::protect(http.merge(grpc::routes(Arc::clone(host))), Arc::clone(host))
+    let grpc = grpc::routes(grpc::Grpc { host: Arc::clone(host) });
+    // The guard stands before everything, unknown paths included.
+    http.merge(grpc).layer(from_fn_with_state(Arc::clone(host), guard::watch))
 }
 
 fn builder(head_timeout: Duration) -> Builder<TokioExecutor> {
@@ -155,10 +158,7 @@ impl Server {
         let opened = timeout_at(until, connection::open(stream, self.tls.as_deref())).await;
         let (stream, way) = match opened {
             Ok(Ok(opened)) => opened,
-            Ok(Err(error)) => {
-                tracing::debug!(%error, "connection did not begin");
-                return;
-            }
+            Ok(Err(error)) => return tracing::debug!(%error, "connection did not begin"),
             Err(_) => return,
         };
         let asked = Arc::new(AtomicBool::new(false));

@@ -3,12 +3,12 @@
 //! A script here runs in the origin of the node's page, with the visitor's token. So the files come only from
 //! the data directory, whose writers have the token of this machine anyway. No grant can put a file here.
 
-use super::{page, refusal::Refusal};
+use super::{page, refusal::Reply};
 use crate::host::Host;
 use althing_protocol::Error;
 use axum::body::Body;
 use axum::extract::State;
-use axum::http::{HeaderValue, Uri, header};
+use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use percent_encoding::percent_decode_str;
 use std::{path::Path, sync::Arc};
@@ -24,17 +24,15 @@ const CLIENT: [(&str, &str); 2] = [
     ("althing/error.js", include_str!("../../../../sdk/js/src/page/error.js")),
 ];
 
-pub(super) async fn file(State(host): State<Arc<Host>>, uri: Uri) -> Response {
-    let found = match name_in(uri.path()) {
-        Some(name) => answer(&host.features.own_pages, &name, &uri).await,
-        None => None,
-    };
-    found.unwrap_or_else(|| {
-        let path = uri.path();
-        let said =
-            format!("path {path:?}: is no readable file in the folder DATA/pages of this node");
-        Refusal::from(Error::not_found(said)).into_response()
-    })
+pub(super) async fn file(State(host): State<Arc<Host>>, uri: Uri) -> Reply<Response> {
+    let path = uri.path();
+    if let Some(name) = name_in(path)
+        && let Some(response) = answer(&host.features.own_pages, &name, &uri).await
+    {
+        return Ok(response);
+    }
+    let said = format!("path {path:?}: is no readable file in the folder DATA/pages of this node");
+    Err(Error::not_found(said).into())
 }
 
 async fn answer(folder: &Path, name: &str, uri: &Uri) -> Option<Response> {
@@ -52,11 +50,7 @@ async fn answer(folder: &Path, name: &str, uri: &Uri) -> Option<Response> {
             Body::from_stream(FramedRead::new(file, BytesCodec::new()))
         }
     };
-    let mut response = body.into_response();
-    let headers = response.headers_mut();
-    headers.extend(page::HEADERS.map(|(name, value)| (name, HeaderValue::from_static(value))));
-    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(page::kind_of(name)));
-    Some(response)
+    Some((page::HEADERS, [(header::CONTENT_TYPE, page::kind_of(name))], body).into_response())
 }
 
 /// The file that an address names. A part with a dot in front could leave the folder, or be `.git`.

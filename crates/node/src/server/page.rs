@@ -3,9 +3,9 @@
 //! The files hold no secret and nothing of the realm, so they need no token. The page asks for its data
 //! like every other client, with the token that a person gave this browser.
 
-use super::refusal::Refusal;
+use super::refusal::Reply;
 use althing_protocol::Error;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
+use axum::http::{HeaderMap, HeaderName, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 
 /// Where the files are that the page loads.
@@ -35,38 +35,30 @@ pub(super) const HEADERS: [(HeaderName, &str); 5] = [
     (header::VARY, "accept-encoding"),
 ];
 
-pub(super) async fn file(uri: Uri, asked: HeaderMap) -> Response {
-    match FILES.iter().find(|file| file.path == uri.path()) {
-        Some(file) => file.answer(&asked),
-        None => Refusal::from(Error::not_found(format!(
-            "path {:?}: is no file of the page; load the page again",
-            uri.path()
-        )))
-        .into_response(),
-    }
+pub(super) async fn file(uri: Uri, asked: HeaderMap) -> Reply<Response> {
+    let path = uri.path();
+    let file = FILES.iter().find(|file| file.path == path).ok_or_else(|| {
+        Error::not_found(format!("path {path:?}: is no file of the page; load the page again"))
+    })?;
+    Ok(file.answer(&asked))
 }
 
 impl File {
     fn answer(&self, asked: &HeaderMap) -> Response {
         // Weak: the compressed bytes are others.
         let tag = format!("W/\"{}\"", &blake3::hash(self.bytes).to_hex()[..16]);
-        let is_known =
-            values(asked, header::IF_NONE_MATCH).any(|known| known == tag || known == "*");
-        let gzip = self.gzip.filter(|_| takes_gzip(asked));
-        let mut response = match is_known {
-            true => StatusCode::NOT_MODIFIED.into_response(),
-            false => gzip.unwrap_or(self.bytes).into_response(),
-        };
-        let headers = response.headers_mut();
-        headers.extend(HEADERS.map(|(name, value)| (name, HeaderValue::from_static(value))));
-        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(kind_of(self.path)));
         let keep = if self.is_hashed { "public, max-age=31536000, immutable" } else { "no-cache" };
-        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(keep));
-        headers.extend(HeaderValue::from_str(&tag).ok().map(|tag| (header::ETAG, tag)));
-        if gzip.is_some() && !is_known {
-            headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+        let own = [
+            (header::CONTENT_TYPE, kind_of(self.path)),
+            (header::CACHE_CONTROL, keep),
+            (header::ETAG, tag.as_str()),
+        ];
+        if values(asked, header::IF_NONE_MATCH).any(|known| known == tag || known == "*") {
+            return (StatusCode::NOT_MODIFIED, HEADERS, own).into_response();
         }
-        response
+        let gzip = self.gzip.filter(|_| takes_gzip(asked));
+        let encoding = gzip.map(|_| [(header::CONTENT_ENCODING, "gzip")]);
+        (HEADERS, own, encoding, gzip.unwrap_or(self.bytes)).into_response()
     }
 }
 
@@ -101,6 +93,7 @@ fn takes_gzip(asked: &HeaderMap) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use axum::http::HeaderValue;
 
     fn asking(name: HeaderName, value: &'static str) -> HeaderMap {
         HeaderMap::from_iter([(name, HeaderValue::from_static(value))])

@@ -2,7 +2,10 @@
 //!
 //! The command that helps is `althing deploy`, which sends the image first. It speaks gRPC.
 
-use super::{ACCEPT_RETRY, builder, connection};
+use super::{
+    ACCEPT_RETRY, builder, connection,
+    grpc::{self, Answer},
+};
 use crate::callers::{Callers, LOCAL};
 use althing_operations::blob;
 use althing_protocol::{Error, Hash, Result, v1};
@@ -11,8 +14,7 @@ use althing_rpc::v1::{
     CallReply, CallRequest, EventAt, EventsRequest, KeyChange, LogEntry, LogRequest, SubmitReply,
     WatchRequest,
 };
-use althing_rpc::{Node, NodeServer, to_status};
-use axum::Router;
+use althing_rpc::{Node, to_status};
 use futures::stream::Empty;
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
@@ -21,7 +23,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
-use tonic::server::NamedService;
 use tonic::{Request, Response, Status, Streaming};
 
 /// For the head of a request.
@@ -31,8 +32,7 @@ const RETRY_MS: u64 = 1_000;
 
 /// Serves until it is dropped, which ends its connections.
 pub(crate) async fn serve(listener: &TcpListener, room: Room) -> Infallible {
-    let path = format!("/{}/{{*method}}", NodeServer::<Room>::NAME);
-    let router = Router::new().route_service(&path, althing_rpc::server(room));
+    let router = grpc::routes(room);
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
@@ -70,13 +70,11 @@ pub(crate) struct Room {
 impl Room {
     fn waits(&self) -> Status {
         let image = self.image;
-        to_status(
-            &Error::unavailable(format!(
-                "the node starts, and waits for image {image}, which no node has; deploy its program \
-                 again with `althing deploy`"
-            ))
-            .retry_after_ms(RETRY_MS),
-        )
+        let error = Error::unavailable(format!(
+            "the node starts, and waits for image {image}, which no node has; deploy its program \
+             again with `althing deploy`"
+        ));
+        to_status(&error.retry_after_ms(RETRY_MS))
     }
 
     /// Grants cannot be asked yet: so only the operator of this machine helps.
@@ -101,8 +99,6 @@ impl Room {
         Ok(CallReply { output_json })
     }
 }
-
-type Answer<T> = Result<Response<T>, Status>;
 
 #[tonic::async_trait]
 impl Node for Room {

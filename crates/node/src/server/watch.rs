@@ -30,10 +30,9 @@ struct Parameters {
 }
 
 impl Parameters {
-    fn watched(&self) -> Result<Watched> {
-        let key = text::optional_bytes("key", self.key.clone(), self.key_base64.clone())?;
-        let prefix = (self.prefix.clone(), self.prefix_base64.clone());
-        match (key, text::optional_bytes("prefix", prefix.0, prefix.1)?) {
+    fn watched(self) -> Result<Watched> {
+        let key = text::optional_bytes("key", self.key, self.key_base64)?;
+        match (key, text::optional_bytes("prefix", self.prefix, self.prefix_base64)?) {
             (Some(key), None) => Ok(Watched::Key(key)),
             (None, Some(prefix)) => Ok(Watched::Prefix(prefix)),
             _ => Err(Error::invalid("watch: wants one key or one prefix, like prefix=/notes/")),

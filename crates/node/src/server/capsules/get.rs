@@ -34,7 +34,8 @@ pub(super) async fn get(
 ) -> Result<Response> {
     let Parameters { raw, read } = parameters(&head.uri)?;
     context.read = read.map_or(Ok(context.read), |read| read.parse())?;
-    let found = host.features.capsules.open(&context, path, raw).await?;
+    let capsules = &host.features.capsules;
+    let found = capsules.open(&context, path, raw).await?;
     let (capsule, etag) = (found.show(&context), format!("\"{}\"", found.version()));
     let text = |name| head.headers.get(name).and_then(|value| value.to_str().ok());
     if text(header::IF_NONE_MATCH).is_some_and(|known| known.contains(&etag)) {
@@ -46,18 +47,16 @@ pub(super) async fn get(
     let needs_size =
         wanted.is_some() || head.method == Method::HEAD || head.version == Version::HTTP_10;
     let size = match found.size() {
-        None if needs_size => Some(host.features.capsules.measure(&found).await?.size),
+        None if needs_size => Some(capsules.measure(&found).await?.size),
         size => size,
     };
     let range = wanted.zip(size).and_then(|(wanted, size)| range(wanted, size));
+    let modified = UNIX_EPOCH + Duration::from_micros(capsule.modified_us);
     let answer = Response::builder()
         .header(header::CONTENT_TYPE, capsule.content_type)
         .header(header::CONTENT_SECURITY_POLICY, SANDBOX)
         .header(header::ACCEPT_RANGES, "bytes")
-        .header(
-            header::LAST_MODIFIED,
-            httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_micros(capsule.modified_us)),
-        )
+        .header(header::LAST_MODIFIED, httpdate::fmt_http_date(modified))
         .header(header::ETAG, etag);
     let answer = match (&range, size) {
         (Some(range), Some(size)) if range.is_empty() => return Ok(beyond(size)),
@@ -70,10 +69,7 @@ pub(super) async fn get(
     };
     let body = match head.method {
         Method::HEAD => Body::empty(),
-        _ => streamed(
-            host.features.capsules.read(&context, &found, range.unwrap_or(WHOLE)).await?,
-            place,
-        ),
+        _ => streamed(capsules.read(&context, &found, range.unwrap_or(WHOLE)).await?, place),
     };
     answer.body(body).map_err(|error| Error::internal(format!("answer for {path}: {error}")))
 }

@@ -132,7 +132,7 @@ fn events() -> Value {
             event is named `refused` and has a `Refusal`.",
         "parameters": [
             parameter("program", "Only events of this program.", text()),
-            parameter("topic", "Only events with one of these topics.", texts()),
+            parameter("topic", "Only events with one of these topics.", json!({ "type": "array", "items": text() })),
             shared("parameters", "From"),
             shared("parameters", "LastEventId"),
         ],
@@ -234,10 +234,6 @@ pub(super) fn parameter(name: &str, about: &str, schema: Value) -> Value {
 
 pub(super) fn text() -> Value {
     json!({ "type": "string" })
-}
-
-fn texts() -> Value {
-    json!({ "type": "array", "items": text() })
 }
 
 fn ok() -> Value {

@@ -15,6 +15,7 @@ use crate::host::Host;
 use althing_operations::Registry;
 use axum::Json;
 use axum::extract::State;
+use endpoints::parameter;
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
@@ -79,12 +80,7 @@ fn parameters() -> Value {
                 "default": "linearizable",
             },
         },
-        "From": {
-            "name": "from",
-            "in": "query",
-            "description": "Index of the first entry. Without it, the stream begins now.",
-            "schema": schemas::index(),
-        },
+        "From": parameter("from", "Index of the first entry. Without it, the stream begins now.", schemas::index()),
         "LastEventId": {
             "name": "Last-Event-ID",
             "in": "header",

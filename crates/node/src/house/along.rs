@@ -60,21 +60,16 @@ impl ReadAlong {
             self.vouched_to,
             why.unwrap_or_default()
         );
-        let is_refused = self.trouble.as_ref().is_some_and(|why| why.kind == Kind::Denied);
-        let (title, remedy, command) = match is_refused {
-            true => (
-                "The realm no longer lets this machine read",
-                "Run the command on a member of the realm. Then run what it prints here, with the data directory \
-                 that this machine has.",
-                Some("althing invite --role observer".to_owned()),
-            ),
-            false => (
-                "No machine of the realm answers",
-                "Look whether the machines of the realm run, and whether this one reaches them.",
-                None,
-            ),
-        };
-        Need { command, ..Need::new("observed", title, reason, remedy) }
+        if self.trouble.as_ref().is_some_and(|why| why.kind == Kind::Denied) {
+            let title = "The realm no longer lets this machine read";
+            let remedy = "Run the command on a member of the realm. Then run what it prints here, with the data \
+                          directory that this machine has.";
+            let need = Need::new("observed", title, reason, remedy);
+            return need.command("althing invite --role observer");
+        }
+        let remedy =
+            "Look whether the machines of the realm run, and whether this one reaches them.";
+        Need::new("observed", "No machine of the realm answers", reason, remedy)
     }
 }
 

@@ -19,14 +19,8 @@ pub(crate) fn need(dir: &Path, settings: &Settings) -> Option<Need> {
         .or(section.map(|(name, _)| format!("[plugins.{name}] has no effect")))
         .or((*polling != Polling::default()).then(|| "[polling] has no effect".into()))
         .or((*board != Board::default()).then(|| "the rest of [board] has no effect".into()))?;
-    Some(Need {
-        id: "board".into(),
-        title: "This machine has no board".into(),
-        reason: format!("Its board.kind is \"none\", so {effect}."),
-        since_us: None,
-        remedy: "Write kind = \"linux\" under [board] in its configuration, or \"machine\" if it has no \
-                 sensors. Start the node again, and install the plugins that it lacks."
-            .into(),
-        command: Some("althing plugins".into()),
-    })
+    let reason = format!("Its board.kind is \"none\", so {effect}.");
+    let remedy = "Write kind = \"linux\" under [board] in its configuration, or \"machine\" if it has no \
+                  sensors. Start the node again, and install the plugins that it lacks.";
+    Some(Need::new("board", "This machine has no board", reason, remedy).command("althing plugins"))
 }

@@ -1,6 +1,6 @@
 //! Things about capsules that need a person, and the repairs that need nobody.
 
-use super::{Facts, House, Need, words};
+use super::{Facts, House, Need, counted};
 use althing_capsules::{Capsules, Presence, Report};
 use althing_operations::Freshness;
 use std::{
@@ -62,13 +62,12 @@ async fn ask(capsules: &Arc<Capsules>) -> Option<Work> {
 impl Work {
     /// A house whose capsules lack copies needs nobody, but it is not well.
     pub(super) fn tell(self, mut house: House) -> House {
-        let (count, doing) = match self {
-            Self { repairing: 0, moving: 0, .. } => return house,
-            Self { repairing: 0, moving, .. } => (moving, "moved"),
-            Self { repairing, .. } => (repairing, "repaired"),
+        let (count, doing) = match self.repairing {
+            0 => (self.moving, "moved"),
+            repairing => (repairing, "repaired"),
         };
-        let subject = if count == 1 { "capsule is" } else { "capsules are" };
-        let work = format!("{} {subject} being {doing}.", words::capital(&words::count(count)));
+        let Some(some) = counted(count, "capsule is", "capsules are") else { return house };
+        let work = format!("{some} being {doing}.");
         if house.needs.is_empty() {
             house.sentence = work;
             house.rest = "Nothing needs you. `althing capsule health` shows the progress.".into();

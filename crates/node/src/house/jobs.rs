@@ -2,7 +2,7 @@
 //!
 //! A reader of the house may lack `sys/jobs.read`, so only the commands show names and paths.
 
-use super::{Need, words};
+use super::{Need, counted, words};
 use althing_realm::JobTroubles;
 
 pub(super) fn needs(troubles: JobTroubles, now_us: u64) -> impl Iterator<Item = Need> {
@@ -25,9 +25,4 @@ pub(super) fn needs(troubles: JobTroubles, now_us: u64) -> impl Iterator<Item = 
         need.command("althing job list --state dead")
     });
     [stuck, refused, dead].into_iter().flatten()
-}
-
-fn counted(count: u64, one: &str, many: &str) -> Option<String> {
-    let number = words::capital(&words::count(count));
-    (count > 0).then(|| format!("{number} {}", if count == 1 { one } else { many }))
 }

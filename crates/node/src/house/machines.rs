@@ -10,8 +10,7 @@ impl Machine {
     pub(super) fn of(facts: &Facts, member: &MemberFacts) -> Self {
         let (shown, live) = (&member.shown, member.shown.live.as_ref());
         let leads = facts.leader == Some(shown.id);
-        let here = facts.me == shown.id;
-        let (state, says) = condition(facts, member, leads, here);
+        let (state, says) = condition(facts, member, leads);
         let heard_ms_ago = live.and_then(|live| live.heard_ms_ago);
         let heard_us = heard_ms_ago.map(|ms| facts.now_us.saturating_sub(ms.saturating_mul(1_000)));
         Self {
@@ -20,9 +19,9 @@ impl Machine {
             key: shown.key.clone(),
             role: shown.role.clone(),
             leads,
-            here,
+            here: facts.me == shown.id,
             state,
-            says,
+            says: says.to_owned(),
             // One time for one silence, or the same house would look like another one each second.
             heard_us: member.silent_since_us.or(heard_us),
             behind: live.and_then(|live| live.behind),
@@ -32,25 +31,21 @@ impl Machine {
     }
 }
 
-fn condition(facts: &Facts, member: &MemberFacts, leads: bool, here: bool) -> (State, String) {
+fn condition<'a>(facts: &Facts, member: &'a MemberFacts, leads: bool) -> (State, &'a str) {
     let live = member.shown.live.as_ref();
     let is = live.map_or("", |live| live.is.as_str());
     let is_behind = live.and_then(|live| live.behind).is_some_and(|behind| behind > BEHIND_MAX);
-    if member.silent_since_us.is_some() {
-        // For how long, the time says: words about that would be old a second later.
-        return (State::Away, "away".to_owned());
-    }
-    if here && facts.stopped.is_some() {
-        return (State::Unfit, "has stopped".to_owned());
-    }
-    if let Some(why) = member.unfit() {
-        return (State::Unfit, why.to_owned());
-    }
     let is_new = is == "none" || (is == "learner" && member.is_voter());
-    match () {
-        () if is_new || is_behind => (State::CatchingUp, "catches up".to_owned()),
-        () if leads => (State::Well, "leads".to_owned()),
-        () if member.is_voter() => (State::Well, "votes".to_owned()),
-        () => (State::Well, "follows".to_owned()),
+    match member.unfit() {
+        // For how long, the time says: words about that would be old a second later.
+        _ if member.silent_since_us.is_some() => (State::Away, "away"),
+        _ if facts.me == member.shown.id && facts.stopped.is_some() => {
+            (State::Unfit, "has stopped")
+        }
+        Some(why) => (State::Unfit, why),
+        None if is_new || is_behind => (State::CatchingUp, "catches up"),
+        None if leads => (State::Well, "leads"),
+        None if member.is_voter() => (State::Well, "votes"),
+        None => (State::Well, "follows"),
     }
 }

@@ -165,6 +165,12 @@ pub(crate) struct MemberFacts {
     pub(crate) unfit_since_us: Option<u64>,
 }
 
+/// The beginning of a sentence, like "Two jobs have". None for a count of 0.
+fn counted(count: u64, one: &str, many: &str) -> Option<String> {
+    let number = words::capital(&words::count(count));
+    (count > 0).then(|| format!("{number} {}", if count == 1 { one } else { many }))
+}
+
 /// How many may fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Quorum {

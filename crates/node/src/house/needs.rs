@@ -1,6 +1,6 @@
 //! Things that need a person. A fault that ends by itself is not on this list.
 
-use super::{Facts, MemberFacts, Need, Quorum, capsules, jobs, words};
+use super::{Facts, MemberFacts, Need, Quorum, capsules, counted, jobs, words};
 use althing_context::Urgency;
 use althing_readings::Silence;
 
@@ -47,20 +47,13 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
 
 fn stopped(facts: &Facts, reason: &str) -> Need {
     let here = name(facts, facts.me);
-    let (title, remedy, command) = match facts.has_diverged {
-        true => (
-            format!("{here} differs from the others"),
-            "Stop its node, then give it the state of another machine.",
-            Some("althing repair".into()),
-        ),
-        false => (
-            format!("{here} has stopped"),
-            "Fix the cause, then start its node as before.",
-            // Its data directory may be another than the default, where `althing up` begins a new realm.
-            None,
-        ),
-    };
-    Need { command, ..Need::new("stopped", title, words::said(reason), remedy) }
+    let need = |title, remedy| Need::new("stopped", title, words::said(reason), remedy);
+    if facts.has_diverged {
+        let remedy = "Stop its node, then give it the state of another machine.";
+        return need(format!("{here} differs from the others"), remedy).command("althing repair");
+    }
+    // No command: its data directory may be another than the default, where `althing up` begins a new realm.
+    need(format!("{here} has stopped"), "Fix the cause, then start its node as before.")
 }
 
 fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Need> {
@@ -143,13 +136,8 @@ fn letters(facts: &Facts) -> Option<Need> {
     if facts.now_us.saturating_sub(facts.newest_letter_us?) >= LETTERS_NOTICE_US {
         return None;
     }
-    let letters = facts.letters;
-    let (messages, were) = match letters {
-        0 => return None,
-        1 => ("One message".to_owned(), "was"),
-        _ => (format!("{} messages", words::capital(&words::count(letters))), "were"),
-    };
-    let title = format!("{messages} {were} not delivered");
+    let some = counted(facts.letters, "message was", "messages were")?;
+    let title = format!("{some} not delivered");
     let reason = "An actor refused it, failed, or is gone. The realm keeps such messages.";
     let remedy =
         "See why, then send them again or leave them. This notice ends a day after the newest one.";
@@ -158,15 +146,12 @@ fn letters(facts: &Facts) -> Option<Need> {
 
 /// The silent plugins of one node. If its machine is away, that is the thing to mend.
 fn silent(facts: &Facts, silences: &[Silence]) -> Option<Need> {
-    let is_away = |silence: &&Silence| {
+    let is_away = |silence: &Silence| {
         let mut away = facts.members.iter().filter(|member| member.silent_since_us.is_some());
         away.any(|member| silence.machine.as_ref() == Some(&member.shown.key))
     };
-    let lasts =
-        |silence: &&Silence| facts.now_us.saturating_sub(silence.since_us) >= SENSOR_SILENCE_US_MAX;
-    let is_silent = |silence: &&Silence| silence.reason.is_none();
-    let silences = silences.iter().filter(is_silent).filter(lasts);
-    let silences: Vec<_> = silences.filter(|silence| !is_away(silence)).collect();
+    let is_silent = |it: &&Silence| it.reason.is_none() && has_lasted(facts, it) && !is_away(it);
+    let silences: Vec<_> = silences.iter().filter(is_silent).collect();
     let first = silences.first()?;
     let spoke = facts.spokes.iter().find(|spoke| spoke.name == first.node);
     if let Some(need) = spoke.and_then(|spoke| althing_spokes::away(spoke, facts.now_us)) {
@@ -196,10 +181,7 @@ fn silent(facts: &Facts, silences: &[Silence]) -> Option<Need> {
 /// A plugin that goes on saying that it has no value.
 fn failing(facts: &Facts, silence: &Silence) -> Option<Need> {
     let Silence { node, plugin, since_us, reason, .. } = silence;
-    let reason = reason.as_ref()?;
-    if facts.now_us.saturating_sub(*since_us) < SENSOR_SILENCE_US_MAX {
-        return None;
-    }
+    let reason = reason.as_ref().filter(|_| has_lasted(facts, silence))?;
     let since = words::time(*since_us, facts.now_us);
     let (remedy, command) = match node == althing_mqtt::NODE {
         true => ("Compare the device's messages with the input.", "althing mqtt".into()),
@@ -212,6 +194,10 @@ fn failing(facts: &Facts, silence: &Silence) -> Option<Need> {
         (format!("failing-{node}/{plugin}"), format!("{plugin} at {node} has no values"));
     let need = Need::new(id, title, format!("It says since {since}: {reason}."), remedy);
     Some(need.since(*since_us).command(command))
+}
+
+fn has_lasted(facts: &Facts, silence: &Silence) -> bool {
+    facts.now_us.saturating_sub(silence.since_us) >= SENSOR_SILENCE_US_MAX
 }
 
 pub(super) fn name(facts: &Facts, id: u64) -> &str {

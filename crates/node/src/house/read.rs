@@ -144,6 +144,7 @@ impl Reader {
         }
         let mut facts = Facts {
             newest_letter_us,
+            has_diverged,
             silences,
             capsules,
             jobs,
@@ -153,7 +154,7 @@ impl Reader {
             last_backup: schedule.status(local).await.ok().and_then(|status| status.last),
             of_features,
             unknown,
-            ..last.facts(status, members, has_diverged)
+            ..last.facts(status, members)
         };
         private::hide(&mut facts, &self.realm)?;
         Ok(facts)
@@ -188,7 +189,7 @@ impl Last {
         self.failures = failures;
     }
 
-    fn facts(&mut self, status: Status, members: MemberList, has_diverged: bool) -> Facts {
+    fn facts(&mut self, status: Status, members: MemberList) -> Facts {
         let now_us = now_us();
         let ago = |ms: u64| now_us.saturating_sub(ms.saturating_mul(1_000));
         let names = names::of_machines(&members.members);
@@ -210,7 +211,6 @@ impl Last {
         Facts {
             members: members.members.into_iter().map(member).collect(),
             now_us,
-            has_diverged,
             leader: members.leader,
             leaderless_since_us: self.silences.settle(0, members.leaderless_ms.map(ago), now_us),
             name: status.name,

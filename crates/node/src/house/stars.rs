@@ -23,15 +23,12 @@ pub(super) async fn needs(realm: &Realm) -> Result<Needs> {
         };
         Ok(prefixes.any(|prefix| has_star(prefix) && is_unused(prefix)))
     });
-    let need = found.await?.then(|| Need {
-        id: ID.into(),
-        title: "A grant or a policy has a * in its prefix".into(),
-        reason: "This star is no wildcard, so the prefix covers nothing.".into(),
-        since_us: None,
-        remedy: "Set it again without the star. Remove the old one with `althing revoke`, \
-                 `althing private open` or `althing policy rm`."
-            .into(),
-        command: Some("althing grants; althing policy list".into()),
+    let need = found.await?.then(|| {
+        let title = "A grant or a policy has a * in its prefix";
+        let reason = "This star is no wildcard, so the prefix covers nothing.";
+        let remedy = "Set it again without the star. Remove the old one with `althing revoke`, \
+                      `althing private open` or `althing policy rm`.";
+        Need::new(ID, title, reason, remedy).command("althing grants; althing policy list")
     });
     Ok(Needs { present: Vec::from_iter(need), pending: Vec::new() })
 }

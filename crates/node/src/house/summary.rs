@@ -1,15 +1,12 @@
 //! The two sentences at the top of the house.
 
-use super::{Facts, Quorum};
+use super::{Facts, Quorum, counted};
 use althing_context::words::{capital, count};
 
 /// Whether anything needs a person.
 pub(super) fn sentence(needs: usize) -> String {
-    match needs {
-        0 => "All is well.".to_owned(),
-        1 => "One thing needs you.".to_owned(),
-        needs => format!("{} things need you.", capital(&count(needs as u64))),
-    }
+    let some = counted(needs as u64, "thing needs", "things need");
+    some.map_or_else(|| "All is well.".to_owned(), |some| format!("{some} you."))
 }
 
 /// How many machines agree, and how many may fail.

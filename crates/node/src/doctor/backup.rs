@@ -43,12 +43,8 @@ pub(super) fn check(status: Result<Status>, to: &str, is_running: bool, now_us: 
     let has_last = status.last.as_ref().is_some_and(|last| Path::new(&last.to) == folder);
     if folder.is_absolute() && has_last && present().unwrap_or_default().is_empty() {
         let finding = format!("This machine sees no backup at {to}.");
-        notes.find(
-            "backup-missing",
-            finding,
-            "Mount its disk. If the disk is new, back up now.",
-            Some("althing backup"),
-        );
+        let remedy = "Mount its disk. If the disk is new, back up now.";
+        notes.find("backup-missing", finding, remedy, Some("althing backup"));
     }
     if let Some(schedule) = &status.schedule {
         let interval = span(schedule.interval_seconds.saturating_mul(super::SECOND_US));

@@ -22,8 +22,7 @@ pub(super) struct Clocks<'a> {
 }
 
 pub(super) fn check(clocks: &Clocks<'_>) -> Notes {
-    let mut notes = Notes::default();
-    notes.see(format!("This machine shows {}.", date(clocks.now_us)));
+    let mut notes = Notes::new(format!("This machine shows {}.", date(clocks.now_us)));
     if clocks.now_us < CLOCK_US_MIN {
         // Each other difference follows from this one.
         let finding = "This machine's clock is not set. The node records no readings.";

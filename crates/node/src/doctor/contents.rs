@@ -8,10 +8,10 @@ use althing_realm::Examined;
 const NAMED_MAX: usize = 3;
 
 pub(super) fn images(examined: &Examined) -> Notes {
-    let mut notes = Notes::default();
     let Examined { programs, without_image, .. } = examined;
     let whole = programs - without_image.len() as u64;
-    notes.see(format!("Programs whose image is here and whole: {whole} of {programs}."));
+    let mut notes =
+        Notes::new(format!("Programs whose image is here and whole: {whole} of {programs}."));
     for program in without_image {
         notes.find(
             format!("image-{program}"),
@@ -28,8 +28,7 @@ pub(super) fn images(examined: &Examined) -> Notes {
 
 /// The needs of the house name the capsules that are degraded, damaged or lost.
 pub(super) fn capsules(report: &Report) -> Notes {
-    let mut notes = Notes::default();
-    notes.see(format!("The realm has {}.", counted(report.paths, "capsule")));
+    let mut notes = Notes::new(format!("The realm has {}.", counted(report.paths, "capsule")));
     if report.left_bytes > 0 {
         notes.see(format!("This machine has yet to fetch {}.", size(report.left_bytes)));
     }

@@ -54,6 +54,11 @@ pub(super) struct Notes {
 }
 
 impl Notes {
+    /// Begins a check with its first fact.
+    pub(super) fn new(fact: impl Into<String>) -> Self {
+        Self { seen: vec![fact.into()], findings: Vec::new() }
+    }
+
     /// Notes a fact that needs no remedy.
     pub(super) fn see(&mut self, fact: impl Into<String>) {
         self.seen.push(fact.into());

@@ -33,9 +33,8 @@ impl Members {
 
 /// The needs of the house name the members that are away.
 pub(super) fn quorum(house: &House) -> Notes {
-    let mut notes = Notes::default();
     let House { voters, answering, spare, .. } = *house;
-    notes.see(format!(
+    let mut notes = Notes::new(format!(
         "Voters that answer: {answering} of {voters}. Voters that may fail: {spare}."
     ));
     two_voters(&mut notes, voters);
@@ -43,13 +42,9 @@ pub(super) fn quorum(house: &House) -> Notes {
 }
 
 pub(super) fn quorum_at_rest(members: &Members) -> Notes {
-    let mut notes = Notes::default();
     let voters = members.all.iter().filter(|member| member.role == "voter").count() as u64;
-    notes.see(format!(
-        "The realm has {}, and writes need {}.",
-        counted(voters, "voter"),
-        voters / 2 + 1
-    ));
+    let (all, needed) = (counted(voters, "voter"), voters / 2 + 1);
+    let mut notes = Notes::new(format!("The realm has {all}, and writes need {needed}."));
     if voters > 1 {
         notes.see("A stopped node does not ask the other members.");
     }
@@ -70,8 +65,9 @@ fn two_voters(notes: &mut Notes, voters: u64) {
 }
 
 pub(super) fn versions(semantics: u32, members: &Members) -> Notes {
-    let mut notes = Notes::default();
-    notes.see(format!("This binary is version {VERSION}. The realm runs semantics {semantics}."));
+    let mut notes = Notes::new(format!(
+        "This binary is version {VERSION}. The realm runs semantics {semantics}."
+    ));
     let remedy = "Start each node with the newest binary.";
     if semantics > SEMANTICS {
         let finding = format!("This binary runs only semantics {SEMANTICS}.");

@@ -45,8 +45,7 @@ pub(super) fn at_rest(settings: &Settings) -> Notes {
 /// Dials each member that answers, this one too. A member with a closed port still answers over the connections
 /// that it has made itself, so nothing else shows the closed port.
 pub(super) async fn running(port: u16, members: &Members) -> Notes {
-    let mut notes = Notes::default();
-    notes.see(format!("The node listens for clients on port {port}."));
+    let mut notes = Notes::new(format!("The node listens for clients on port {port}."));
     let dials = members.answering().filter_map(|member| {
         let address = member.address.as_deref()?;
         Some(async move { (member.id, address, dial(address).await) })

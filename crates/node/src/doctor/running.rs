@@ -94,8 +94,7 @@ pub(crate) fn operations(
 impl Doctor {
     async fn diagnose(self: Arc<Self>, context: Context, _: Nothing) -> Result<Diagnosis> {
         let house = self.house.now().await?;
-        let mut node = Notes::default();
-        node.see("The node runs.");
+        let mut node = Notes::new("The node runs.");
         let mut tasks = self.features.tasks();
         for task in tasks.iter().filter(|task| task.has_crashed) {
             let finding =
@@ -127,10 +126,8 @@ impl Doctor {
         let mut versions = members::versions(examined.semantics, &members);
         let mut of_member = Vec::new();
         if !self.realm.observes() {
-            members::grants(
-                &mut versions,
-                &althing_capsules::missing_grants(&self.realm, &self.node),
-            );
+            let missing = althing_capsules::missing_grants(&self.realm, &self.node);
+            members::grants(&mut versions, &missing);
             let status = self.capsules.look(Freshness::Local, |capsules, view| {
                 Status::of(view, &capsules.realm().grant_list(view)?)
             });
@@ -172,8 +169,7 @@ impl Doctor {
 
 /// Adds each need of the house to its check, unless that check has said the same.
 pub(super) fn with_needs(mut checks: Vec<(&'static str, Notes)>, house: &House) -> Diagnosis {
-    let mut rest = Notes::default();
-    rest.see(format!("{} {}", house.sentence, house.rest));
+    let mut rest = Notes::new(format!("{} {}", house.sentence, house.rest));
     let own_disk = format!("member-{}-disk", house.member);
     for need in &house.needs {
         let check = checks.iter_mut().find(|(name, _)| *name == check_of(&need.id));

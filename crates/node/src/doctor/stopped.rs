@@ -35,8 +35,7 @@ struct Found {
 /// `not-found` when `dir` has no realm, `unavailable` while the node runs.
 pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     let _lock = Lock::take(dir)?;
-    let mut node = Notes::default();
-    node.see("The node is stopped.");
+    let mut node = Notes::new("The node is stopped.");
     let settings = settings(&mut node, dir, overrides);
     let found = open(&mut node, dir);
     let (examined, now_us) = (found.as_ref().map(|found| &found.examined), now_us());
@@ -111,12 +110,8 @@ fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {
     const RESTORE: &str = "If the realm has other members, remove this member there, and let the machine \
                            join anew. Otherwise restore a backup.";
     if let Err(error) = data_dir::node_key(dir) {
-        notes.find(
-            "key",
-            format!("The node's key cannot be read: {}", told(&error)),
-            RESTORE,
-            None,
-        );
+        let finding = format!("The node's key cannot be read: {}", told(&error));
+        notes.find("key", finding, RESTORE, None);
     }
     let read = AtRest::open(&data_dir::realm(dir))
         .and_then(|realm| Ok((realm.examine()?, Members::new(0, realm.members()?), realm)));
@@ -157,12 +152,8 @@ fn capsules(dir: &Path, settings: &Settings, found: &Found) -> Notes {
     counted.unwrap_or_else(|error| {
         let mut notes = Notes::default();
         let finding = format!("The capsules cannot be read: {}", told(&error));
-        notes.find(
-            "capsules-unreadable",
-            finding,
-            "Check the disk and the rights of the folder.",
-            None,
-        );
+        let remedy = "Check the disk and the rights of the folder.";
+        notes.find("capsules-unreadable", finding, remedy, None);
         notes
     })
 }

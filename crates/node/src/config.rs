@@ -1,6 +1,6 @@
 //! What can be chosen about a node: one TOML file, then the environment, then flags.
 
-use althing_protocol::{Error, Result, limits, parser_words, text_of};
+use althing_protocol::{Error, Result, if_exists, limits, parser_words, text_of};
 use althing_realm::Elsewhere;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -252,12 +252,8 @@ impl Config {
     /// variable or flag, for anything in it that is not understood or not allowed.
     pub fn load(dir: impl Into<PathBuf>, overrides: &Overrides) -> Result<Self> {
         let dir = dir.into();
-        let (path, required) = match &overrides.file {
-            Some(file) => (file.clone(), true),
-            None => (crate::data_dir::config_file(&dir), false),
-        };
-        let text = read(&path, required)?;
-        let settings = overrides.apply(&path, &text)?;
+        let path = overrides.file.clone().unwrap_or_else(|| crate::data_dir::config_file(&dir));
+        let settings = overrides.apply(&path, &read(&path, overrides.file.is_some())?)?;
         settings.check()?;
         Ok(Self { dir, settings, meet: Vec::new() })
     }
@@ -280,15 +276,11 @@ impl Config {
 }
 
 fn read(path: &Path, required: bool) -> Result<String> {
-    match fs::read(path) {
-        Ok(bytes) => text_of(&format!("configuration {}", path.display()), bytes),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound && !required => {
-            Ok(String::new())
-        }
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Err(Error::not_found(
-            format!("configuration {}: there is no such file; correct its path", path.display()),
-        )),
-        Err(error) => Err(Error::unavailable(format!("configuration {}: {error}", path.display()))),
+    let name = format!("configuration {}", path.display());
+    match if_exists(fs::read(path)).map_err(|e| Error::unavailable(format!("{name}: {e}")))? {
+        Some(bytes) => text_of(&name, bytes),
+        None if !required => Ok(String::new()),
+        None => Err(Error::not_found(format!("{name}: there is no such file; correct its path"))),
     }
 }
 
@@ -304,7 +296,7 @@ impl Overrides {
         let known = known_keys()?;
         for (name, value) in &self.environment {
             if let Some(key) = key_of_variable(&known, name)? {
-                set(&mut table, &key, value, &format!("variable {name}"))?;
+                set(&mut table, key, value, &format!("variable {name}"))?;
             }
         }
         for (name, value) in &self.flags {
@@ -323,7 +315,6 @@ impl Overrides {
     }
 }
 
-#[derive(Clone, Debug)]
 struct Key {
     section: String,
     name: String,
@@ -351,9 +342,9 @@ fn known_keys() -> Result<Vec<Key>> {
     Ok(keys)
 }
 
-fn key_of_variable(known: &[Key], variable: &str) -> Result<Option<Key>> {
+fn key_of_variable<'a>(known: &'a [Key], variable: &str) -> Result<Option<&'a Key>> {
     if let Some(key) = known.iter().find(|key| key.variable() == variable) {
-        return Ok(Some(key.clone()));
+        return Ok(Some(key));
     }
     let prefix = |key: &Key| format!("ALTHING_{}_", key.section.to_uppercase());
     let section: Vec<String> =
@@ -366,16 +357,13 @@ fn key_of_variable(known: &[Key], variable: &str) -> Result<Option<Key>> {
 
 /// Sets one key, and checks that its section still reads.
 fn set(table: &mut toml::Table, key: &Key, value: &str, origin: &str) -> Result<()> {
-    let section = table
-        .entry(key.section.clone())
-        .or_insert_with(|| toml::Table::new().into())
-        .as_table_mut();
+    let section = table.entry(key.section.clone()).or_insert_with(|| toml::Table::new().into());
     let section = section
+        .as_table_mut()
         .ok_or_else(|| Error::invalid(format!("{origin}: {} is no section", key.section)))?;
     section.insert(key.name.clone(), value_of(value));
-    Settings::deserialize(table.clone())
-        .map(|_| ())
-        .map_err(|error| Error::invalid(format!("{origin}: {error}")))
+    let read = Settings::deserialize(table.clone());
+    read.map(drop).map_err(|error| Error::invalid(format!("{origin}: {error}")))
 }
 
 impl Settings {
@@ -453,10 +441,8 @@ pub(crate) fn file_with(set: &[(String, String)]) -> Result<String> {
 
 /// What is no TOML value is a text: `127.0.0.1:3000` needs no quotes in an environment.
 fn value_of(text: &str) -> toml::Value {
-    toml::from_str::<toml::Table>(&format!("value = {text}"))
-        .ok()
-        .and_then(|mut parsed| parsed.remove("value"))
-        .unwrap_or_else(|| toml::Value::String(text.to_owned()))
+    let parsed = toml::from_str::<toml::Table>(&format!("value = {text}")).ok();
+    parsed.and_then(|mut parsed| parsed.remove("value")).unwrap_or_else(|| text.into())
 }
 
 #[cfg(test)]

@@ -51,6 +51,7 @@ impl Settings {
     pub(crate) fn for_capsules(&self, dir: &Path) -> Result<Options> {
         let dir = std::path::absolute(dir).map_err(data_dir::failed("find", dir))?;
         let Bucket { url, region, access_key, secret_key } = self.bucket.clone();
+        let bucket = BucketOptions { url, region, access_key, secret_key };
         let every = |hours: u32| (hours > 0).then(|| Duration::from_hours(hours.into()));
         let own = &self.capsules;
         // At twice the mark, the realm begins to cut its log short.
@@ -58,12 +59,7 @@ impl Settings {
         Ok(Options {
             dir: data_dir::capsules(&dir),
             snapshot_dirs: data_dir::snapshots(&dir)?,
-            bucket: (!url.is_empty()).then_some(BucketOptions {
-                url,
-                region,
-                access_key,
-                secret_key,
-            }),
+            bucket: Some(bucket).filter(|bucket| !bucket.url.is_empty()),
             free_bytes_min: for_log.saturating_add(own.reserve_bytes),
             cache_bytes: own.cache_bytes,
             chains_max: own.chains_max,

@@ -19,7 +19,8 @@ const VARIABLE: &str = "ALTHING_TOOLS";
 /// Finds and installs build tools, and reports progress to the user.
 pub struct Tools {
     dir: PathBuf,
-    locked: bool,
+    /// Whether lock files must not change.
+    pub(crate) is_locked: bool,
     tell: Box<dyn Fn(&str) + Send + Sync>,
     toolchain: OnceLock<Toolchain>,
 }
@@ -28,7 +29,7 @@ impl Tools {
     /// The tools in the directory `dir`, which is made when the first is installed. `tell` gets a line before each step
     /// that takes long.
     pub fn at(dir: PathBuf, tell: impl Fn(&str) + Send + Sync + 'static) -> Self {
-        Self { dir, locked: false, tell: Box::new(tell), toolchain: OnceLock::new() }
+        Self { dir, is_locked: false, tell: Box::new(tell), toolchain: OnceLock::new() }
     }
 
     /// The user's tools: in `$ALTHING_TOOLS`, else in the user's cache directory.
@@ -36,35 +37,26 @@ impl Tools {
     /// # Errors
     /// `invalid` when the user has no home.
     pub fn of_user(tell: impl Fn(&str) + Send + Sync + 'static) -> Result<Self> {
-        let dir = match env::var_os(VARIABLE) {
-            Some(dir) => PathBuf::from(dir),
-            None => etcetera::choose_base_strategy()
-                .map_err(|e| {
-                    Error::invalid(format!(
-                        "tools: this user has no home ({e}); set {VARIABLE} to a directory"
-                    ))
-                })?
-                .cache_dir()
-                .join("althing/tools"),
-        };
-        Ok(Self::at(dir, tell))
+        if let Some(dir) = env::var_os(VARIABLE) {
+            return Ok(Self::at(dir.into(), tell));
+        }
+        let home = etcetera::choose_base_strategy().map_err(|e| {
+            Error::invalid(format!(
+                "tools: this user has no home ({e}); set {VARIABLE} to a directory"
+            ))
+        })?;
+        Ok(Self::at(home.cache_dir().join("althing/tools"), tell))
     }
 
     /// Makes a Rust build fail if it would change a lock file.
     #[must_use]
-    pub fn locked(mut self) -> Self {
-        self.locked = true;
-        self
+    pub fn locked(self) -> Self {
+        Self { is_locked: true, ..self }
     }
 
     /// Where tools are installed.
     pub fn dir(&self) -> &Path {
         &self.dir
-    }
-
-    /// Whether lock files must not change.
-    pub(crate) fn is_locked(&self) -> bool {
-        self.locked
     }
 
     /// Reports progress or a warning to the user.
@@ -129,9 +121,7 @@ pub(crate) fn debian_install(tools: &Tools, packages: &[&str], advice: &str) -> 
     tools.tell(&format!("installing {} with apt-get", packages.join(", ")));
     // A fresh machine has no list of packages, and an old list names files that are gone.
     run(apt_get().arg("update"), advice)?;
-    let mut install = apt_get();
-    install.args(["install", "--yes", "--no-install-recommends"]).args(packages);
-    run(&mut install, advice)
+    run(apt_get().args(["install", "--yes", "--no-install-recommends"]).args(packages), advice)
 }
 
 fn apt_get() -> Command {

@@ -80,11 +80,8 @@ impl Guest {
     /// The message for a failed preparation.
     fn reason(&mut self, error: &Error) -> String {
         if let Some(unknown) = error.downcast_ref::<UnknownImportError>() {
-            return format!(
-                "it calls {} {}, and there is no host yet",
-                unknown.module(),
-                unknown.name()
-            );
+            let (module, name) = (unknown.module(), unknown.name());
+            return format!("it calls {module} {name}, and there is no host yet");
         }
         if error.downcast_ref::<Trap>() == Some(&Trap::OutOfFuel) {
             return format!("{PREPARE} has not returned after {FUEL_MAX} instructions");

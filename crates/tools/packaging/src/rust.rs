@@ -36,7 +36,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
         .args(["build", "--release", "--lib", "--target", TARGET])
         // A terminal shows progress. Other outputs get only diagnostics.
         .args((!stderr().is_terminal()).then_some("--quiet"))
-        .args(tools.is_locked().then_some("--locked"))
+        .args(tools.is_locked.then_some("--locked"))
         .arg("--target-dir")
         .arg(&target_dir)
         .current_dir(project.dir())
@@ -65,7 +65,7 @@ pub(crate) fn tests(project: &Project, tools: &Tools, out: &Path) -> Result<Comm
     let mut cargo = native_cargo(tools)?;
     cargo
         .args(["test", "--quiet"])
-        .args(tools.is_locked().then_some("--locked"))
+        .args(tools.is_locked.then_some("--locked"))
         .arg("--target-dir")
         .arg(target_dir(out))
         .current_dir(project.dir());
@@ -84,10 +84,8 @@ const STACK_BYTES: u32 = 256 << 10;
 /// Keeps paths of this machine out of panic messages, so that a guest has the same hash wherever
 /// it is built with the same toolchain.
 fn flags(project: &Project) -> String {
-    let home = env::var_os("HOME").map(PathBuf::from);
-    let cargo_home = env::var_os("CARGO_HOME")
-        .map(PathBuf::from)
-        .or_else(|| home.map(|home| home.join(".cargo")));
+    let variable = |name: &str| env::var_os(name).map(PathBuf::from);
+    let cargo_home = variable("CARGO_HOME").or_else(|| Some(variable("HOME")?.join(".cargo")));
     let mut flags = vec![format!("-Clink-arg=-zstack-size={STACK_BYTES}")];
     // Cargo names the files inside the project by relative paths. Without the flag, all projects can share a build.
     if project.root() != project.dir() {
@@ -211,11 +209,8 @@ fn has_target() -> bool {
     output.is_ok_and(|output| {
         let dir = String::from_utf8_lossy(&output.stdout).trim().to_owned();
         // The directory may be there without the library.
-        fs::read_dir(dir).is_ok_and(|mut files| {
-            files.any(|file| {
-                file.is_ok_and(|file| file.file_name().to_string_lossy().starts_with("libstd-"))
-            })
-        })
+        let mut files = fs::read_dir(dir).into_iter().flatten().flatten();
+        files.any(|file| file.file_name().to_string_lossy().starts_with("libstd-"))
     })
 }
 

@@ -58,8 +58,7 @@ fn value(meta: &ParseNestedMeta<'_>) -> syn::Result<Option<String>> {
 }
 
 fn documentation(meta: &Meta) -> Option<String> {
-    let Meta::NameValue(pair) = meta else { return None };
-    match &pair.value {
+    match &meta.require_name_value().ok()?.value {
         Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),
         _ => None,
     }

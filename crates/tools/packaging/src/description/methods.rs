@@ -75,11 +75,7 @@ fn methods(source: &str) -> Result<Vec<Method>, String> {
             return Err(format!("the enum `{}` has #[serde({name})]", input.ident));
         }
     }
-    let mut methods = Vec::new();
-    for variant in &data.variants {
-        methods.extend(method(variant)?);
-    }
-    Ok(methods)
+    Ok(data.variants.iter().map(method).collect::<Result<Vec<_>, _>>()?.concat())
 }
 
 /// One method for each name of `variant`. Empty if serde skips the variant.
@@ -101,10 +97,7 @@ fn method(variant: &Variant) -> Result<Vec<Method>, String> {
             (name, _) => return refused(&format!("serde({name})")),
         }
     }
-    let args = match args {
-        Some(args) => args,
-        None => args_of(&variant.fields)?,
-    };
+    let args = args.map_or_else(|| args_of(&variant.fields), Ok)?;
     let about = attributes.about;
     let method = |name| Method { name, about: about.clone(), args: args.clone() };
     Ok(names.into_iter().map(method).collect())
@@ -115,20 +108,13 @@ fn anything() -> Args {
 }
 
 fn args_of(fields: &Fields) -> Result<Args, String> {
-    match fields {
-        Fields::Unit => named(&[]),
-        Fields::Named(fields) => named(&fields.named.iter().collect::<Vec<_>>()),
-        Fields::Unnamed(fields) if fields.unnamed.iter().any(|field| !field.attrs.is_empty()) => {
-            Ok(anything())
-        }
-        Fields::Unnamed(fields) => {
-            let mut types = fields.unnamed.iter().map(|field| &field.ty);
-            Ok(Args::Other(match (types.len(), types.next()) {
-                (1, Some(only)) => types::schema(only),
-                _ => types::tuple_of(fields.unnamed.iter().map(|field| &field.ty)),
-            }))
-        }
-    }
+    let all: Vec<&Field> = fields.iter().collect();
+    Ok(match (fields, all.as_slice()) {
+        (Fields::Unit | Fields::Named(_), _) => named(&all)?,
+        _ if all.iter().any(|field| !field.attrs.is_empty()) => anything(),
+        (_, [only]) => Args::Other(types::schema(&only.ty)),
+        _ => Args::Other(types::tuple_of(all.iter().map(|field| &field.ty))),
+    })
 }
 
 fn named(fields: &[&Field]) -> Result<Args, String> {

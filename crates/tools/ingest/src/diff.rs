@@ -47,16 +47,11 @@ pub(crate) struct Diff<W: Stream, K: Stream> {
     kept: Pin<Box<Peekable<K>>>,
     /// What the tree could not tell about: a key, or all below it where it ends with a slash.
     unreadable: Option<String>,
-    order: Order,
+    /// The last key of each side. A side out of order would have us delete what is there.
+    last_walked: Option<String>,
+    last_kept: Option<Vec<u8>>,
     /// Whether the records of a disk that is no longer mounted may go.
     pub allows_unmounted: bool,
-}
-
-/// The last key of each side. A side out of order would have us delete what is there.
-#[derive(Default)]
-struct Order {
-    walked: Option<String>,
-    kept: Option<Vec<u8>>,
 }
 
 impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
@@ -65,7 +60,8 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
             walked: Box::pin(walked.peekable()),
             kept: Box::pin(kept.peekable()),
             unreadable: None,
-            order: Order::default(),
+            last_walked: None,
+            last_kept: None,
             allows_unmounted: false,
         }
     }
@@ -109,7 +105,7 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
     async fn only_walked(&mut self) -> Option<Change> {
         Some(match self.walked.next().await? {
             Walked::Found(record) => {
-                self.order.walked(&record.key);
+                self.note_walked(&record.key);
                 Change::Added(record)
             }
             Walked::Skipped(problem) => Change::Problem(problem),
@@ -124,7 +120,7 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
 
     async fn both(&mut self) -> Result<Option<Change>> {
         let Some(Walked::Found(record)) = self.walked.next().await else { return Ok(None) };
-        self.order.walked(&record.key);
+        self.note_walked(&record.key);
         let Some(kept) = self.next_kept().await? else { return Ok(None) };
         if kept.is_capsule() {
             let reason =
@@ -140,13 +136,14 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
 
     async fn only_kept(&mut self) -> Result<Option<Change>> {
         let Some(kept) = self.next_kept().await? else { return Ok(None) };
-        let withheld = kept.is_capsule()
+        if kept.is_capsule()
             || is_reserved(&String::from_utf8_lossy(&kept.key))
-            || self.unreadable.as_deref().is_some_and(|known| covers(known, &kept.key));
-        if !withheld {
-            self.check_was_no_mount(&kept)?;
+            || self.unreadable.as_deref().is_some_and(|known| covers(known, &kept.key))
+        {
+            return Ok(Some(Change::Withheld));
         }
-        Ok(Some(if withheld { Change::Withheld } else { Change::Deleted(kept.key) }))
+        self.check_was_no_mount(&kept)?;
+        Ok(Some(Change::Deleted(kept.key)))
     }
 
     fn check_was_no_mount(&self, kept: &Kept) -> Result<()> {
@@ -160,26 +157,19 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
 
     async fn next_kept(&mut self) -> Result<Option<Kept>> {
         let Some(kept) = self.kept.next().await.transpose()? else { return Ok(None) };
-        self.order.kept(&kept.key)?;
-        Ok(Some(kept))
-    }
-}
-
-impl Order {
-    fn walked(&mut self, key: &str) {
-        assert!(self.walked.as_deref() < Some(key), "files out of order: {key}");
-        self.walked = Some(key.to_owned());
-    }
-
-    fn kept(&mut self, key: &[u8]) -> Result<()> {
-        if self.kept.as_deref() >= Some(key) {
+        if self.last_kept.as_ref() >= Some(&kept.key) {
             return Err(Error::internal(format!(
                 "list of the realm: key {} is out of order; nothing after it was compared",
-                key.escape_ascii()
+                kept.key.escape_ascii()
             )));
         }
-        self.kept = Some(key.to_owned());
-        Ok(())
+        self.last_kept = Some(kept.key.clone());
+        Ok(Some(kept))
+    }
+
+    fn note_walked(&mut self, key: &str) {
+        assert!(self.last_walked.as_deref() < Some(key), "files out of order: {key}");
+        self.last_walked = Some(key.to_owned());
     }
 }
 

@@ -153,18 +153,6 @@ impl Ingest {
         Ok(summary)
     }
 
-    /// A tree that is not there, as when a disk is not mounted, is no reason to delete its records.
-    fn check_root(&self) -> Result<()> {
-        let root = &self.options.root;
-        if root.is_dir() {
-            return Ok(());
-        }
-        Err(Error::not_found(format!(
-            "{}: is no longer a directory; the realm keeps the records of its files",
-            root.display()
-        )))
-    }
-
     /// Compares the files at `path` with their records, and sends the differences.
     async fn path(
         &mut self,
@@ -173,7 +161,13 @@ impl Ingest {
         summary: &mut Summary,
         listener: Listener<'_>,
     ) -> Result<()> {
-        self.check_root()?;
+        // A tree that is not there, as when a disk is not mounted, is no reason to delete its records.
+        if !self.options.root.is_dir() {
+            return Err(Error::not_found(format!(
+                "{}: is no longer a directory; the realm keeps the records of its files",
+                self.options.root.display()
+            )));
+        }
         let client = Arc::clone(&self.client);
         let mut diff = diff(&self.options, &client, path, reach);
         let (mut batch, mut may_delete) = (Batch::default(), false);

@@ -102,24 +102,19 @@ impl Walk {
     }
 
     /// The records, read ahead on a thread for blocking work.
-    pub(crate) fn stream(self) -> impl Stream<Item = Walked> {
+    pub(crate) fn stream(mut self) -> impl Stream<Item = Walked> {
         const CHUNK: usize = 256;
-        let (sender, receiver) = mpsc::channel(4);
+        let (sender, mut receiver) = mpsc::channel(4);
         spawn_blocking(move || {
-            let mut walk = self;
             loop {
-                let chunk: Vec<Walked> = walk.by_ref().take(CHUNK).collect();
+                let chunk: Vec<Walked> = self.by_ref().take(CHUNK).collect();
                 let last = chunk.len() < CHUNK;
                 if sender.blocking_send(chunk).is_err() || last {
                     return;
                 }
             }
         });
-        stream::unfold(receiver, |mut receiver| async {
-            let chunk = receiver.recv().await?;
-            Some((stream::iter(chunk), receiver))
-        })
-        .flatten()
+        stream::poll_fn(move |context| receiver.poll_recv(context)).flat_map(stream::iter)
     }
 
     fn entry(&mut self, entry: &DirEntry) -> Option<Walked> {
@@ -175,12 +170,9 @@ impl Iterator for Walk {
 
 /// The reason why no record may have `key`.
 fn refusal(key: &str) -> Option<String> {
-    if key.len() > limits::KEY_BYTES_MAX {
-        return Some(format!(
-            "its key has {} bytes, the limit is {}",
-            key.len(),
-            limits::KEY_BYTES_MAX
-        ));
+    let (bytes, limit) = (key.len(), limits::KEY_BYTES_MAX);
+    if bytes > limit {
+        return Some(format!("its key has {bytes} bytes, the limit is {limit}"));
     }
     is_reserved(key).then(|| format!("the realm keeps sidecars under the name {PART}; rename it"))
 }

@@ -95,21 +95,18 @@ impl Touched {
 
     /// Leaves out what is outside `root`, and what is below another path that is walked anyway.
     pub(crate) fn within(self, root: &Path) -> Self {
-        let Self::Paths(paths) = self else { return Self::Everything };
-        let mut kept: BTreeMap<PathBuf, Reach> = BTreeMap::new();
+        let Self::Paths(mut paths) = self else { return Self::Everything };
         let mut walked: Option<PathBuf> = None;
         // Paths are ordered by components, so what is below one follows it.
-        for (path, reach) in paths {
+        paths.retain(|path, reach| {
             let covered = walked.as_ref().is_some_and(|above| path.starts_with(above));
-            if covered || !path.starts_with(root) {
-                continue;
-            }
-            if reach == Reach::Below {
+            let stays = !covered && path.starts_with(root);
+            if stays && *reach == Reach::Below {
                 walked = Some(path.clone());
             }
-            kept.insert(path, reach);
-        }
-        Self::Paths(kept)
+            stays
+        });
+        Self::Paths(paths)
     }
 }
 

@@ -134,40 +134,34 @@ impl Scenario {
 
 impl WrittenStep {
     fn check(self, line: usize, names: &BTreeSet<&str>) -> Result<Step> {
-        let refused = |why: String| Err(Error::invalid(why));
-        let is_call = self.call.is_some();
         let signer = self.signer.clone().unwrap_or_else(|| OPERATOR.to_owned());
         if !names.contains(signer.as_str()) {
-            return refused(format!("as = {signer:?}: not one of `signers`"));
+            return Err(Error::invalid(format!("as = {signer:?}: not one of `signers`")));
         }
-        if self.signer.is_some() && !is_call {
-            return refused("only a call has a signer: leave `as` out".to_owned());
-        }
-        if self.events.is_some() && !is_call {
-            return refused("only a call has events: leave `events` out".to_owned());
-        }
-        if self.capsules.is_some() && !is_call {
-            return refused("only a call names capsules: leave `capsules` out".to_owned());
+        let of_calls = [
+            (self.signer.is_some(), "only a call has a signer: leave `as` out"),
+            (self.events.is_some(), "only a call has events: leave `events` out"),
+            (self.capsules.is_some(), "only a call names capsules: leave `capsules` out"),
+        ];
+        if let Some((_, why)) =
+            of_calls.iter().find(|(is_given, _)| *is_given && self.call.is_none())
+        {
+            return Err(Error::invalid(*why));
         }
         if let Some(action) = self.on_capsule()? {
             return Ok(Step { line, action, expected: self.expected()? });
         }
         let args = self.args.clone().unwrap_or_else(|| Value::Object(Default::default()));
-        let action = match (&self.call, &self.query, self.upgrade) {
-            (Some(method), None, None) => Action::Call {
-                method: method.clone(),
-                args,
-                signer,
-                capsules: self.capsules.clone(),
-            },
-            (None, Some(method), None) => Action::Query { method: method.clone(), args },
+        let capsules = self.capsules.clone();
+        let action = match (self.call.clone(), self.query.clone(), self.upgrade) {
+            (Some(method), None, None) => Action::Call { method, args, signer, capsules },
+            (None, Some(method), None) => Action::Query { method, args },
             (None, None, Some(true)) if self.args.is_none() => Action::Upgrade,
             _ => {
-                return refused(
+                return Err(Error::invalid(
                     "a step has one of `call = METHOD`, `query = METHOD`, `upgrade = true`, \
-                     `put = PATH` and `remove = PATH`, and an upgrade has no args"
-                        .to_owned(),
-                );
+                     `put = PATH` and `remove = PATH`, and an upgrade has no args",
+                ));
             }
         };
         Ok(Step { line, action, expected: self.expected()? })

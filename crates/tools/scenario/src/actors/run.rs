@@ -12,7 +12,7 @@ use crate::{
 use althing_operations::shown::preview;
 use althing_protocol::{Error, Hash, Kind, ProgramId, Result, limits, v1::Manifest};
 use althing_sandbox::{
-    ActorLimits, Engine, EngineOptions, Image, LoadError, limits::THREAD_STACK_BYTES,
+    ActorLimits, Engine, EngineOptions, Image, LoadError, Sent, limits::THREAD_STACK_BYTES,
 };
 use etcetera::BaseStrategy as _;
 use serde_json::{Value, json};
@@ -134,14 +134,13 @@ fn step(stage: &mut Stage<'_>, step: &Step) -> Result<Done> {
 fn judge(step: &Step, came: &Came) -> Vec<String> {
     let mut lines = match (&step.expected, &came.error) {
         (Expected::Handled { .. }, Some(error)) => vec![format!("failed: {error}")],
-        (Expected::Handled { sends }, None) => sends.as_ref().map_or_else(Vec::new, |expected| {
-            let sent = |sent: &althing_sandbox::Sent| {
-                json!({ "to": sent.to, "message": value(&sent.message) })
-            };
+        (Expected::Handled { sends: None }, None) => Vec::new(),
+        (Expected::Handled { sends: Some(expected) }, None) => {
+            let sent = |sent: &Sent| json!({ "to": sent.to, "message": value(&sent.message) });
             let got: Value = came.sends.iter().map(sent).collect();
             let found = differences(expected, &got, Extent::Part);
             found.into_iter().map(|line| format!("sends{line}")).collect()
-        }),
+        }
         (Expected::Violation(words) | Expected::Failure(words), None) => {
             vec![format!("expected an error with {words:?}, got none")]
         }
@@ -194,23 +193,19 @@ fn logged(expected: &[String], logs: &[(String, String)]) -> Option<String> {
 }
 
 fn undelivered(expected: &[Letter], got: &[(String, Error)]) -> Vec<String> {
-    let pair = |at: usize| match (expected.get(at), got.get(at)) {
-        (Some(letter), Some((to, error)))
-            if letter.to == *to && told(to, error).contains(&letter.fails) =>
-        {
-            None
-        }
-        (Some(letter), Some((to, error))) => Some(format!(
-            "letters[{at}]: expected one to {} with {:?}, got one to {to}: {error}",
-            letter.to, letter.fails
-        )),
-        (Some(letter), None) => {
-            Some(format!("letters[{at}]: expected one to {}, got none", letter.to))
-        }
-        (None, Some((to, error))) => {
-            Some(format!("letters[{at}]: a message to {to} was not delivered: {error}"))
-        }
-        (None, None) => None,
+    let pair = |at: usize| {
+        let wrong = match (expected.get(at), got.get(at)) {
+            (Some(letter), Some((to, error)))
+                if letter.to != *to || !told(to, error).contains(&letter.fails) =>
+            {
+                let Letter { to: wanted, fails } = letter;
+                format!("expected one to {wanted} with {fails:?}, got one to {to}: {error}")
+            }
+            (Some(letter), None) => format!("expected one to {}, got none", letter.to),
+            (None, Some((to, error))) => format!("a message to {to} was not delivered: {error}"),
+            _ => return None,
+        };
+        Some(format!("letters[{at}]: {wrong}"))
     };
     (0..expected.len().max(got.len())).filter_map(pair).collect()
 }

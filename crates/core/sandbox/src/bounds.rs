@@ -3,11 +3,9 @@
 //!
 //! The meter checks the limits that depend on a function's operators.
 
-use crate::{limits, meter};
+use crate::{inspect::malformed, limits, meter};
 use althing_protocol::Error;
-use wasmparser::{
-    BinaryReaderError, CompositeInnerType, Encoding, FunctionBody, Instance, Payload, TypeRef,
-};
+use wasmparser::{CompositeInnerType, Encoding, FunctionBody, Instance, Payload, TypeRef};
 
 /// Checks along a walk over the sections.
 #[derive(Default)]
@@ -21,11 +19,8 @@ pub(crate) struct Bounds {
 }
 
 impl Bounds {
-    /// Checks `payload`. The outer error is the parser's, the inner one a refusal.
-    pub(crate) fn visit(
-        &mut self,
-        payload: &Payload<'_>,
-    ) -> Result<Result<(), Error>, BinaryReaderError> {
+    /// Checks `payload`.
+    pub(crate) fn visit(&mut self, payload: &Payload<'_>) -> Result<(), Error> {
         match payload {
             Payload::Version { encoding: Encoding::Module, .. } => {
                 self.modules += 1;
@@ -33,16 +28,10 @@ impl Bounds {
             }
             Payload::TypeSection(types) => {
                 for group in types.clone() {
-                    for ty in group?.into_types() {
-                        let CompositeInnerType::Func(ty) = &ty.composite_type.inner else {
-                            continue;
-                        };
-                        let (params, results) = (ty.params().len(), ty.results().len());
-                        if params > limits::PARAMS_MAX {
-                            return Ok(self.too_many("parameters", params, limits::PARAMS_MAX));
-                        }
-                        if results > limits::RESULTS_MAX {
-                            return Ok(self.too_many("results", results, limits::RESULTS_MAX));
+                    for ty in group.map_err(malformed)?.into_types() {
+                        if let CompositeInnerType::Func(ty) = &ty.composite_type.inner {
+                            self.check_type("parameters", ty.params().len(), limits::PARAMS_MAX)?;
+                            self.check_type("results", ty.results().len(), limits::RESULTS_MAX)?;
                         }
                     }
                 }
@@ -50,71 +39,69 @@ impl Bounds {
             Payload::ImportSection(imports) => {
                 let mut count = 0;
                 for import in imports.clone().into_imports() {
-                    let import = import?;
+                    let import = import.map_err(malformed)?;
                     if import.module == meter::MODULE {
-                        return Ok(Err(reserved()));
+                        return Err(reserved());
                     }
                     count += 1;
-                    if matches!(import.ty, TypeRef::Func(_)) {
-                        self.function += 1;
-                    }
+                    self.function += u32::from(matches!(import.ty, TypeRef::Func(_)));
                 }
-                if count > limits::IMPORTS_MAX {
-                    return Ok(self.too_many_in_module("imports", count, limits::IMPORTS_MAX));
-                }
+                self.check_module("imports", count, limits::IMPORTS_MAX)?;
             }
-            Payload::GlobalSection(globals) if globals.count() > limits::GLOBALS_MAX => {
-                let count = globals.count();
-                return Ok(self.too_many_in_module("globals", count, limits::GLOBALS_MAX));
+            Payload::GlobalSection(globals) => {
+                self.check_module("globals", globals.count(), limits::GLOBALS_MAX)?;
             }
             Payload::FunctionSection(functions) => {
                 self.functions = self.functions.saturating_add(functions.count());
                 if self.functions > limits::FUNCTIONS_MAX {
-                    return Ok(Err(Error::invalid(format!(
+                    return Err(Error::invalid(format!(
                         "component: more functions than {}; leave out what it does not use",
                         limits::FUNCTIONS_MAX
-                    ))));
+                    )));
                 }
             }
-            Payload::CodeSectionEntry(body) => return self.body(body),
+            Payload::CodeSectionEntry(body) => self.body(body)?,
             Payload::InstanceSection(instances) => {
                 for instance in instances.clone() {
-                    if let Instance::Instantiate { args, .. } = instance?
+                    if let Instance::Instantiate { args, .. } = instance.map_err(malformed)?
                         && args.iter().any(|arg| arg.name == meter::MODULE)
                     {
-                        return Ok(Err(reserved()));
+                        return Err(reserved());
                     }
                 }
             }
             _ => {}
         }
-        Ok(Ok(()))
+        Ok(())
     }
 
     /// Reads the size of a body and of its locals.
-    fn body(&mut self, body: &FunctionBody<'_>) -> Result<Result<(), Error>, BinaryReaderError> {
+    fn body(&mut self, body: &FunctionBody<'_>) -> Result<(), Error> {
         let at = self.function;
         self.function += 1;
         let mut locals = 0_u32;
-        for group in body.get_locals_reader()? {
-            locals = locals.saturating_add(group?.0);
+        for group in body.get_locals_reader().map_err(malformed)? {
+            locals = locals.saturating_add(group.map_err(malformed)?.0);
         }
         for (what, found, max) in [
             ("bytes", body.range().len(), limits::FUNCTION_BYTES_MAX),
             ("locals", locals as usize, limits::LOCALS_MAX),
         ] {
             if found > max {
-                return Ok(Err(Error::invalid(format!(
+                return Err(Error::invalid(format!(
                     "component: function {at} of core module {} has {found} {what}, the limit is \
                      {max}; split it, or build with less inlining (opt-level \"s\")",
                     self.modules.saturating_sub(1)
-                ))));
+                )));
             }
         }
-        Ok(Ok(()))
+        Ok(())
     }
 
-    fn too_many(&self, what: &str, found: usize, max: usize) -> Result<(), Error> {
+    fn check_type(&self, what: &str, found: usize, max: usize) -> Result<(), Error> {
+        if found <= max {
+            return Ok(());
+        }
         Err(Error::invalid(format!(
             "component: a function type of core module {} has {found} {what}, the limit is {max}; \
              pass them in memory",
@@ -122,7 +109,10 @@ impl Bounds {
         )))
     }
 
-    fn too_many_in_module(&self, what: &str, found: u32, max: u32) -> Result<(), Error> {
+    fn check_module(&self, what: &str, found: u32, max: u32) -> Result<(), Error> {
+        if found <= max {
+            return Ok(());
+        }
         Err(Error::invalid(format!(
             "component: core module {} has {found} {what}, the limit is {max}; leave out what it \
              does not use",

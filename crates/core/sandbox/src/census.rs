@@ -4,7 +4,7 @@
 //! An inner component counts once for each instantiation. To keep the count simple, modules and components may not be
 //! imported, exported, passed as arguments or aliased.
 
-use crate::limits;
+use crate::{inspect::malformed, limits};
 use althing_protocol::{Error, limits::GUEST_MEMORY_BYTES_MAX};
 use std::ops::AddAssign;
 use wasmparser::{
@@ -37,16 +37,10 @@ impl AddAssign for Made {
 
 impl Made {
     fn check(&self) -> Result<(), Error> {
-        for (what, count, max) in [
-            ("component instances", self.components, limits::COMPONENT_INSTANCES_MAX),
-            ("core instances", self.core_instances, limits::CORE_INSTANCES_MAX),
-            ("memories", self.memories, limits::MEMORIES_MAX),
-            ("tables", self.tables, limits::TABLES_MAX),
-        ] {
-            if count > max {
-                return Err(too_many(what, max));
-            }
-        }
+        at_most("component instances", self.components, limits::COMPONENT_INSTANCES_MAX)?;
+        at_most("core instances", self.core_instances, limits::CORE_INSTANCES_MAX)?;
+        at_most("memories", self.memories, limits::MEMORIES_MAX)?;
+        at_most("tables", self.tables, limits::TABLES_MAX)?;
         if self.memory_bytes > GUEST_MEMORY_BYTES_MAX {
             return Err(Error::invalid(format!(
                 "component: starts with {} bytes of memory, the limit is {GUEST_MEMORY_BYTES_MAX}",
@@ -85,93 +79,77 @@ impl Census {
         self.frames.len() == 1 && self.module.is_none()
     }
 
-    /// Counts `payload`. The outer error is the parser's, the inner one a refusal.
-    pub(crate) fn visit(
-        &mut self,
-        payload: &Payload<'_>,
-    ) -> Result<Result<(), Error>, BinaryReaderError> {
+    /// Counts `payload`.
+    pub(crate) fn visit(&mut self, payload: &Payload<'_>) -> Result<(), Error> {
         match payload {
             Payload::Version { encoding: Encoding::Module, .. } => {
                 self.module = Some(Made { core_instances: 1, ..Made::default() });
                 self.module_memories = 0;
                 self.modules += 1;
-                if self.modules > limits::MODULES_MAX {
-                    return Ok(Err(too_many("core modules", limits::MODULES_MAX)));
-                }
+                at_most("core modules", self.modules, limits::MODULES_MAX)?;
             }
             Payload::Version { encoding: Encoding::Component, .. } => {
                 self.frames.push(Frame::default());
-                if self.frames.len() > limits::COMPONENTS_DEPTH_MAX {
-                    let max = limits::COMPONENTS_DEPTH_MAX as u32;
-                    return Ok(Err(too_many("components inside each other", max)));
-                }
+                let max = limits::COMPONENTS_DEPTH_MAX as u32;
+                at_most("components inside each other", self.frames.len() as u32, max)?;
             }
             Payload::End(_) => self.end(),
             Payload::MemorySection(memories) => {
                 for memory in memories.clone() {
-                    let memory_bytes = memory?.initial.saturating_mul(1 << 16);
+                    let memory_bytes = memory.map_err(malformed)?.initial.saturating_mul(1 << 16);
                     self.defines(Made { memories: 1, memory_bytes, ..Made::default() });
                     self.module_memories = self.module_memories.saturating_add(1);
                 }
-                return Ok(self.check_module_memories());
+                self.check_module_memories()?;
             }
             Payload::ImportSection(imports) => {
                 for import in imports.clone().into_imports() {
-                    if let TypeRef::Memory(_) = import?.ty {
+                    if let TypeRef::Memory(_) = import.map_err(malformed)?.ty {
                         self.module_memories = self.module_memories.saturating_add(1);
                     }
                 }
-                return Ok(self.check_module_memories());
+                self.check_module_memories()?;
             }
             Payload::TableSection(tables) => {
                 for table in tables.clone() {
-                    let elements = table?.ty.initial;
+                    let elements = table.map_err(malformed)?.ty.initial;
                     if elements > limits::TABLE_ELEMENTS_MAX as u64 {
-                        return Ok(Err(Error::invalid(format!(
+                        return Err(Error::invalid(format!(
                             "component: a table starts with {elements} elements, the limit is {}",
                             limits::TABLE_ELEMENTS_MAX
-                        ))));
+                        )));
                     }
                     self.defines(Made { tables: 1, ..Made::default() });
                 }
             }
             Payload::ComponentCanonicalSection(functions) => {
                 for function in functions.clone() {
-                    if let CanonicalFunction::Lower { .. } = function? {
+                    if let CanonicalFunction::Lower { .. } = function.map_err(malformed)? {
                         self.lowered = self.lowered.saturating_add(1);
                     }
                 }
-                if self.lowered > limits::LOWERED_MAX {
-                    return Ok(Err(too_many("lowered functions", limits::LOWERED_MAX)));
-                }
+                at_most("lowered functions", self.lowered, limits::LOWERED_MAX)?;
             }
             Payload::InstanceSection(instances) => {
                 for instance in instances.clone() {
-                    if let Instance::Instantiate { module_index, .. } = instance? {
+                    if let Instance::Instantiate { module_index, .. } =
+                        instance.map_err(malformed)?
+                    {
                         let frame = self.frame();
-                        let Some(made) = frame.modules.get(module_index as usize).copied() else {
-                            return Ok(Err(passed_on()));
-                        };
-                        if let Err(error) = frame.adds(made) {
-                            return Ok(Err(error));
-                        }
+                        let made = frame.modules.get(module_index as usize).copied();
+                        frame.adds(made.ok_or_else(passed_on)?)?;
                     }
                 }
             }
             Payload::ComponentInstanceSection(instances) => {
                 for instance in instances.clone() {
-                    if let Err(error) = self.instance(&instance?) {
-                        return Ok(Err(error));
-                    }
+                    self.instance(&instance.map_err(malformed)?)?;
                 }
             }
-            payload => {
-                if passes_on(payload)? {
-                    return Ok(Err(passed_on()));
-                }
-            }
+            payload if passes_on(payload).map_err(malformed)? => return Err(passed_on()),
+            _ => {}
         }
-        Ok(Ok(()))
+        Ok(())
     }
 
     fn frame(&mut self) -> &mut Frame {
@@ -191,10 +169,7 @@ impl Census {
     /// Multi-memory is enabled for the engine's own modules, which copy between the memories of two components. A
     /// guest's module may have only one memory.
     fn check_module_memories(&self) -> Result<(), Error> {
-        match self.module_memories {
-            0 | 1 => Ok(()),
-            _ => Err(too_many("memories in a module", 1)),
-        }
+        at_most("memories in a module", self.module_memories, 1)
     }
 
     /// Ends the current module, or else the innermost component.
@@ -233,9 +208,9 @@ impl Frame {
 
 /// Whether `payload` imports, exports or aliases a module or a component.
 fn passes_on(payload: &Payload<'_>) -> Result<bool, BinaryReaderError> {
-    Ok(match payload {
+    let mut found = false;
+    match payload {
         Payload::ComponentAliasSection(aliases) => {
-            let mut found = false;
             for alias in aliases.clone() {
                 found |= match alias? {
                     ComponentAlias::InstanceExport { kind, .. } => is_code(kind),
@@ -246,27 +221,23 @@ fn passes_on(payload: &Payload<'_>) -> Result<bool, BinaryReaderError> {
                     ComponentAlias::CoreInstanceExport { .. } => false,
                 };
             }
-            found
         }
         Payload::ComponentImportSection(imports) => {
-            let mut found = false;
             for import in imports.clone() {
                 found |= matches!(
                     import?.ty,
                     ComponentTypeRef::Module(_) | ComponentTypeRef::Component(_)
                 );
             }
-            found
         }
         Payload::ComponentExportSection(exports) => {
-            let mut found = false;
             for export in exports.clone() {
                 found |= is_code(export?.kind);
             }
-            found
         }
-        _ => false,
-    })
+        _ => {}
+    }
+    Ok(found)
 }
 
 fn is_code(kind: ComponentExternalKind) -> bool {
@@ -280,6 +251,9 @@ fn passed_on() -> Error {
     )
 }
 
-fn too_many(what: &str, max: u32) -> Error {
-    Error::invalid(format!("component: more {what} than {max}; link it into fewer"))
+fn at_most(what: &str, count: u32, max: u32) -> Result<(), Error> {
+    if count <= max {
+        return Ok(());
+    }
+    Err(Error::invalid(format!("component: more {what} than {max}; link it into fewer")))
 }

@@ -70,19 +70,19 @@ pub fn inspect_under(semantics: u32, bytes: &[u8]) -> Result<Inspection, Error> 
     parser.set_features(config::features());
     let mut inspection = None;
     for payload in parser.parse_all(bytes) {
-        let payload = payload.map_err(|e| malformed(&e))?;
-        survey.visit(&payload).map_err(|e| malformed(&e))??;
+        let payload = payload.map_err(malformed)?;
+        survey.visit(&payload)?;
         if let Some(made) = survey.census.total {
             let types = validator.types(0).ok_or_else(|| Error::invalid("component: empty"))?;
             inspection = Some(survey.conclude(semantics, types, made)?);
         }
-        validator.payload(&payload).map_err(|e| malformed(&e))?;
+        validator.payload(&payload).map_err(malformed)?;
     }
     inspection.ok_or_else(|| Error::invalid("component: it has no end"))
 }
 
 /// The error for bytes that are not a valid component.
-pub(crate) fn malformed(error: &BinaryReaderError) -> Error {
+pub(crate) fn malformed(error: BinaryReaderError) -> Error {
     Error::invalid(format!(
         "component: not valid, or uses a proposal that is not offered: {} (at offset {})",
         error.message(),
@@ -127,17 +127,17 @@ struct Survey {
 }
 
 impl Survey {
-    /// Records and checks `payload`. The outer error is the parser's, the inner one a refusal.
-    fn visit(&mut self, payload: &Payload<'_>) -> Result<Result<(), Error>, BinaryReaderError> {
+    /// Records and checks `payload`.
+    fn visit(&mut self, payload: &Payload<'_>) -> Result<(), Error> {
         match payload {
             Payload::ComponentImportSection(imports) if self.census.is_outermost() => {
                 for import in imports.clone() {
-                    self.imports.extend(named(&import?));
+                    self.imports.extend(named(&import.map_err(malformed)?));
                 }
             }
             Payload::ComponentExportSection(exports) if self.census.is_outermost() => {
                 for export in exports.clone() {
-                    let export = export?;
+                    let export = export.map_err(malformed)?;
                     if export.kind != ComponentExternalKind::Type {
                         self.exports.push(export.name.name.to_owned());
                     }
@@ -145,9 +145,7 @@ impl Survey {
             }
             _ => {}
         }
-        if let Err(error) = self.bounds.visit(payload)? {
-            return Ok(Err(error));
-        }
+        self.bounds.visit(payload)?;
         self.census.visit(payload)
     }
 

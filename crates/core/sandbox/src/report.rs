@@ -70,7 +70,7 @@ pub fn report(bytes: &[u8]) -> Report {
         return report;
     }
     if let Err(error) = Walk::default().read(bytes, &mut report) {
-        report.refuse(inspect::malformed(&error).message);
+        report.refuse(inspect::malformed(error).message);
     }
     let world = interfaces::world(SEMANTICS, &report.exports);
     report.optional_exports = world.optional(&report.exports);
@@ -85,7 +85,7 @@ pub fn report(bytes: &[u8]) -> Report {
             refusals.extend(world.check_exports(types.as_ref(), &report.exports).err());
             refusals.into_iter().for_each(|error| report.refuse(error.message));
         }
-        Err(error) => report.refuse(inspect::malformed(&error).message),
+        Err(error) => report.refuse(inspect::malformed(error).message),
     }
     // The checks above do not cover counts, sizes or the meter's limits.
     let inspected = inspect::inspect(bytes).and_then(|inspection| {

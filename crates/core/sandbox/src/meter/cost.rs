@@ -68,7 +68,7 @@ pub(super) fn measure(
 ) -> Result<Body, Error> {
     let ty = function.ty;
     let mut validator = function.into_validator(std::mem::take(allocations));
-    let count = count(&mut validator, body).map_err(|error| malformed(&error))?;
+    let count = count(&mut validator, body).map_err(malformed)?;
     let locals = u64::from(validator.len_locals());
     *allocations = validator.into_allocations();
     count.check(locals, at)?;
@@ -143,19 +143,16 @@ impl Count {
     }
 
     fn check(&self, locals: u64, at: &str) -> Result<(), Error> {
-        let too_large = |what: &str, found: u64, max: u64| {
-            Err(Error::invalid(format!(
-                "component: {at} has {found} {what}, the limit is {max}; split it, or build with \
-                 less inlining (opt-level \"s\")"
-            )))
-        };
         for (what, found, max) in [
             ("operators and values passed", self.work, limits::FUNCTION_OPERATORS_MAX),
             ("blocks inside each other", self.nesting, limits::FUNCTION_NESTING_MAX),
             ("branches times locals", self.flow(locals), limits::FUNCTION_FLOW_MAX),
         ] {
             if found > max {
-                return too_large(what, found, max);
+                return Err(Error::invalid(format!(
+                    "component: {at} has {found} {what}, the limit is {max}; split it, or build with \
+                     less inlining (opt-level \"s\")"
+                )));
             }
         }
         Ok(())

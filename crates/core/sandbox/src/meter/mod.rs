@@ -69,7 +69,7 @@ pub(crate) fn is_overflow(desired: usize, maximum: Option<usize>) -> bool {
 /// # Errors
 /// `invalid`, when a function is not valid or too large.
 pub(crate) fn meter(component: &[u8]) -> Result<Vec<u8>, Error> {
-    let stacks = Stacks::of(component).map_err(|error| malformed(&error))?;
+    let stacks = Stacks::of(component).map_err(malformed)?;
     let outermost = Scope::new(stacks.budget(0));
     let mut meter =
         Meter { stacks, components: 1, modules: 0, flow: 0, scopes: vec![outermost], module: None };
@@ -77,7 +77,7 @@ pub(crate) fn meter(component: &[u8]) -> Result<Vec<u8>, Error> {
     match meter.parse_component(&mut out, Parser::new(0), component) {
         Ok(()) => Ok(out.finish()),
         Err(reencode::Error::UserError(error)) => Err(error),
-        Err(reencode::Error::ParseError(error)) => Err(malformed(&error)),
+        Err(reencode::Error::ParseError(error)) => Err(malformed(error)),
         Err(error) => Err(Error::invalid(format!("component: cannot be metered: {error}"))),
     }
 }

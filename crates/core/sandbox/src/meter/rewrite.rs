@@ -49,11 +49,11 @@ impl Plan {
         let mut globals = 0;
         let mut plan = Self::default();
         for payload in parser.parse_all(module) {
-            let payload = payload.map_err(|error| malformed(&error))?;
+            let payload = payload.map_err(malformed)?;
             if let Payload::GlobalSection(section) = &payload {
                 globals = section.count();
             }
-            match validator.payload(&payload).map_err(|error| malformed(&error))? {
+            match validator.payload(&payload).map_err(malformed)? {
                 ValidPayload::Func(function, body) => {
                     let at = format!("function {} of core module {number}", function.index);
                     bodies.push(cost::measure(function, &body, &at, &mut allocations)?);

@@ -1,6 +1,6 @@
 //! The context of a call: caller, author, index, time, seed and program.
 
-use super::{Entered, Function, entered::function_of};
+use super::{Function, offer_plain};
 use crate::{
     fuel,
     host::{CallContext, Caller},
@@ -32,17 +32,11 @@ enum WitSubject {
     Program(String),
 }
 
-impl From<&Caller> for WitSubject {
-    fn from(caller: &Caller) -> Self {
-        match caller {
-            Caller::Key(key) => Self::Key(key.to_vec()),
-            Caller::Program(program) => Self::Program(program.clone()),
-        }
-    }
-}
-
 pub(super) fn define(context: &mut LinkerInstance<'_, State>) -> Result<()> {
-    offer_field(context, "context.caller", |call| WitSubject::from(&call.caller))?;
+    offer_field(context, "context.caller", |call| match &call.caller {
+        Caller::Key(key) => WitSubject::Key(key.to_vec()),
+        Caller::Program(program) => WitSubject::Program(program.clone()),
+    })?;
     offer_field(context, "context.author", |call| call.author.to_vec())?;
     offer_field(context, "context.index", |call| call.index)?;
     offer_field(context, "context.timestamp-us", |call| call.timestamp_us)?;
@@ -55,8 +49,7 @@ fn offer_field<T: Lower + 'static>(
     name: &'static str,
     read: impl Fn(&CallContext) -> T + Send + Sync + 'static,
 ) -> Result<()> {
-    context.func_wrap(function_of(name), move |store, (): ()| {
-        let on = Entered::new(store, name, fuel::CONTEXT)?;
-        Ok((read(on.store.data().host.context()),))
+    offer_plain(context, name, fuel::CONTEXT, move |on, (): ()| {
+        Ok(read(on.store.data().host.context()))
     })
 }

@@ -1,6 +1,6 @@
 //! Hashes and signature checks in native code.
 
-use super::{Bytes, Entered, Function, entered::Shown};
+use super::{Bytes, Entered, Function, entered::Shown, offer_plain};
 use crate::{fuel, state::State};
 use ed25519_zebra::{Signature, VerificationKey};
 use sha2::{Digest, Sha256};
@@ -28,22 +28,16 @@ enum Algorithm {
     Sha256,
 }
 
+/// A key, a message and its signature.
+type Signed = (Bytes, Bytes, Bytes);
+
 pub(super) fn define(crypto: &mut LinkerInstance<'_, State>) -> Result<()> {
-    crypto.func_wrap("hash", |store, (algorithm, data): (Algorithm, Bytes)| {
-        let mut on = Entered::new(store, "crypto.hash", fuel::HASH)?;
-        let hash = hash(&mut on, algorithm, &data)?;
-        on.tell_result(|| Shown(&hash).to_string());
-        Ok((hash,))
+    offer_plain(crypto, "crypto.hash", fuel::HASH, |on, (algorithm, data): (Algorithm, Bytes)| {
+        hash(on, algorithm, &data).inspect(|hash| on.tell_result(|| Shown(hash).to_string()))
     })?;
-    crypto.func_wrap(
-        "verify-signature",
-        |store, (key, message, signature): (Bytes, Bytes, Bytes)| {
-            let mut on = Entered::new(store, "crypto.verify-signature", fuel::VERIFY)?;
-            let is_good = verify(&mut on, &key, &message, &signature)?;
-            on.tell_result(|| is_good.to_string());
-            Ok((is_good,))
-        },
-    )
+    offer_plain(crypto, "crypto.verify-signature", fuel::VERIFY, |on, args: Signed| {
+        verify(on, &args).inspect(|is_good| on.tell_result(|| is_good.to_string()))
+    })
 }
 
 fn hash(on: &mut Entered<'_>, algorithm: Algorithm, data: &Bytes) -> Result<Vec<u8>> {
@@ -60,7 +54,7 @@ fn hash(on: &mut Entered<'_>, algorithm: Algorithm, data: &Bytes) -> Result<Vec<
 }
 
 /// Verifies by the rules of ZIP-215, under which all implementations reach the same verdict.
-fn verify(on: &mut Entered<'_>, key: &Bytes, message: &Bytes, signature: &Bytes) -> Result<bool> {
+fn verify(on: &mut Entered<'_>, (key, message, signature): &Signed) -> Result<bool> {
     // A key or signature of another length is invalid, and is not copied.
     if (key.len(), signature.len()) != (32, 64) {
         return Ok(false);

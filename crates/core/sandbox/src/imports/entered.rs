@@ -47,8 +47,21 @@ pub(super) fn offer<P: ComponentNamedList + Lift + 'static, T: Lower + 'static>(
     })
 }
 
+/// Defines a function without an `error` in its result: any failure ends the call.
+pub(crate) fn offer_plain<P: ComponentNamedList + Lift + 'static, T: Lower + 'static>(
+    interface: &mut LinkerInstance<'_, State>,
+    name: &'static str,
+    base: u64,
+    run: impl Fn(&mut Entered<'_>, P) -> Result<T> + Send + Sync + 'static,
+) -> Result<()> {
+    interface.func_wrap(function_of(name), move |store, params: P| {
+        let mut on = Entered::new(store, name, base)?;
+        Ok((run(&mut on, params)?,))
+    })
+}
+
 /// `get`, for the name `db.get`.
-pub(super) fn function_of(name: &str) -> &str {
+fn function_of(name: &str) -> &str {
     name.split_once('.').map_or(name, |(_, function)| function)
 }
 

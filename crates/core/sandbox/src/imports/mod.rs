@@ -15,7 +15,7 @@ mod events;
 mod log;
 mod programs;
 
-pub(crate) use entered::Entered;
+pub(crate) use entered::{Entered, offer_plain};
 pub(crate) use error::shorten;
 
 use crate::state::State;

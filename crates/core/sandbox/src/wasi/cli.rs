@@ -4,14 +4,14 @@
 //! behaves the same whether its log is full or not.
 
 use super::{
-    Closed, Entered, InputStream, OutputStream, STDERR, STDOUT, State, StreamError, broken,
-    clocks::Pollable, interface, price,
+    Closed, Entered, In, InputStream, Out, OutputStream, Pollable, STDERR, STDOUT, State,
+    StreamError, broken, forget, interface, offer_plain, price,
 };
 use crate::Level;
 use althing_protocol::limits::GUEST_LOG_BYTES_MAX;
 use std::mem;
 use wasmtime::{
-    Result, StoreContextMut,
+    Result,
     component::{Linker, LinkerInstance, Resource, ResourceType, WasmList},
 };
 
@@ -90,29 +90,16 @@ pub(super) fn define(linker: &mut Linker<State>) -> Result<()> {
     output(&mut streams)?;
     writes(&mut streams)?;
     splices(&mut streams)?;
-    interface(linker, "cli/stdin")?.func_wrap("get-stdin", |store, (): ()| {
-        Entered::new(store, "stdin.get-stdin", price::STREAM)?;
-        Ok((Resource::<InputStream>::new_own(STDIN),))
-    })?;
-    interface(linker, "cli/stdout")?.func_wrap("get-stdout", |store, (): ()| {
-        Entered::new(store, "stdout.get-stdout", price::STREAM)?;
-        Ok((Resource::<OutputStream>::new_own(STDOUT),))
-    })?;
-    interface(linker, "cli/stderr")?.func_wrap("get-stderr", |store, (): ()| {
-        Entered::new(store, "stderr.get-stderr", price::STREAM)?;
-        Ok((Resource::<OutputStream>::new_own(STDERR),))
-    })?;
+    let stdin = &mut interface(linker, "cli/stdin")?;
+    offer_plain(stdin, "stdin.get-stdin", price::STREAM, |_, (): ()| Ok(In::new_own(STDIN)))?;
+    let stdout = &mut interface(linker, "cli/stdout")?;
+    offer_plain(stdout, "stdout.get-stdout", price::STREAM, |_, (): ()| Ok(Out::new_own(STDOUT)))?;
+    let stderr = &mut interface(linker, "cli/stderr")?;
+    offer_plain(stderr, "stderr.get-stderr", price::STREAM, |_, (): ()| Ok(Out::new_own(STDERR)))?;
     exit(&mut interface(linker, "cli/exit")?)
 }
 
-type In = Resource<InputStream>;
-type Out = Resource<OutputStream>;
 type Streams<'a> = LinkerInstance<'a, State>;
-
-/// The destructor of streams, which hold no state.
-fn forget(_: StoreContextMut<'_, State>, _: u32) -> Result<()> {
-    Ok(())
-}
 
 fn input(streams: &mut Streams<'_>) -> Result<()> {
     streams.resource("input-stream", ResourceType::host::<InputStream>(), forget)?;

@@ -4,34 +4,14 @@
 //! monotonic one does not start at zero: guests that subtract from it do not underflow. The next call starts at its own
 //! entry's time again.
 
-use super::{Entered, State, broken, handles, interface, price};
+use super::{Datetime, Entered, Pollable, State, broken, handles, interface, offer_plain, price};
+use std::time::Duration;
 use wasmtime::{
     Result, StoreContextMut,
-    component::{ComponentType, Linker, Lower, Resource, ResourceType},
+    component::{Linker, Resource, ResourceType},
 };
 
 const NS_PER_US: u64 = 1_000;
-const US_PER_S: u64 = 1_000_000;
-
-/// `datetime` of the wall clock.
-#[derive(ComponentType, Lower)]
-#[component(record)]
-struct Datetime {
-    seconds: u64,
-    nanoseconds: u32,
-}
-
-impl Datetime {
-    fn of(us: u64) -> Self {
-        let rest_us = u32::try_from(us % US_PER_S).unwrap_or_default();
-        Self { seconds: us / US_PER_S, nanoseconds: rest_us * 1_000 }
-    }
-}
-
-/// Becomes ready at a time of the monotonic clock, in nanoseconds. Streams are always ready.
-pub(super) struct Pollable {
-    ready_ns: u64,
-}
 
 impl State {
     fn now_us(&self) -> u64 {
@@ -72,48 +52,46 @@ impl State {
 }
 
 pub(super) fn define(linker: &mut Linker<State>) -> Result<()> {
-    wall(linker)?;
+    let wall = &mut interface(linker, "clocks/wall-clock")?;
+    let datetime = |us| Datetime::from(Duration::from_micros(us));
+    offer_plain(wall, "wall-clock.now", price::CLOCK, move |on, (): ()| {
+        Ok(datetime(on.store.data().now_us()))
+    })?;
+    offer_plain(wall, "wall-clock.resolution", price::CLOCK, move |_, (): ()| Ok(datetime(1)))?;
     monotonic(linker)?;
     poll(linker)
 }
 
-fn wall(linker: &mut Linker<State>) -> Result<()> {
-    let mut clock = interface(linker, "clocks/wall-clock")?;
-    clock.func_wrap("now", |store, (): ()| {
-        let on = Entered::new(store, "wall-clock.now", price::CLOCK)?;
-        Ok((Datetime::of(on.store.data().now_us()),))
-    })?;
-    clock.func_wrap("resolution", |store, (): ()| {
-        Entered::new(store, "wall-clock.resolution", price::CLOCK)?;
-        Ok((Datetime::of(1),))
-    })
-}
-
 fn monotonic(linker: &mut Linker<State>) -> Result<()> {
-    let mut clock = interface(linker, "clocks/monotonic-clock")?;
-    clock.func_wrap("now", |store, (): ()| {
-        let on = Entered::new(store, "monotonic-clock.now", price::CLOCK)?;
-        Ok((on.store.data().now_ns(),))
+    let clock = &mut interface(linker, "clocks/monotonic-clock")?;
+    offer_plain(clock, "monotonic-clock.now", price::CLOCK, |on, (): ()| {
+        Ok(on.store.data().now_ns())
     })?;
-    clock.func_wrap("resolution", |store, (): ()| {
-        Entered::new(store, "monotonic-clock.resolution", price::CLOCK)?;
-        Ok((NS_PER_US,))
-    })?;
-    clock.func_wrap("subscribe-instant", |store, (when_ns,): (u64,)| {
-        let mut on = Entered::new(store, "monotonic-clock.subscribe-instant", price::POLLABLE)?;
-        on.tell("when", when_ns);
-        Ok((on.store.data_mut().pollable(when_ns)?,))
-    })?;
-    clock.func_wrap("subscribe-duration", |store, (duration_ns,): (u64,)| {
-        let mut on = Entered::new(store, "monotonic-clock.subscribe-duration", price::POLLABLE)?;
-        on.tell("when", duration_ns);
-        let state = on.store.data_mut();
-        Ok((state.pollable(state.now_ns().saturating_add(duration_ns))?,))
-    })
+    offer_plain(clock, "monotonic-clock.resolution", price::CLOCK, |_, (): ()| Ok(NS_PER_US))?;
+    offer_plain(
+        clock,
+        "monotonic-clock.subscribe-instant",
+        price::POLLABLE,
+        |on, (ns,): (u64,)| {
+            on.tell("when", ns);
+            on.store.data_mut().pollable(ns)
+        },
+    )?;
+    offer_plain(
+        clock,
+        "monotonic-clock.subscribe-duration",
+        price::POLLABLE,
+        |on, (ns,): (u64,)| {
+            on.tell("when", ns);
+            let state = on.store.data_mut();
+            state.pollable(state.now_ns().saturating_add(ns))
+        },
+    )
 }
 
 fn poll(linker: &mut Linker<State>) -> Result<()> {
     type This = (Resource<Pollable>,);
+    type All = (Vec<Resource<Pollable>>,);
     let mut poll = interface(linker, "io/poll")?;
     let drop = |mut store: StoreContextMut<'_, State>, rep| {
         let pollable = Resource::<Pollable>::new_own(rep);
@@ -132,10 +110,9 @@ fn poll(linker: &mut Linker<State>) -> Result<()> {
         on.store.data_mut().sleep_until(ready_ns);
         Ok(())
     })?;
-    poll.func_wrap("poll", |store, (pollables,): (Vec<Resource<Pollable>>,)| {
-        let mut on = Entered::new(store, "poll.poll", price::POLLABLE)?;
+    offer_plain(&mut poll, "poll.poll", price::POLLABLE, |on, (pollables,): All| {
         // The handle limit bounds the list, because the engine counts each borrow as a handle.
         on.charge(price::POLLED.saturating_mul(pollables.len() as u64))?;
-        Ok((on.store.data_mut().poll(&pollables)?,))
+        on.store.data_mut().poll(&pollables)
     })
 }

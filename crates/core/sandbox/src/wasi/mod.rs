@@ -17,7 +17,12 @@ mod nothing;
 mod random;
 mod types;
 
-use crate::{fault::Broken, imports::Entered, limits, state::State};
+use crate::{
+    fault::Broken,
+    imports::{Entered, offer_plain},
+    limits,
+    state::State,
+};
 use std::borrow::Cow;
 use wasmtime::{
     Result,
@@ -26,7 +31,10 @@ use wasmtime::{
 
 pub(crate) use cli::flush;
 pub use nothing::{define_stubs, stub_value};
-pub use types::{Absent, Closed, InputStream, OutputStream, STDERR, STDOUT, StreamError};
+pub use types::{
+    Absent, Closed, Datetime, In, InputStream, Out, OutputStream, Pollable, STDERR, STDOUT,
+    StreamError, forget,
+};
 
 /// Packages of preview 2, of any version 0.2.
 const PACKAGES: &[&str] = &["cli", "clocks", "filesystem", "http", "io", "random", "sockets"];

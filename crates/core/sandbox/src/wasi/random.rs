@@ -2,7 +2,7 @@
 //!
 //! No author can predict the stream, but it is no secret: any reader of the log can compute it.
 
-use super::{Entered, State, broken, interface, price};
+use super::{Entered, State, broken, interface, offer_plain, price};
 use althing_protocol::limits::VALUE_BYTES_MAX;
 use wasmtime::{Result, component::Linker};
 
@@ -12,10 +12,10 @@ const DOMAIN: &str = "althing 1 wasi random";
 const BYTES_MAX: u64 = VALUE_BYTES_MAX as u64;
 
 impl State {
-    fn random<const N: usize>(&mut self) -> [u8; N] {
-        let mut bytes = [0; N];
+    fn random_u64(&mut self) -> u64 {
+        let mut bytes = [0; 8];
         self.fill(&mut bytes);
-        bytes
+        u64::from_le_bytes(bytes)
     }
 
     fn fill(&mut self, bytes: &mut [u8]) {
@@ -29,7 +29,7 @@ impl State {
 }
 
 /// `len` bytes, charged before they are made.
-fn bytes(mut on: Entered<'_>, len: u64) -> Result<Vec<u8>> {
+fn bytes(on: &mut Entered<'_>, (len,): (u64,)) -> Result<Vec<u8>> {
     on.tell("len", len);
     on.charge(price::RANDOM_PER_BYTE.saturating_mul(len))?;
     let max = BYTES_MAX;
@@ -41,28 +41,20 @@ fn bytes(mut on: Entered<'_>, len: u64) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
+fn number(on: &mut Entered<'_>, (): ()) -> Result<u64> {
+    Ok(on.store.data_mut().random_u64())
+}
+
 pub(super) fn define(linker: &mut Linker<State>) -> Result<()> {
-    let mut random = interface(linker, "random/random")?;
-    random.func_wrap("get-random-bytes", |store, (len,): (u64,)| {
-        let on = Entered::new(store, "random.get-random-bytes", price::RANDOM)?;
-        Ok((bytes(on, len)?,))
-    })?;
-    random.func_wrap("get-random-u64", |store, (): ()| {
-        let mut on = Entered::new(store, "random.get-random-u64", price::RANDOM)?;
-        Ok((u64::from_le_bytes(on.store.data_mut().random()),))
-    })?;
-    let mut insecure = interface(linker, "random/insecure")?;
-    insecure.func_wrap("get-insecure-random-bytes", |store, (len,): (u64,)| {
-        let on = Entered::new(store, "insecure.get-insecure-random-bytes", price::RANDOM)?;
-        Ok((bytes(on, len)?,))
-    })?;
-    insecure.func_wrap("get-insecure-random-u64", |store, (): ()| {
-        let mut on = Entered::new(store, "insecure.get-insecure-random-u64", price::RANDOM)?;
-        Ok((u64::from_le_bytes(on.store.data_mut().random()),))
-    })?;
-    interface(linker, "random/insecure-seed")?.func_wrap("insecure-seed", |store, (): ()| {
-        let mut on = Entered::new(store, "insecure-seed.insecure-seed", price::RANDOM)?;
+    let random = &mut interface(linker, "random/random")?;
+    offer_plain(random, "random.get-random-bytes", price::RANDOM, bytes)?;
+    offer_plain(random, "random.get-random-u64", price::RANDOM, number)?;
+    let insecure = &mut interface(linker, "random/insecure")?;
+    offer_plain(insecure, "insecure.get-insecure-random-bytes", price::RANDOM, bytes)?;
+    offer_plain(insecure, "insecure.get-insecure-random-u64", price::RANDOM, number)?;
+    let seed = &mut interface(linker, "random/insecure-seed")?;
+    offer_plain(seed, "insecure-seed.insecure-seed", price::RANDOM, |on, (): ()| {
         let state = on.store.data_mut();
-        Ok(((u64::from_le_bytes(state.random()), u64::from_le_bytes(state.random())),))
+        Ok((state.random_u64(), state.random_u64()))
     })
 }

@@ -1,6 +1,10 @@
 //! The types of WASI that are the same for replicated guests and for plugins.
 
-use wasmtime::component::{ComponentType, Lower, Resource};
+use std::time::Duration;
+use wasmtime::{
+    StoreContextMut,
+    component::{ComponentType, Lower, Resource},
+};
 
 /// A resource whose methods are all stubs.
 pub enum Absent {}
@@ -8,6 +12,16 @@ pub enum Absent {}
 pub enum InputStream {}
 /// The resource's representation is [`STDOUT`] or [`STDERR`].
 pub enum OutputStream {}
+
+/// A handle of an input stream.
+pub type In = Resource<InputStream>;
+/// A handle of an output stream.
+pub type Out = Resource<OutputStream>;
+
+/// The destructor of streams, which hold no state.
+pub fn forget<T>(_: StoreContextMut<'_, T>, _: u32) -> wasmtime::Result<()> {
+    Ok(())
+}
 
 /// The representation of standard output.
 pub const STDOUT: u32 = 1;
@@ -28,3 +42,23 @@ pub enum StreamError {
 
 /// The result of an operation on a stream.
 pub type Closed<T> = Result<T, StreamError>;
+
+/// `datetime` of the wall clock.
+#[derive(ComponentType, Lower)]
+#[component(record)]
+pub struct Datetime {
+    seconds: u64,
+    nanoseconds: u32,
+}
+
+impl From<Duration> for Datetime {
+    fn from(time: Duration) -> Self {
+        Self { seconds: time.as_secs(), nanoseconds: time.subsec_nanos() }
+    }
+}
+
+/// Becomes ready at a time of the monotonic clock. Streams are always ready.
+pub struct Pollable {
+    /// That time, in nanoseconds.
+    pub ready_ns: u64,
+}

@@ -2,24 +2,12 @@
 
 use super::{handles, interface};
 use crate::State;
+use althing_sandbox::wasi::{Datetime, Pollable};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use wasmtime::{
     Result, StoreContextMut,
-    component::{ComponentType, Linker, Lower, Resource, ResourceType},
+    component::{Linker, Resource, ResourceType},
 };
-
-/// `datetime` of the wall clock.
-#[derive(ComponentType, Lower)]
-#[component(record)]
-struct Datetime {
-    seconds: u64,
-    nanoseconds: u32,
-}
-
-/// Becomes ready at a time of the monotonic clock, in nanoseconds. Streams are always ready.
-pub(super) struct Pollable {
-    ready_ns: u64,
-}
 
 impl<T> State<T> {
     fn now_ns(&self) -> u64 {
@@ -60,45 +48,43 @@ pub(super) fn define<T: 'static>(linker: &mut Linker<State<T>>) -> Result<()> {
     let mut wall = interface(linker, "clocks/wall-clock")?;
     wall.func_wrap("now", |_, (): ()| {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Ok((Datetime { seconds: now.as_secs(), nanoseconds: now.subsec_nanos() },))
+        Ok((Datetime::from(now),))
     })?;
-    wall.func_wrap("resolution", |_, (): ()| Ok((Datetime { seconds: 0, nanoseconds: 1 },)))?;
+    wall.func_wrap("resolution", |_, (): ()| Ok((Datetime::from(Duration::from_nanos(1)),)))?;
     monotonic(linker)?;
     poll(linker)
 }
 
 fn monotonic<T: 'static>(linker: &mut Linker<State<T>>) -> Result<()> {
-    type Store<'a, T> = StoreContextMut<'a, State<T>>;
     let mut clock = interface(linker, "clocks/monotonic-clock")?;
-    clock.func_wrap("now", |store: Store<'_, T>, (): ()| Ok((store.data().now_ns(),)))?;
+    clock.func_wrap("now", |store, (): ()| Ok((store.data().now_ns(),)))?;
     clock.func_wrap("resolution", |_, (): ()| Ok((1_u64,)))?;
-    clock.func_wrap("subscribe-instant", |mut store: Store<'_, T>, (when_ns,): (u64,)| {
+    clock.func_wrap("subscribe-instant", |mut store, (when_ns,): (u64,)| {
         Ok((store.data_mut().pollable(when_ns)?,))
     })?;
-    clock.func_wrap("subscribe-duration", |mut store: Store<'_, T>, (duration_ns,): (u64,)| {
+    clock.func_wrap("subscribe-duration", |mut store, (duration_ns,): (u64,)| {
         let state = store.data_mut();
         Ok((state.pollable(state.now_ns().saturating_add(duration_ns))?,))
     })
 }
 
 fn poll<T: 'static>(linker: &mut Linker<State<T>>) -> Result<()> {
-    type Store<'a, T> = StoreContextMut<'a, State<T>>;
     type This = (Resource<Pollable>,);
     let mut poll = interface(linker, "io/poll")?;
-    let drop = |mut store: Store<'_, T>, rep| {
+    let drop = |mut store: StoreContextMut<'_, State<T>>, rep| {
         store.data_mut().handles.delete(Resource::<Pollable>::new_own(rep)).map_err(handles)?;
         Ok(())
     };
     poll.resource("pollable", ResourceType::host::<Pollable>(), drop)?;
-    poll.func_wrap("[method]pollable.ready", |store: Store<'_, T>, (this,): This| {
+    poll.func_wrap("[method]pollable.ready", |store, (this,): This| {
         let state = store.data();
         Ok((state.ready_ns(&this)? <= state.now_ns(),))
     })?;
-    poll.func_wrap("[method]pollable.block", |store: Store<'_, T>, (this,): This| {
+    poll.func_wrap("[method]pollable.block", |store, (this,): This| {
         let state = store.data();
         state.sleep_until(state.ready_ns(&this)?)
     })?;
-    poll.func_wrap("poll", |mut store: Store<'_, T>, (pollables,): (Vec<Resource<Pollable>>,)| {
+    poll.func_wrap("poll", |mut store, (pollables,): (Vec<Resource<Pollable>>,)| {
         Ok((store.data_mut().poll(&pollables)?,))
     })
 }

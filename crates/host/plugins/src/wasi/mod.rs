@@ -50,14 +50,11 @@ fn handles(error: ResourceTableError) -> wasmtime::Error {
 }
 
 fn random<T: 'static>(linker: &mut Linker<State<T>>) -> Result<()> {
-    let bytes = |len: u64| {
-        let len = usize::try_from(len).ok().filter(|_| len <= RANDOM_BYTES_MAX);
-        let len = len.ok_or_else(|| {
-            wasmtime::Error::msg(format!(
-                "asked for more than {RANDOM_BYTES_MAX} random bytes at once"
-            ))
-        })?;
-        let mut bytes = vec![0_u8; len];
+    let bytes = |len: u64| -> Result<(Vec<u8>,)> {
+        if len > RANDOM_BYTES_MAX {
+            wasmtime::bail!("asked for more than {RANDOM_BYTES_MAX} random bytes at once");
+        }
+        let mut bytes = vec![0_u8; len as usize];
         rand::fill(&mut bytes[..]);
         Ok((bytes,))
     };

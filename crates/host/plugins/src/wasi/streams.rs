@@ -1,9 +1,9 @@
 //! Standard streams: stdin is at its end, stdout and stderr are lines of the guest's log.
 
-use super::clocks::Pollable;
 use crate::{Level, State};
 use althing_sandbox::wasi::{
-    Closed, InputStream, OutputStream, STDERR, STDOUT, StreamError, interface,
+    Closed, In, InputStream, Out, OutputStream, Pollable, STDERR, STDOUT, StreamError, forget,
+    interface,
 };
 use wasmtime::{
     Result, StoreContextMut,
@@ -13,20 +13,15 @@ use wasmtime::{
 /// What a guest may write at once.
 const PERMIT_BYTES: u64 = 64 << 10;
 
-type Store<'a, T> = StoreContextMut<'a, State<T>>;
-type In = Resource<InputStream>;
-type Out = Resource<OutputStream>;
-
 pub(super) fn define<T: 'static>(linker: &mut Linker<State<T>>) -> Result<()> {
     let mut streams = interface(linker, "io/streams")?;
     input(&mut streams)?;
     output(&mut streams)?;
-    interface(linker, "cli/stdin")?
-        .func_wrap("get-stdin", |_, (): ()| Ok((Resource::<InputStream>::new_own(0),)))?;
+    interface(linker, "cli/stdin")?.func_wrap("get-stdin", |_, (): ()| Ok((In::new_own(0),)))?;
     interface(linker, "cli/stdout")?
-        .func_wrap("get-stdout", |_, (): ()| Ok((Resource::<OutputStream>::new_own(STDOUT),)))?;
+        .func_wrap("get-stdout", |_, (): ()| Ok((Out::new_own(STDOUT),)))?;
     interface(linker, "cli/stderr")?
-        .func_wrap("get-stderr", |_, (): ()| Ok((Resource::<OutputStream>::new_own(STDERR),)))?;
+        .func_wrap("get-stderr", |_, (): ()| Ok((Out::new_own(STDERR),)))?;
     let mut exit = interface(linker, "cli/exit")?;
     exit.func_wrap("exit", |_, (_,): (std::result::Result<(), ()>,)| Err::<(), _>(exited()))?;
     exit.func_wrap("exit-with-code", |_, (_,): (u8,)| Err::<(), _>(exited()))
@@ -34,11 +29,6 @@ pub(super) fn define<T: 'static>(linker: &mut Linker<State<T>>) -> Result<()> {
 
 fn exited() -> wasmtime::Error {
     wasmtime::Error::msg("ended itself; return from the function instead")
-}
-
-/// Streams hold nothing, so there is nothing to let go of.
-fn forget<T>(_: Store<'_, T>, _: u32) -> Result<()> {
-    Ok(())
 }
 
 fn input<T: 'static>(streams: &mut LinkerInstance<'_, State<T>>) -> Result<()> {
@@ -64,22 +54,19 @@ fn output<T: 'static>(streams: &mut LinkerInstance<'_, State<T>>) -> Result<()> 
     streams.func_wrap("[method]output-stream.subscribe", subscribe::<T, OutputStream>)?;
     for name in ["write", "blocking-write-and-flush"] {
         let method = format!("[method]output-stream.{name}");
-        streams.func_wrap(
-            &method,
-            |mut store: Store<'_, T>, (this, bytes): (Out, WasmList<u8>)| {
-                let bytes = bytes.as_le_slice(&store).to_vec();
-                let level = if this.rep() == STDERR { Level::Warn } else { Level::Info };
-                store.data_mut().write(level, &bytes);
-                Ok((Closed::Ok(()),))
-            },
-        )?;
+        streams.func_wrap(&method, |mut store, (this, bytes): (Out, WasmList<u8>)| {
+            let bytes = bytes.as_le_slice(&store).to_vec();
+            let level = if this.rep() == STDERR { Level::Warn } else { Level::Info };
+            store.data_mut().write(level, &bytes);
+            Ok((Closed::Ok(()),))
+        })?;
     }
     Ok(())
 }
 
 /// A pollable of a stream: it never waits for anything.
 fn subscribe<T, S: 'static>(
-    mut store: Store<'_, T>,
+    mut store: StoreContextMut<'_, State<T>>,
     (_,): (Resource<S>,),
 ) -> Result<(Resource<Pollable>,)> {
     Ok((store.data_mut().pollable(0)?,))

@@ -105,7 +105,7 @@ impl Image {
         limits: &ActorLimits,
     ) -> Result<Turn, Halt> {
         self.turn(actor, limits, |run| {
-            let Some(migrate) = &run.exports().migrate else {
+            let Some(migrate) = &run.exports.migrate else {
                 let left = format!(
                     " as version {from_version} left it (this version has no export `migrate`)"
                 );

@@ -19,7 +19,7 @@ use wasmtime::{
 /// A sequence of instances that share their fuel, log and sent messages.
 pub(super) struct Run<'a> {
     image: &'a Linked,
-    exports: &'a ActorExports,
+    pub(super) exports: &'a ActorExports,
     actor: &'a str,
     limits: &'a ActorLimits,
     fuel_left: u64,
@@ -57,10 +57,6 @@ impl<'a> Run<'a> {
         }
     }
 
-    pub(super) fn exports(&self) -> &'a ActorExports {
-        self.exports
-    }
-
     /// Does `work` in a fresh instance.
     pub(super) fn fresh<T>(
         &mut self,
@@ -68,7 +64,7 @@ impl<'a> Run<'a> {
     ) -> Result<T, End> {
         let start = fuel::INSTANCE + self.image.nested_start_fuel;
         let Some(fuel) = self.fuel_left.checked_sub(start) else {
-            return Err(self.not_started(Trap::OutOfFuel.into()));
+            return Err(self.stopped("its program", "", Trap::OutOfFuel.into()));
         };
         let mut state =
             State::new(Box::new(mem::take(&mut self.host)), self.limits.memory_bytes_max);
@@ -78,28 +74,17 @@ impl<'a> Run<'a> {
             Ok(instance) => instance,
             Err(stop) => {
                 self.host = mem::take(store.data_mut().actor());
-                return Err(self.not_started(stop));
+                return Err(self.stopped("its program", "", stop));
             }
         };
-        let (exports, limits) = (self.exports, self.limits);
-        let mut started = Started {
-            store,
-            instance,
-            exports,
-            limits,
-            actor: self.actor,
-            before: Logged::default(),
-        };
+        let mut started = Started { store, instance, run: self, before: Logged::default() };
         let ended = work(&mut started);
-        self.fuel_left = started.store.get_fuel().unwrap_or(0);
-        let state = started.store.data_mut();
+        let mut store = started.store;
+        self.fuel_left = store.get_fuel().unwrap_or(0);
+        let state = store.data_mut();
         (self.log_bytes, self.logs_dropped) = (state.log_bytes, state.logs_dropped);
         self.host = mem::take(state.actor());
         ended
-    }
-
-    fn not_started(&self, stop: Stop) -> End {
-        stopped(self.actor, "its program", "", self.limits, stop)
     }
 
     /// Converts the end of the run to a `Turn`.
@@ -113,21 +98,22 @@ impl<'a> Run<'a> {
         };
         Ok(Turn { result, fuel_used, logs: self.host.logs, logs_dropped: self.logs_dropped })
     }
-}
 
-/// Converts a `stop` in the function `name` to an `End`. `said` quotes the function's last log line, if any.
-fn stopped(actor: &str, name: &str, said: &str, limits: &ActorLimits, stop: Stop) -> End {
-    match (stop, &limits.deadline) {
-        (Stop::Guest(kind, text), _) => {
-            End::Stopped(Error::new(kind, format!("{actor}: {name} {text}{said}")))
+    /// Converts a `stop` in the function `name` to an `End`. `said` quotes the function's last log line, if any.
+    fn stopped(&self, name: &str, said: &str, stop: Stop) -> End {
+        let actor = self.actor;
+        match (stop, &self.limits.deadline) {
+            (Stop::Guest(kind, text), _) => {
+                End::Stopped(Error::new(kind, format!("{actor}: {name} {text}{said}")))
+            }
+            (Stop::Late, Some(deadline)) => {
+                End::Refused(Error::exhausted(format!("{actor}: {name} {}", deadline.passed())))
+            }
+            (Stop::Late, None) => {
+                End::Halted(Halt::new("an actor without a deadline ran into one: a defect"))
+            }
+            (Stop::Node(halt), _) => End::Halted(halt),
         }
-        (Stop::Late, Some(deadline)) => {
-            End::Refused(Error::exhausted(format!("{actor}: {name} {}", deadline.passed())))
-        }
-        (Stop::Late, None) => {
-            End::Halted(Halt::new("an actor without a deadline ran into one: a defect"))
-        }
-        (Stop::Node(halt), _) => End::Halted(halt),
     }
 }
 
@@ -142,23 +128,21 @@ struct Logged {
 pub(super) struct Started<'a> {
     store: Store<State>,
     instance: Instance,
-    exports: &'a ActorExports,
-    limits: &'a ActorLimits,
-    actor: &'a str,
+    run: &'a Run<'a>,
     /// The size of the log before the current or latest function call.
     before: Logged,
 }
 
 impl Started<'_> {
     pub(super) fn init(&mut self) -> Result<Vec<u8>, End> {
-        let state: String = self.call("init", &self.exports.init, (), 0)?;
+        let state: String = self.call("init", &self.run.exports.init, (), 0)?;
         self.json("init", "state", &state)
     }
 
     /// Asks the message contract.
     pub(super) fn takes_message(&mut self, message: &[u8], state: &[u8]) -> Result<(), End> {
         let (message, state) = (self.text("message", message)?, self.text("state", state)?);
-        let (function, bytes) = (&self.exports.message_contract, message.len() + state.len());
+        let (function, bytes) = (&self.run.exports.message_contract, message.len() + state.len());
         let takes = self.call("message-contract", function, (message, state), bytes)?;
         self.unless_refused(takes, "message contract refused the message")
     }
@@ -166,14 +150,14 @@ impl Started<'_> {
     /// Runs the state contract. `which` describes `state` in the error message.
     pub(super) fn takes_state(&mut self, state: &[u8], which: &str) -> Result<(), End> {
         let state = self.text("state", state)?;
-        let function = &self.exports.state_contract;
+        let function = &self.run.exports.state_contract;
         let takes = self.call("state-contract", function, (state,), state.len())?;
         self.unless_refused(takes, &format!("state contract refused the state{which}"))
     }
 
     pub(super) fn handle(&mut self, message: &[u8], state: &[u8]) -> Result<Vec<u8>, End> {
         let (message, state) = (self.text("message", message)?, self.text("state", state)?);
-        let (function, bytes) = (&self.exports.handle, message.len() + state.len());
+        let (function, bytes) = (&self.run.exports.handle, message.len() + state.len());
         self.store.data_mut().may_change = true;
         let next: Result<String, End> = self.call("handle", function, (message, state), bytes);
         self.store.data_mut().may_change = false;
@@ -230,7 +214,7 @@ impl Started<'_> {
     /// Canonicalises the JSON `text` that the function `name` returned.
     fn json(&mut self, name: &str, what: &str, text: &str) -> Result<Vec<u8>, End> {
         let failed = |text| End::Refused(Error::guest_failed(text));
-        let what = format!("{}: the {what} that `{name}` returned", self.actor);
+        let what = format!("{}: the {what} that `{name}` returned", self.run.actor);
         let check = |len: usize| match len {
             len if len <= ACTOR_STATE_BYTES_MAX => Ok(()),
             len => Err(failed(format!(
@@ -246,7 +230,7 @@ impl Started<'_> {
 
     fn text<'t>(&self, what: &str, json: &'t [u8]) -> Result<&'t str, End> {
         str::from_utf8(json).map_err(|_| {
-            let text = format!("{}: the {what} is no JSON: not UTF-8", self.actor);
+            let text = format!("{}: the {what} is no JSON: not UTF-8", self.run.actor);
             End::Refused(Error::invalid(text))
         })
     }
@@ -259,13 +243,13 @@ impl Started<'_> {
             Some(line) => format!(": {line}"),
             None => ", and logged no reason".to_owned(),
         };
-        let text = format!("{}: {refusal}{why}", self.actor);
+        let text = format!("{}: {refusal}{why}", self.run.actor);
         Err(End::Refused(Error::contract_violation(text)))
     }
 
     fn stopped(&mut self, name: &str, stop: Stop) -> End {
         let said = self.said().map(|line| format!("; it logged: {line}")).unwrap_or_default();
-        stopped(self.actor, name, &said, self.limits, stop)
+        self.run.stopped(name, &said, stop)
     }
 
     fn logged(&mut self) -> Logged {

@@ -47,10 +47,7 @@ impl Shared {
 
     /// Runs `task` until it ends or the node stops.
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        let stop = self.stop.clone();
-        self.tasks.spawn(async move {
-            stop.run_until_cancelled_owned(task).await;
-        });
+        self.tasks.spawn(self.stop.clone().run_until_cancelled_owned(task));
     }
 
     /// The connection with `to`, dialled if there is none. Fails at once if the backoff lasts past `deadline`.

@@ -33,6 +33,7 @@ pub(crate) struct Table {
     dials: u64,
 }
 
+#[derive(Default)]
 struct Slot {
     address: String,
     state: State,
@@ -40,7 +41,9 @@ struct Slot {
     traffic: Arc<Traffic>,
 }
 
+#[derive(Default)]
 enum State {
+    #[default]
     Idle,
     Dialling(Dialling),
     Connected(Arc<Link>),
@@ -74,12 +77,7 @@ pub(crate) enum Next {
 
 impl Slot {
     fn new(address: &str) -> Self {
-        Self {
-            address: address.to_owned(),
-            state: State::Idle,
-            backoff: Backoff::default(),
-            traffic: Arc::default(),
-        }
+        Self { address: address.to_owned(), ..Self::default() }
     }
 
     fn dialling(&mut self, id: u64) -> Option<&mut Dialling> {

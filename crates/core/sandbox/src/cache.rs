@@ -256,11 +256,7 @@ fn checksum(name: &blake3::Hash, bytes: &[u8]) -> blake3::Hash {
 }
 
 /// The checksum of an image, over the hashes of its parts.
-fn seal(
-    name: &blake3::Hash,
-    facts: Facts,
-    parts: impl IntoIterator<Item = blake3::Hash>,
-) -> blake3::Hash {
+fn seal(name: &blake3::Hash, facts: Facts, parts: Vec<blake3::Hash>) -> blake3::Hash {
     let mut hasher = blake3::Hasher::new();
     hasher.update(name.as_bytes()).update(&facts.encode());
     for part in parts {

@@ -217,7 +217,7 @@ fn pool(calls: u32) -> PoolingAllocationConfig {
         .max_tables_per_module(limits::TABLES_MAX)
         // One more than a guest may have: this maximum identifies the meter's table.
         .table_elements(limits::TABLE_ELEMENTS_MAX + 1)
-        .max_memory_size(memory_bytes_max())
+        .max_memory_size(usize::try_from(GUEST_MEMORY_BYTES_MAX).unwrap_or(usize::MAX))
         // The engine's metadata for an instance is on the heap, and the component's limits bound it. These sizes must
         // never refuse a component, because a node without a pool would accept it.
         .max_core_instance_size(INSTANCE_BYTES_MAX)
@@ -236,10 +236,6 @@ fn pool(calls: u32) -> PoolingAllocationConfig {
 /// The kernel tells which ones they are (Linux 6.7); without it, all of this is wiped each time.
 fn memory_keep_bytes() -> usize {
     if PoolingAllocationConfig::is_pagemap_scan_available() { 1 << 20 } else { 128 << 10 }
-}
-
-fn memory_bytes_max() -> usize {
-    usize::try_from(GUEST_MEMORY_BYTES_MAX).unwrap_or(usize::MAX)
 }
 
 #[cfg(test)]

@@ -157,12 +157,6 @@ pub struct Observed {
     pub fuel: u64,
 }
 
-impl Observed {
-    pub(crate) fn of(function: &'static str) -> Self {
-        Self { function, ..Self::default() }
-    }
-}
-
 /// A call of another program.
 #[derive(Clone, Copy, Debug)]
 pub struct Callee<'a> {

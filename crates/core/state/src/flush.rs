@@ -79,7 +79,8 @@ pub struct Flusher {
 
 impl Flusher {
     pub(crate) fn new(shared: Arc<Shared>) -> Self {
-        shared.take_flusher();
+        let taken = shared.flusher_taken.swap(true, Ordering::AcqRel);
+        assert!(!taken, "the store has a flusher already");
         Self { shared, retired: Vec::new() }
     }
 
@@ -192,6 +193,6 @@ pub(crate) fn write_state(
 
 impl Drop for Flusher {
     fn drop(&mut self) {
-        self.shared.return_flusher();
+        self.shared.flusher_taken.store(false, Ordering::Release);
     }
 }

@@ -118,10 +118,7 @@ impl Scope {
 
     fn write(&mut self, key: Key, value: Option<Value>) -> Result<(), Error> {
         check_pair(&key, value.as_deref())?;
-        let replaced = match self.writes.get(&key) {
-            Some(old) => weight(&key, old),
-            None => 0,
-        };
+        let replaced = self.writes.get(&key).map_or(0, |old| weight(&key, old));
         let bytes = self.writes.bytes() - replaced + weight(&key, value.as_ref());
         if bytes > self.bytes_max {
             return Err(Error::exhausted(format!(

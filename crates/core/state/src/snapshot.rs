@@ -141,7 +141,10 @@ fn write_head<W: Write>(view: &View, out: W) -> Result<(Header, Hashing<W>)> {
     let mut out = Hashing::new(out);
     out.write_all(MAGIC)?;
     out.write_all(&header.semantics.to_le_bytes())?;
-    header.write(&mut out)?;
+    write_block(&mut out, &header.genesis)?;
+    write_block(&mut out, &header.applied.encode())?;
+    out.write_all(&header.state_hash.0)?;
+    out.write_all(&header.pairs.to_le_bytes())?;
     Ok((header, out))
 }
 
@@ -316,14 +319,6 @@ impl Header {
             true => Ok(()),
             false => Err(SnapshotError::StateHash { computed, claimed }),
         }
-    }
-
-    fn write(&self, out: &mut impl Write) -> Result<()> {
-        write_block(out, &self.genesis)?;
-        write_block(out, &self.applied.encode())?;
-        out.write_all(&self.state_hash.0)?;
-        out.write_all(&self.pairs.to_le_bytes())?;
-        Ok(())
     }
 
     /// Reads magic, version and header.

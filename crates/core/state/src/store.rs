@@ -13,9 +13,8 @@ use althing_protocol::{Hash, if_exists};
 use arc_swap::ArcSwap;
 use redb::{Database, StorageBackend};
 use std::{
-    ffi::OsString,
     fmt, fs, io,
-    path::{Path, PathBuf},
+    path::Path,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError, Weak,
         atomic::{AtomicBool, AtomicU64, Ordering},
@@ -55,8 +54,8 @@ pub(crate) struct Shared {
     base: Mutex<Base>,
     /// Every generation that a view may still hold.
     disks: Mutex<Vec<Weak<Disk>>>,
-    tip_taken: AtomicBool,
-    flusher_taken: AtomicBool,
+    pub(crate) tip_taken: AtomicBool,
+    pub(crate) flusher_taken: AtomicBool,
     /// The last field, so that the database closes after its readers.
     pub(crate) db: Arc<Engine>,
 }
@@ -117,8 +116,9 @@ impl Store {
         options: &Options,
         fill: impl FnOnce(&Database) -> Result<(), E>,
     ) -> Result<Self, E> {
-        let staging = staging(path);
-        remove_leftover(&staging)?;
+        let staging = path.with_added_extension("new");
+        // A crash during creation may have left the file behind.
+        if_exists(fs::remove_file(&staging)).map_err(StateError::io(&staging))?;
         let built = (|| {
             let db = builder(options).create(&staging).map_err(StateError::from)?;
             let db = Engine::new(db);
@@ -278,23 +278,6 @@ impl Shared {
             applied: Arc::clone(&published.applied),
         }));
     }
-
-    pub(crate) fn take_tip(&self) {
-        assert!(!self.tip_taken.swap(true, Ordering::AcqRel), "the store has a tip already");
-    }
-
-    pub(crate) fn return_tip(&self) {
-        self.tip_taken.store(false, Ordering::Release);
-    }
-
-    pub(crate) fn take_flusher(&self) {
-        let taken = self.flusher_taken.swap(true, Ordering::AcqRel);
-        assert!(!taken, "the store has a flusher already");
-    }
-
-    pub(crate) fn return_flusher(&self) {
-        self.flusher_taken.store(false, Ordering::Release);
-    }
 }
 
 fn builder(options: &Options) -> redb::Builder {
@@ -335,17 +318,6 @@ fn fill_genesis(db: &Database, genesis: &[u8], writes: &Writes) -> Result<(), St
         }
         Ok(())
     })
-}
-
-fn staging(path: &Path) -> PathBuf {
-    let mut name = OsString::from(path);
-    name.push(".new");
-    PathBuf::from(name)
-}
-
-/// Removes the staging file that a crash during creation left behind.
-fn remove_leftover(staging: &Path) -> Result<(), StateError> {
-    if_exists(fs::remove_file(staging)).map(drop).map_err(StateError::io(staging))
 }
 
 /// Makes a rename durable.

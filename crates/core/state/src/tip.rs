@@ -13,7 +13,10 @@ use crate::{
     writes::weight,
 };
 use althing_protocol::Hash;
-use std::{io, mem, sync::Arc};
+use std::{
+    io, mem,
+    sync::{Arc, atomic::Ordering},
+};
 
 /// The single writer's head. Only one exists at a time.
 ///
@@ -38,7 +41,7 @@ pub struct Tip {
 impl Tip {
     /// Continues from the published state.
     pub(crate) fn new(shared: Arc<Shared>) -> Self {
-        shared.take_tip();
+        assert!(!shared.tip_taken.swap(true, Ordering::AcqRel), "the store has a tip already");
         let published = shared.published.load_full();
         let base = shared.base();
         let (fresh, results) = (published.fresh.clone(), published.results.clone());
@@ -270,6 +273,6 @@ impl Tip {
 
 impl Drop for Tip {
     fn drop(&mut self) {
-        self.shared.return_tip();
+        self.shared.tip_taken.store(false, Ordering::Release);
     }
 }

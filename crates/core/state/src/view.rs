@@ -198,9 +198,8 @@ impl View {
     pub(crate) fn pairs(
         &self,
     ) -> Result<impl Iterator<Item = Result<(Key, Value), StateError>> + '_, StateError> {
-        let live = |pair: Result<(Key, Option<Value>), _>| match pair {
-            Ok((key, value)) => value.map(|value| Ok((key, value))),
-            Err(error) => Some(Err(error)),
+        let live = |pair: Result<(Key, Option<Value>), StateError>| {
+            pair.map(|(key, value)| Some((key, value?))).transpose()
         };
         Ok(self.merge(None, &Span::everything())?.filter_map(live))
     }

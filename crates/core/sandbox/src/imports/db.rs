@@ -3,7 +3,7 @@
 use super::{
     Bytes, Entered, Function,
     entered::{Shown, offer},
-    error::{Failed, Tried},
+    error::Tried,
 };
 use crate::{
     fuel,
@@ -95,7 +95,7 @@ fn scan(on: &mut Entered<'_>, (range, order, limit): (WitRange, Order, u32)) -> 
     let before = end(on, "before", range.before.as_ref())?;
     on.tell("order", order);
     on.tell("limit", limit);
-    let limit = at_most(limit, limits::SCAN_PAIRS_MAX);
+    let limit = (limit as usize).min(limits::SCAN_PAIRS_MAX);
     let range = Range { prefix: &prefix, after: after.as_deref(), before: before.as_deref() };
     let page = on.store.data_mut().host.db_scan(range, order, limit)?;
     assert!(page.pairs.len() <= limit, "the host gave more pairs than asked for");
@@ -116,7 +116,7 @@ fn delete_prefix(on: &mut Entered<'_>, (prefix, limit): (Bytes, u32)) -> Tried<W
     on.writes()?;
     let prefix = end(on, "prefix", Some(&prefix))?.unwrap_or_default();
     on.tell("limit", limit);
-    let limit = at_most(limit, limits::DELETE_PREFIX_KEYS_MAX);
+    let limit = (limit as usize).min(limits::DELETE_PREFIX_KEYS_MAX);
     let mut keys = 0;
     loop {
         let step = (limit - keys).min(limits::SCAN_PAIRS_MAX);
@@ -127,12 +127,7 @@ fn delete_prefix(on: &mut Entered<'_>, (prefix, limit): (Bytes, u32)) -> Tried<W
         keys += deleted.keys;
         // Stops after an empty batch too, or the loop might never end.
         if !deleted.more || keys == limit || deleted.keys == 0 {
-            let keys = u32::try_from(keys).map_err(|_| Failed::from(wasmtime::Trap::OutOfFuel))?;
-            return Ok(WitDeleted { keys, more: deleted.more });
+            return Ok(WitDeleted { keys: keys as u32, more: deleted.more });
         }
     }
-}
-
-fn at_most(limit: u32, max: usize) -> usize {
-    usize::try_from(limit).unwrap_or(usize::MAX).min(max)
 }

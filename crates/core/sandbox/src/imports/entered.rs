@@ -83,7 +83,8 @@ impl<'a> Entered<'a> {
         if store.data().phase == Phase::Starting {
             return Err(wasmtime::Error::new(Broken::Starting(name)));
         }
-        let observed = store.data().is_observed.then(|| Box::new(Observed::of(name)));
+        let trace = || Box::new(Observed { function: name, ..Observed::default() });
+        let observed = store.data().is_observed.then(trace);
         let mut entered = Self { name, store, observed };
         entered.charge(base)?;
         Ok(entered)

@@ -1,11 +1,8 @@
 //! Errors as guests see them.
 
-use crate::host::{Halt, HostError};
+use crate::host::HostError;
 use althing_protocol::{Error, Kind};
-use wasmtime::{
-    Trap,
-    component::{ComponentType, Lower},
-};
+use wasmtime::component::{ComponentType, Lower};
 
 /// The type `error` of the world, written out.
 const WRITTEN_OUT: &str = "record { kind: enum { invalid, not-found, denied, conflict, exhausted, \
@@ -79,26 +76,14 @@ impl From<HostError> for Failed {
     fn from(error: HostError) -> Self {
         match error {
             HostError::Refused(error) => Self::Refused(error),
-            HostError::Halt(halt) => halt.into(),
+            HostError::Halt(halt) => Self::Stopped(wasmtime::Error::new(halt)),
         }
-    }
-}
-
-impl From<Halt> for Failed {
-    fn from(halt: Halt) -> Self {
-        Self::Stopped(wasmtime::Error::new(halt))
     }
 }
 
 impl From<wasmtime::Error> for Failed {
     fn from(error: wasmtime::Error) -> Self {
         Self::Stopped(error)
-    }
-}
-
-impl From<Trap> for Failed {
-    fn from(trap: Trap) -> Self {
-        Self::Stopped(wasmtime::Error::from(trap))
     }
 }
 

@@ -139,26 +139,9 @@ impl Meter {
 
     fn shifted(&self, index: u32, count: impl Fn(&Plan) -> u32) -> u32 {
         match &self.module {
-            Some(plan) if plan.is_metered() && index >= count(plan) => index + 1,
+            Some(plan) if plan.is_metered && index >= count(plan) => index + 1,
             _ => index,
         }
-    }
-
-    /// Adds the meter's type and import sections ahead of the section `before`, if the module lacks them.
-    fn complete(&mut self, module: &mut Module, before: Option<SectionId>) -> Rewritten {
-        let Some(plan) = &mut self.module else { return Ok(()) };
-        if !plan.has_types && before != Some(SectionId::Type) {
-            let mut types = TypeSection::new();
-            plan.add_types(&mut types);
-            module.section(&types);
-        }
-        let is_early = matches!(before, Some(SectionId::Type | SectionId::Import));
-        if !plan.has_imports && !is_early {
-            let mut imports = ImportSection::new();
-            plan.add_imports(&mut imports);
-            module.section(&imports);
-        }
-        Ok(())
     }
 }
 
@@ -213,13 +196,26 @@ impl Reencode for Meter {
         rewrite::function(self, code, &body)
     }
 
+    /// Adds the meter's type and import sections ahead of the section `before`, if the module lacks them.
     fn intersperse_section_hook(
         &mut self,
         module: &mut Module,
         _after: Option<SectionId>,
         before: Option<SectionId>,
     ) -> Rewritten {
-        self.complete(module, before)
+        let Some(plan) = &mut self.module else { return Ok(()) };
+        if !plan.has_types && before != Some(SectionId::Type) {
+            let mut types = TypeSection::new();
+            plan.add_types(&mut types);
+            module.section(&types);
+        }
+        let is_early = matches!(before, Some(SectionId::Type | SectionId::Import));
+        if !plan.has_imports && !is_early {
+            let mut imports = ImportSection::new();
+            plan.add_imports(&mut imports);
+            module.section(&imports);
+        }
+        Ok(())
     }
 
     /// Drops custom sections: nothing reads them, and their indices would be wrong.

@@ -32,7 +32,8 @@ pub(super) struct Plan {
     /// Results of the types of its functions.
     results: BTreeMap<u32, Vec<ValType>>,
     bodies: std::vec::IntoIter<Body>,
-    is_metered: bool,
+    /// Whether the module defines functions.
+    pub(super) is_metered: bool,
 }
 
 impl Plan {
@@ -84,11 +85,6 @@ impl Plan {
     /// Locals times branches, in all its functions.
     pub(super) fn flow(&self) -> u64 {
         self.bodies.as_slice().iter().map(|body| body.flow).sum()
-    }
-
-    /// Whether the module defines functions.
-    pub(super) fn is_metered(&self) -> bool {
-        self.is_metered
     }
 
     pub(super) fn add_types(&mut self, types: &mut TypeSection) {

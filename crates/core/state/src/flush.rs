@@ -5,6 +5,7 @@ use crate::{
     digest::StateSum,
     disk::Disk,
     error::guarded,
+    merge::Layer,
     store::{Shared, Store},
     tables::{DROPPED, NOTES, RESULTS, STATE, seal, unseal, write, write_position},
     view::{Base, Frozen},
@@ -99,7 +100,7 @@ impl Flusher {
         };
         let sum = guarded(|| {
             write(&self.shared.db, |txn| {
-                let sum = write_state(txn, &frozen, disk.sum.clone())?;
+                let sum = write_state(txn, &frozen.writes, disk.sum.clone())?;
                 self.write_results(txn, &frozen)?;
                 write_position(txn, &frozen.applied, &sum)?;
                 Ok(sum)
@@ -171,21 +172,18 @@ impl Store {
 /// Writes pairs in key order, and updates the sum for each change.
 pub(crate) fn write_state(
     txn: &WriteTransaction,
-    frozen: &Frozen,
+    writes: &Layer,
     mut sum: StateSum,
 ) -> Result<StateSum, StateError> {
     let mut table = txn.open_table(STATE)?;
     let mut row = Vec::new();
-    for (key, new) in &frozen.writes {
+    for (key, new) in writes {
         let bytes = key.as_bytes();
         let old = match new {
             Some(new) => table.insert(bytes, seal(&mut row, bytes, new))?,
             None => table.remove(bytes)?,
         };
-        let old = match &old {
-            Some(row) => Some(unseal("state", bytes, row.value())?),
-            None => None,
-        };
+        let old = old.as_ref().map(|row| unseal("state", bytes, row.value())).transpose()?;
         sum.change(key, old, new.as_deref());
     }
     Ok(sum)

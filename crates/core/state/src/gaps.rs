@@ -81,18 +81,7 @@ impl Run {
         self.steps += 1;
     }
 
-    /// Ends the run before the live key `last`, and records it if it is long enough.
-    pub(crate) fn end_at(self, last: &[u8], order: Order, gaps: &mut Gaps) {
-        if self.steps < STEPS_MIN {
-            return;
-        }
-        match order {
-            Order::Ascending => gaps.add(self.first, last.to_vec()),
-            Order::Descending => gaps.add(after(last), after(&self.first)),
-        }
-    }
-
-    /// Ends the run at the scan's final bound `end`, and records it if it is long enough.
+    /// Ends the run at `end`, which is a live key or the scan's final bound, and records it if it is long enough.
     pub(crate) fn end_with(self, end: Bound<&[u8]>, order: Order, gaps: &mut Gaps) {
         if self.steps < STEPS_MIN {
             return;

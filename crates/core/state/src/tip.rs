@@ -194,19 +194,15 @@ impl Tip {
     }
 
     /// Writes the merged changes to disk, without changing the position.
-    pub(crate) fn amend(mut self) -> Result<Hash, StateError> {
+    pub(crate) fn amend(self) -> Result<Hash, StateError> {
         let shared = Arc::clone(&self.shared);
         let disk = shared.base().disk;
         assert!(!shared.is_flushing(), "the flusher writes the state that is to be changed");
-        let frozen = Frozen {
-            writes: mem::take(&mut self.fresh),
-            results: Results::new(),
-            applied: Arc::clone(&disk.applied),
-        };
+
         let sum = guarded(|| {
             tables::write(&shared.db, |txn| {
-                let sum = write_state(txn, &frozen, disk.sum.clone())?;
-                tables::write_position(txn, &frozen.applied, &sum)?;
+                let sum = write_state(txn, &self.fresh, disk.sum.clone())?;
+                tables::write_position(txn, &disk.applied, &sum)?;
                 Ok(sum)
             })
         })?;

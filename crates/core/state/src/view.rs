@@ -160,7 +160,7 @@ impl View {
                 continue;
             };
             if let (Some(run), Some(gaps)) = (run.take(), gaps) {
-                run.end_at(key.as_bytes(), span.order, &mut gaps.borrow_mut());
+                run.end_with(Bound::Excluded(key.as_bytes()), span.order, &mut gaps.borrow_mut());
             }
             let key = key.key();
             bytes += key.len() + value.len();

@@ -1,6 +1,6 @@
 //! Where things lie, and how a name becomes durable.
 
-use crate::{BlobError, error::At};
+use crate::{BlobError, Result, error::At};
 use althing_protocol::Hash;
 use std::{
     fs::{self, File},
@@ -19,7 +19,7 @@ pub(crate) struct Dir {
 
 impl Dir {
     /// Makes what is missing; refuses a directory of another version.
-    pub(crate) fn open(root: &Path) -> Result<Self, BlobError> {
+    pub(crate) fn open(root: &Path) -> Result<Self> {
         let dir = Self {
             whole: root.join("whole"),
             partial: root.join("partial"),
@@ -61,7 +61,7 @@ impl Dir {
     }
 
     /// Moves the bytes of a blob out of the way, and returns where they are.
-    pub(crate) fn set_aside(&self, hash: &Hash) -> Result<PathBuf, BlobError> {
+    pub(crate) fn set_aside(&self, hash: &Hash) -> Result<PathBuf> {
         let to = self.damaged.join(hash.to_string());
         let from = self.whole(hash);
         fs::rename(&from, &to).at(&from)?;
@@ -70,7 +70,7 @@ impl Dir {
     }
 
     /// Makes the directory of a blob, durably.
-    pub(crate) fn make_parent(&self, hash: &Hash) -> Result<PathBuf, BlobError> {
+    pub(crate) fn make_parent(&self, hash: &Hash) -> Result<PathBuf> {
         let parent = self.whole.join(&hash.to_string()[..2]);
         match fs::create_dir(&parent) {
             Ok(()) => sync(&self.whole)?,
@@ -81,7 +81,7 @@ impl Dir {
     }
 
     /// All blobs with their sizes, in order of their hashes.
-    pub(crate) fn list(&self) -> Result<Vec<(Hash, u64)>, BlobError> {
+    pub(crate) fn list(&self) -> Result<Vec<(Hash, u64)>> {
         let mut found = Vec::new();
         for folder in fs::read_dir(&self.whole).at(&self.whole)? {
             let folder = folder.at(&self.whole)?.path();
@@ -99,6 +99,6 @@ impl Dir {
 }
 
 /// Makes the names in a directory durable.
-pub(crate) fn sync(dir: &Path) -> Result<(), BlobError> {
+pub(crate) fn sync(dir: &Path) -> Result<()> {
     File::open(dir).and_then(|dir| dir.sync_all()).at(dir)
 }

@@ -43,6 +43,8 @@ pub enum BlobError {
     },
 }
 
+pub(crate) type Result<T, E = BlobError> = std::result::Result<T, E>;
+
 impl From<BlobError> for Error {
     fn from(error: BlobError) -> Self {
         let full = |source: &io::Error| {
@@ -61,11 +63,11 @@ impl From<BlobError> for Error {
 
 /// Says which path an I/O error is about.
 pub(crate) trait At<T> {
-    fn at(self, path: &Path) -> Result<T, BlobError>;
+    fn at(self, path: &Path) -> Result<T>;
 }
 
 impl<T> At<T> for io::Result<T> {
-    fn at(self, path: &Path) -> Result<T, BlobError> {
+    fn at(self, path: &Path) -> Result<T> {
         self.map_err(|source| BlobError::Io { path: path.to_owned(), source })
     }
 }

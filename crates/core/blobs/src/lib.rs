@@ -18,6 +18,7 @@ mod receive;
 mod store;
 
 pub use error::BlobError;
+use error::Result;
 pub use owners::Owner;
 pub use receive::{Chunk, PARTIAL_IDLE_MAX, PARTIALS_MAX, PARTIALS_RESERVED, Received};
 pub use store::Blobs;

@@ -1,6 +1,6 @@
 //! Owners name the blobs that they hold. The store removes the other blobs when these are old.
 
-use crate::{BlobError, Blobs, error::At};
+use crate::{Blobs, Result, error::At};
 use althing_protocol::{Error, Hash};
 use std::{
     collections::BTreeSet,
@@ -36,7 +36,7 @@ impl Blobs {
     ///
     /// # Errors
     /// `unavailable` when an owner does not answer; when the file system fails.
-    pub fn remove_unheld(&self, age: Duration) -> Result<Vec<Hash>, BlobError> {
+    pub fn remove_unheld(&self, age: Duration) -> Result<Vec<Hash>> {
         let held = self.held()?;
         let mut removed = Vec::new();
         let _writing = self.writing();

@@ -1,6 +1,6 @@
 //! Uploads in chunks, which go on where they stopped.
 
-use crate::{BlobError, Blobs, error::At, store::check_size};
+use crate::{Blobs, Result, error::At, store::check_size};
 use althing_protocol::{Error, Hash, limits};
 use std::{
     ffi::OsStr,
@@ -47,7 +47,7 @@ struct Partial {
 
 impl Blobs {
     /// How far the upload of a blob is; nothing received if it is unknown.
-    pub fn stat(&self, hash: &Hash) -> Result<Received, BlobError> {
+    pub fn stat(&self, hash: &Hash) -> Result<Received> {
         if let Some(size) = self.size(hash)? {
             return Ok(Received { received: size, complete: true });
         }
@@ -67,7 +67,7 @@ impl Blobs {
     /// `invalid` for a chunk that is too large, not what its hash says, or beyond the end, and
     /// when the whole does not have its hash: the upload is dropped then. `conflict` for a chunk
     /// that leaves a gap. `exhausted` when too many uploads are unfinished.
-    pub fn receive(&self, hash: &Hash, size: u64, chunk: Chunk<'_>) -> Result<Received, BlobError> {
+    pub fn receive(&self, hash: &Hash, size: u64, chunk: Chunk<'_>) -> Result<Received> {
         self.take(hash, size, chunk, Self::make_room)
     }
 
@@ -75,12 +75,7 @@ impl Blobs {
     ///
     /// # Errors
     /// As [`Self::receive`], but never `exhausted`.
-    pub fn receive_fetched(
-        &self,
-        hash: &Hash,
-        size: u64,
-        chunk: Chunk<'_>,
-    ) -> Result<Received, BlobError> {
+    pub fn receive_fetched(&self, hash: &Hash, size: u64, chunk: Chunk<'_>) -> Result<Received> {
         self.take(hash, size, chunk, Self::make_room_for_fetch)
     }
 
@@ -89,8 +84,8 @@ impl Blobs {
         hash: &Hash,
         size: u64,
         chunk: Chunk<'_>,
-        make_room: fn(&Self) -> Result<(), BlobError>,
-    ) -> Result<Received, BlobError> {
+        make_room: fn(&Self) -> Result<()>,
+    ) -> Result<Received> {
         check_size(size)?;
         let end = check_chunk(hash, size, chunk)?;
         let _writing = self.writing();
@@ -132,13 +127,7 @@ impl Blobs {
     }
 
     /// Verifies the whole and gives it its place, or drops it.
-    fn finish(
-        &self,
-        hash: &Hash,
-        size: u64,
-        file: &mut File,
-        path: PathBuf,
-    ) -> Result<Received, BlobError> {
+    fn finish(&self, hash: &Hash, size: u64, file: &mut File, path: PathBuf) -> Result<Received> {
         file.seek(SeekFrom::Start(0)).at(&path)?;
         let mut hasher = blake3::Hasher::new();
         hasher.update_reader(&mut *file).at(&path)?;
@@ -156,7 +145,7 @@ impl Blobs {
     }
 
     /// Makes sure that one more upload may begin; those that stand still for long make way.
-    fn make_room(&self) -> Result<(), BlobError> {
+    fn make_room(&self) -> Result<()> {
         let mut left = 0;
         let mut oldest_idle = Duration::ZERO;
         let partials = self.partials()?;
@@ -184,7 +173,7 @@ impl Blobs {
     }
 
     /// If broken fetches have used up the reserve, the partial that stood still longest goes.
-    fn make_room_for_fetch(&self) -> Result<(), BlobError> {
+    fn make_room_for_fetch(&self) -> Result<()> {
         let partials = self.partials()?;
         let is_full = partials.len() >= PARTIALS_MAX + PARTIALS_RESERVED;
         match partials.iter().min_by_key(|partial| partial.touched) {
@@ -193,7 +182,7 @@ impl Blobs {
         }
     }
 
-    fn partials(&self) -> Result<Vec<Partial>, BlobError> {
+    fn partials(&self) -> Result<Vec<Partial>> {
         let dir = self.dir.partials();
         let mut partials = Vec::new();
         for file in fs::read_dir(dir).at(dir)? {
@@ -209,7 +198,7 @@ impl Blobs {
     }
 
     /// Removes files that a crash left before they got a name.
-    pub(crate) fn drop_leftovers(&self) -> Result<(), BlobError> {
+    pub(crate) fn drop_leftovers(&self) -> Result<()> {
         let dir = self.dir.partials();
         for file in fs::read_dir(dir).at(dir)? {
             let file = file.at(dir)?;

@@ -1,7 +1,7 @@
 //! Whole blobs: put, get, list.
 
 use crate::{
-    BlobError,
+    BlobError, Result,
     dir::{Dir, sync},
     error::At,
     owners::Owners,
@@ -29,7 +29,7 @@ impl Blobs {
     ///
     /// # Errors
     /// When the directory is of another version or the file system fails.
-    pub fn open(dir: impl AsRef<Path>) -> Result<Self, BlobError> {
+    pub fn open(dir: impl AsRef<Path>) -> Result<Self> {
         let dir = Dir::open(dir.as_ref())?;
         let store = Self { dir, owners: Owners::default(), writing: Mutex::default() };
         store.drop_leftovers()?;
@@ -37,7 +37,7 @@ impl Blobs {
     }
 
     /// Size of a blob in bytes, if it is here and whole.
-    pub fn size(&self, hash: &Hash) -> Result<Option<u64>, BlobError> {
+    pub fn size(&self, hash: &Hash) -> Result<Option<u64>> {
         let path = self.dir.whole(hash);
         if_exists(fs::metadata(&path).map(|metadata| metadata.len())).at(&path)
     }
@@ -46,7 +46,7 @@ impl Blobs {
     ///
     /// # Errors
     /// `invalid` above the limit; when the file system fails.
-    pub fn put(&self, bytes: &[u8]) -> Result<Hash, BlobError> {
+    pub fn put(&self, bytes: &[u8]) -> Result<Hash> {
         check_size(bytes.len() as u64)?;
         let hash = Hash::of(bytes);
         let _writing = self.writing();
@@ -63,7 +63,7 @@ impl Blobs {
     ///
     /// # Errors
     /// [`BlobError::Damaged`] when they no longer have this hash; when the file system fails.
-    pub fn get(&self, hash: &Hash) -> Result<Option<Vec<u8>>, BlobError> {
+    pub fn get(&self, hash: &Hash) -> Result<Option<Vec<u8>>> {
         let sound = |bytes: &Vec<u8>| Hash::of(bytes) == *hash;
         match self.read(hash)? {
             Some(bytes) if !sound(&bytes) => {}
@@ -82,7 +82,7 @@ impl Blobs {
 
     /// Whether a blob is here whose bytes have this hash. One with other bytes is set aside, so that it can
     /// be stored anew. The caller holds [`Self::writing`].
-    pub(crate) fn has_sound(&self, hash: &Hash) -> Result<bool, BlobError> {
+    pub(crate) fn has_sound(&self, hash: &Hash) -> Result<bool> {
         match self.read(hash)? {
             None => Ok(false),
             Some(bytes) if Hash::of(&bytes) == *hash => Ok(true),
@@ -101,7 +101,7 @@ impl Blobs {
         hash: &Hash,
         offset: u64,
         bytes_max: usize,
-    ) -> Result<Option<(u64, Vec<u8>)>, BlobError> {
+    ) -> Result<Option<(u64, Vec<u8>)>> {
         let path = self.dir.whole(hash);
         let Some(mut file) = if_exists(File::open(&path)).at(&path)? else { return Ok(None) };
         let size = file.metadata().at(&path)?.len();
@@ -111,18 +111,18 @@ impl Blobs {
         Ok(Some((size, bytes)))
     }
 
-    fn read(&self, hash: &Hash) -> Result<Option<Vec<u8>>, BlobError> {
+    fn read(&self, hash: &Hash) -> Result<Option<Vec<u8>>> {
         // One byte more than a blob may have: a file that grew does not fill the memory.
         Ok(self.part(hash, 0, limits::IMAGE_BYTES_MAX + 1)?.map(|(_, bytes)| bytes))
     }
 
     /// All whole blobs with their sizes in bytes, in order of their hashes.
-    pub fn list(&self) -> Result<Vec<(Hash, u64)>, BlobError> {
+    pub fn list(&self) -> Result<Vec<(Hash, u64)>> {
         self.dir.list()
     }
 
     /// Makes a blob as young as one stored now, if it is there: it is about to be used.
-    pub fn touch(&self, hash: &Hash) -> Result<bool, BlobError> {
+    pub fn touch(&self, hash: &Hash) -> Result<bool> {
         let _writing = self.writing();
         let path = self.dir.whole(hash);
         let opened = if_exists(File::options().append(true).open(&path)).at(&path)?;
@@ -131,7 +131,7 @@ impl Blobs {
     }
 
     /// Gives a verified file its place, durably. The caller holds [`Self::writing`].
-    pub(crate) fn keep(&self, hash: &Hash, file: &File, path: &Path) -> Result<(), BlobError> {
+    pub(crate) fn keep(&self, hash: &Hash, file: &File, path: &Path) -> Result<()> {
         file.sync_all().at(path)?;
         let parent = self.dir.make_parent(hash)?;
         fs::rename(path, self.dir.whole(hash)).at(path)?;
@@ -144,7 +144,7 @@ impl Blobs {
     }
 }
 
-pub(crate) fn check_size(size: u64) -> Result<(), BlobError> {
+pub(crate) fn check_size(size: u64) -> Result<()> {
     let max = limits::IMAGE_BYTES_MAX as u64;
     if size > max {
         let message =

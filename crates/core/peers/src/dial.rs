@@ -10,7 +10,7 @@ use crate::{
     table::Dial,
     tls::{self, TlsStream},
 };
-use althing_protocol::Error;
+use althing_protocol::{Error, Result};
 use std::{sync::Arc, time::Instant};
 use tokio::{net::TcpStream, time::timeout};
 
@@ -45,11 +45,7 @@ async fn connected(shared: &Arc<Shared>, to: &Peer, dial: Dial, stream: TlsStrea
 }
 
 /// Connects, greets, and reads the answer. Returns `None` when there is a connection already.
-async fn greet(
-    shared: &Shared,
-    to: &Peer,
-    id: u64,
-) -> Result<Option<(TlsStream, Greeting)>, Error> {
+async fn greet(shared: &Shared, to: &Peer, id: u64) -> Result<Option<(TlsStream, Greeting)>> {
     let tcp = TcpStream::connect(&to.address).await.map_err(|e| unreachable(to, &e.to_string()))?;
     tcp.set_nodelay(true).map_err(|e| unreachable(to, &e.to_string()))?;
     let (connector, verifier) = shared.identity.connector(to.key)?;

@@ -11,7 +11,7 @@ use crate::{
     shared::Shared,
     tls::Identity,
 };
-use althing_protocol::{Error, PublicKey, RealmId, SecretKey};
+use althing_protocol::{Error, PublicKey, RealmId, Result, SecretKey};
 use bytes::Bytes;
 use std::{
     net::SocketAddr,
@@ -48,7 +48,7 @@ impl Peers {
         listen: Option<SocketAddr>,
         key: &SecretKey,
         handler: Arc<dyn Handler>,
-    ) -> Result<Self, Error> {
+    ) -> Result<Self> {
         let identity = Identity::new(key)?;
         let acceptor = identity.acceptor()?;
         let shared = Arc::new(Shared::new(identity, handler));
@@ -67,7 +67,7 @@ impl Peers {
     ///
     /// # Errors
     /// TLS cannot use the key.
-    pub async fn caller(key: &SecretKey) -> Result<Self, Error> {
+    pub async fn caller(key: &SecretKey) -> Result<Self> {
         Self::start(None, key, Arc::new(Deaf)).await
     }
 
@@ -88,7 +88,7 @@ impl Peers {
         kind: Kind,
         body: Bytes,
         deadline: Duration,
-    ) -> Result<Bytes, Error> {
+    ) -> Result<Bytes> {
         check_len(&body)?;
         let header = Header { form: Form::Call, kind, realm: *realm };
         let ask = |link: Arc<Link>, mut channel: Channel| async move {
@@ -110,7 +110,7 @@ impl Peers {
         realm: &RealmId,
         kind: Kind,
         deadline: Duration,
-    ) -> Result<Pipe, Error> {
+    ) -> Result<Pipe> {
         let header = Header { form: Form::Pipe, kind, realm: *realm };
         let ask = |link: Arc<Link>, mut channel: Channel| async move {
             channel.writer.put(Tag::Data, &header.encode());
@@ -121,13 +121,13 @@ impl Peers {
     }
 
     /// Opens a stream to `to` and does `ask` on it, all before `deadline` has passed.
-    async fn converse<T, F: Future<Output = Result<T, Error>>>(
+    async fn converse<T, F: Future<Output = Result<T>>>(
         &self,
         to: &Peer,
         kind: Kind,
         deadline: Duration,
         ask: impl FnOnce(Arc<Link>, Channel) -> F,
-    ) -> Result<T, Error> {
+    ) -> Result<T> {
         let until = Instant::now() + deadline.min(limits::DEADLINE_MAX);
         let late = |what: &str| unreachable(to, &format!("{what} in {deadline:?}"));
         let (link, channel) = timeout_at(until.into(), self.open(to, kind, until))
@@ -136,12 +136,7 @@ impl Peers {
         timeout_at(until.into(), ask(link, channel)).await.map_err(|_| late("no answer"))?
     }
 
-    async fn open(
-        &self,
-        to: &Peer,
-        kind: Kind,
-        deadline: Instant,
-    ) -> Result<(Arc<Link>, Channel), Error> {
+    async fn open(&self, to: &Peer, kind: Kind, deadline: Instant) -> Result<(Arc<Link>, Channel)> {
         loop {
             let link = self.shared.link(to, deadline).await?;
             // If the connection ended meanwhile, nothing was sent, so a retry is safe.
@@ -171,7 +166,7 @@ impl Peers {
 }
 
 /// Sends the frames buffered in `channel`, and reads the one frame of the answer.
-async fn exchange(link: &Link, channel: &mut Channel) -> Result<Bytes, Error> {
+async fn exchange(link: &Link, channel: &mut Channel) -> Result<Bytes> {
     let answer = async {
         // Ignore a failed write: a peer that refuses stops reading, but still sends its reason.
         let _ = channel.writer.flush().await;
@@ -201,7 +196,7 @@ pub async fn call_once(
     kind: Kind,
     body: Bytes,
     deadline: Duration,
-) -> Result<Bytes, Error> {
+) -> Result<Bytes> {
     let peers = Peers::caller(key).await?;
     let answer = peers.call(to, realm, kind, body, deadline).await;
     peers.shutdown().await;

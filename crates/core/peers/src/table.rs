@@ -14,7 +14,7 @@ use crate::{
     Handler, Peer, PeerRole, PeerStats, backoff::Backoff, greeting::Verdict, limits, link::Link,
     source::Source, traffic::Traffic,
 };
-use althing_protocol::{Error, PublicKey};
+use althing_protocol::{Error, PublicKey, Result};
 use std::{
     collections::HashMap,
     sync::{Arc, atomic::Ordering::Relaxed},
@@ -23,7 +23,7 @@ use std::{
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-pub(crate) type Outcome = Result<Arc<Link>, Error>;
+pub(crate) type Outcome = Result<Arc<Link>>;
 /// Announces that result to the waiting callers.
 pub(crate) type Outcomes = watch::Receiver<Option<Outcome>>;
 
@@ -201,12 +201,7 @@ impl Table {
     }
 
     /// Whether `key` may connect at all, and there is room.
-    fn check(
-        &self,
-        key: &PublicKey,
-        source: Source,
-        handler: &dyn Handler,
-    ) -> Result<PeerRole, Error> {
+    fn check(&self, key: &PublicKey, source: Source, handler: &dyn Handler) -> Result<PeerRole> {
         if *key == self.me {
             return Err(twins(key, "the address that was dialled"));
         }

@@ -5,7 +5,7 @@
 //! Resumption is off, so every connection proves both keys.
 
 use crate::pulse::Watched;
-use althing_protocol::{Error, PublicKey, SecretKey};
+use althing_protocol::{Error, PublicKey, Result, SecretKey};
 use rustls::{
     CertificateError, DigitallySignedStruct, DistinguishedName, SignatureScheme,
     client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
@@ -37,7 +37,7 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    pub(crate) fn new(key: &SecretKey) -> Result<Self, Error> {
+    pub(crate) fn new(key: &SecretKey) -> Result<Self> {
         let public = key.public();
         let pkcs8 = Zeroizing::new([PKCS8_PREFIX.as_slice(), key.seed().as_slice()].concat());
         let signing = ring::sign::any_eddsa_type(&PrivatePkcs8KeyDer::from(pkcs8.as_slice()))
@@ -57,7 +57,7 @@ impl Identity {
     }
 
     /// Accepts any peer that proves a key. The handler authorises the key afterwards.
-    pub(crate) fn acceptor(&self) -> Result<TlsAcceptor, Error> {
+    pub(crate) fn acceptor(&self) -> Result<TlsAcceptor> {
         let verifier = Arc::new(Verifier::new(&self.provider, None));
         let resolver = rustls::server::AlwaysResolvesServerRawPublicKeys::new(self.key.clone());
         let mut config = rustls::ServerConfig::builder_with_provider(self.provider.clone())
@@ -70,10 +70,7 @@ impl Identity {
     }
 
     /// Connects only to the holder of `expected`. The verifier records the key that the server presented.
-    pub(crate) fn connector(
-        &self,
-        expected: PublicKey,
-    ) -> Result<(TlsConnector, Arc<Verifier>), Error> {
+    pub(crate) fn connector(&self, expected: PublicKey) -> Result<(TlsConnector, Arc<Verifier>)> {
         let verifier = Arc::new(Verifier::new(&self.provider, Some(expected)));
         let resolver = rustls::client::AlwaysResolvesClientRawPublicKeys::new(self.key.clone());
         let mut config = rustls::ClientConfig::builder_with_provider(self.provider.clone())

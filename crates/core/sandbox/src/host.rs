@@ -4,40 +4,37 @@ use althing_protocol::Error;
 use std::{any::Any, fmt, sync::Arc};
 use wasmtime::component::{ComponentType, Lift, Lower};
 
+type HostResult<T> = Result<T, HostError>;
+
 /// The machine's side of a call. The sandbox checks lengths, the phase and the fuel before it calls the host. The host
 /// must limit the totals of a call (bytes written, events).
 ///
 /// A host need not implement functions that its kind of guest cannot import.
 pub trait Host: Any + Send {
     /// The value of `key` in the program's keyspace.
-    fn db_get(&mut self, _key: &[u8]) -> Result<Option<Arc<[u8]>>, HostError> {
+    fn db_get(&mut self, _key: &[u8]) -> HostResult<Option<Arc<[u8]>>> {
         not_offered()
     }
 
     /// Writes `key`.
-    fn db_put(&mut self, _key: &[u8], _value: Arc<[u8]>) -> Result<(), HostError> {
+    fn db_put(&mut self, _key: &[u8], _value: Arc<[u8]>) -> HostResult<()> {
         not_offered()
     }
 
     /// Deletes `key`. Gives the length of the value that was there.
-    fn db_delete(&mut self, _key: &[u8]) -> Result<Option<usize>, HostError> {
+    fn db_delete(&mut self, _key: &[u8]) -> HostResult<Option<usize>> {
         not_offered()
     }
 
     /// Pairs of `range`, in order: at most `limit`, and at most
     /// [`SCAN_BYTES_MAX`](althing_protocol::limits::SCAN_BYTES_MAX) bytes.
-    fn db_scan(
-        &mut self,
-        _range: Range<'_>,
-        _order: Order,
-        _limit: usize,
-    ) -> Result<Page, HostError> {
+    fn db_scan(&mut self, _range: Range<'_>, _order: Order, _limit: usize) -> HostResult<Page> {
         not_offered()
     }
 
     /// Deletes the first keys that start with `prefix`: at most `limit`, and no more than a page of a
     /// scan has. At least one, if there is one and `limit` is not 0.
-    fn db_delete_prefix(&mut self, _prefix: &[u8], _limit: usize) -> Result<Deleted, HostError> {
+    fn db_delete_prefix(&mut self, _prefix: &[u8], _limit: usize) -> HostResult<Deleted> {
         not_offered()
     }
 
@@ -50,35 +47,27 @@ pub trait Host: Any + Send {
         &mut self,
         _callee: Callee<'_>,
         _fuel: u64,
-    ) -> Result<(Result<Vec<u8>, Error>, u64), HostError> {
+    ) -> HostResult<(Result<Vec<u8>, Error>, u64)> {
         not_offered()
     }
 
     /// Describes `capsule`, which is a path or the id of a capsule that the program holds.
-    fn capsule_stat(
-        &mut self,
-        _capsule: &str,
-        _effort: &mut Effort,
-    ) -> Result<CapsuleInfo, HostError> {
+    fn capsule_stat(&mut self, _capsule: &str, _effort: &mut Effort) -> HostResult<CapsuleInfo> {
         not_offered()
     }
 
     /// Adds one hold of `capsule` by the program.
-    fn capsule_hold(
-        &mut self,
-        _capsule: &str,
-        _effort: &mut Effort,
-    ) -> Result<CapsuleInfo, HostError> {
+    fn capsule_hold(&mut self, _capsule: &str, _effort: &mut Effort) -> HostResult<CapsuleInfo> {
         not_offered()
     }
 
     /// Ends one hold of the capsule `id`.
-    fn capsule_release(&mut self, _id: &str, _effort: &mut Effort) -> Result<(), HostError> {
+    fn capsule_release(&mut self, _id: &str, _effort: &mut Effort) -> HostResult<()> {
         not_offered()
     }
 
     /// Gives a reader at the first byte of `capsule`. The host limits the open readers and writers.
-    fn capsule_open(&mut self, _capsule: &str, _effort: &mut Effort) -> Result<u32, HostError> {
+    fn capsule_open(&mut self, _capsule: &str, _effort: &mut Effort) -> HostResult<u32> {
         not_offered()
     }
 
@@ -89,37 +78,33 @@ pub trait Host: Any + Send {
         _reader: u32,
         _length: usize,
         _effort: &mut Effort,
-    ) -> Result<Vec<u8>, HostError> {
+    ) -> HostResult<Vec<u8>> {
         not_offered()
     }
 
     /// Moves a reader. Loads nothing.
-    fn capsule_seek(&mut self, _reader: u32, _offset: u64) -> Result<(), HostError> {
+    fn capsule_seek(&mut self, _reader: u32, _offset: u64) -> HostResult<()> {
         not_offered()
     }
 
     /// Ends a reader, or drops a writer.
-    fn capsule_close(&mut self, _handle: u32) -> Result<(), HostError> {
+    fn capsule_close(&mut self, _handle: u32) -> HostResult<()> {
         not_offered()
     }
 
     /// Gives a writer.
-    fn capsule_create(&mut self) -> Result<u32, HostError> {
+    fn capsule_create(&mut self) -> HostResult<u32> {
         not_offered()
     }
 
     /// Appends at most [`CAPSULE_BLOCK_BYTES_MAX`](crate::limits::CAPSULE_BLOCK_BYTES_MAX) bytes. The guest
     /// has paid for storing them.
-    fn capsule_write(&mut self, _writer: u32, _bytes: &[u8]) -> Result<(), HostError> {
+    fn capsule_write(&mut self, _writer: u32, _bytes: &[u8]) -> HostResult<()> {
         not_offered()
     }
 
     /// Ends a writer. The program holds the new capsule once.
-    fn capsule_finish(
-        &mut self,
-        _writer: u32,
-        _effort: &mut Effort,
-    ) -> Result<CapsuleInfo, HostError> {
+    fn capsule_finish(&mut self, _writer: u32, _effort: &mut Effort) -> HostResult<CapsuleInfo> {
         not_offered()
     }
 
@@ -127,7 +112,7 @@ pub trait Host: Any + Send {
     fn context(&self) -> &CallContext;
 
     /// Emits an event.
-    fn emit(&mut self, _topic: &str, _data: &[u8]) -> Result<(), HostError> {
+    fn emit(&mut self, _topic: &str, _data: &[u8]) -> HostResult<()> {
         not_offered()
     }
 
@@ -346,7 +331,7 @@ impl Halt {
 }
 
 /// The default for host functions that this kind of guest cannot import.
-fn not_offered<T>() -> Result<T, HostError> {
+fn not_offered<T>() -> HostResult<T> {
     Err(Halt::new("a guest reached a host function that its kind is not offered: a defect").into())
 }
 

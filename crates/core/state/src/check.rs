@@ -1,7 +1,7 @@
 //! Looking for damage.
 
 use crate::{
-    Applied, Options, StateError, Store,
+    Applied, Options, Result, StateError, Store,
     digest::StateSum,
     error::guarded,
     range::Span,
@@ -33,7 +33,7 @@ pub struct Report {
 ///
 /// # Errors
 /// When the store is damaged or does not open.
-pub fn check_file(path: &Path, options: &Options) -> Result<Report, StateError> {
+pub fn check_file(path: &Path, options: &Options) -> Result<Report> {
     let clean = guarded(|| Ok(open_file(path, options)?.check_integrity()?))?;
     if !clean {
         return Err(StateError::Corrupt("pages do not match their checksums".to_owned()));
@@ -47,7 +47,7 @@ impl Store {
     ///
     /// # Errors
     /// When a row or the state hash is damaged, or the disk fails.
-    pub fn check(&self) -> Result<Report, StateError> {
+    pub fn check(&self) -> Result<Report> {
         let disk = self.shared.base().disk;
         let mut sum = StateSum::empty();
         let mut pairs = 0;
@@ -70,7 +70,7 @@ impl Store {
 }
 
 /// Verifies the rows of the local tables; counts results and checkpoints.
-fn check_rows(txn: &ReadTransaction) -> Result<(u64, u64), StateError> {
+fn check_rows(txn: &ReadTransaction) -> Result<(u64, u64)> {
     let mut counts = [0, 0];
     for (table, count) in [RESULTS, CHECKPOINTS].into_iter().zip(&mut counts) {
         let name = redb::TableHandle::name(&table).to_owned();

@@ -1,7 +1,7 @@
 //! The part of a view that lies on disk: one read transaction, its tables opened once.
 
 use crate::{
-    Applied, Fingerprint, Key, StateError, Value,
+    Applied, Fingerprint, Key, Result, StateError, Value,
     digest::StateSum,
     engine::Engine,
     error::guarded,
@@ -46,11 +46,11 @@ pub(crate) struct Disk {
 
 impl Disk {
     /// Opens the state of the last commit.
-    pub(crate) fn open(db: &Arc<Engine>, generation: u64) -> Result<Self, StateError> {
+    pub(crate) fn open(db: &Arc<Engine>, generation: u64) -> Result<Self> {
         guarded(|| Self::open_unguarded(db, generation))
     }
 
-    fn open_unguarded(db: &Arc<Engine>, generation: u64) -> Result<Self, StateError> {
+    fn open_unguarded(db: &Arc<Engine>, generation: u64) -> Result<Self> {
         let txn = db.begin_read()?;
         let head = read_head(&txn)?;
         let tables = Tables {
@@ -70,7 +70,7 @@ impl Disk {
         })
     }
 
-    pub(crate) fn get(&self, key: &Key) -> Result<Option<Value>, StateError> {
+    pub(crate) fn get(&self, key: &Key) -> Result<Option<Value>> {
         self.read(|tables| {
             let Some(row) = tables.state.get(key.as_bytes())? else {
                 return Ok(None);
@@ -80,7 +80,7 @@ impl Disk {
     }
 
     /// As [`get`](Self::get), but remembers the answer, even that the key is absent.
-    pub(crate) fn get_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
+    pub(crate) fn get_often(&self, key: &Key) -> Result<Option<Value>> {
         self.read(|Tables { remembered, .. }| {
             if let Some(value) = remembered.read().unwrap_or_else(PoisonError::into_inner).get(key)
             {
@@ -98,16 +98,16 @@ impl Disk {
         })
     }
 
-    pub(crate) fn rows(&self, span: &Span) -> Result<Rows, StateError> {
+    pub(crate) fn rows(&self, span: &Span) -> Result<Rows> {
         let order = span.order;
         self.read(|tables| Ok(Rows { range: tables.state.range::<&[u8]>(span.bounds())?, order }))
     }
 
-    pub(crate) fn pairs(&self) -> Result<u64, StateError> {
+    pub(crate) fn pairs(&self) -> Result<u64> {
         self.read(|tables| Ok(tables.state.len()?))
     }
 
-    pub(crate) fn result(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
+    pub(crate) fn result(&self, index: u64) -> Result<Option<Vec<u8>>> {
         self.read(|tables| {
             let Some(row) = tables.results.get(index)? else {
                 return Ok(None);
@@ -117,7 +117,7 @@ impl Disk {
         })
     }
 
-    pub(crate) fn note(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
+    pub(crate) fn note(&self, index: u64) -> Result<Option<Vec<u8>>> {
         self.read(|tables| {
             let Some(notes) = &tables.notes else { return Ok(None) };
             let Some(row) = notes.get(index)? else { return Ok(None) };
@@ -125,7 +125,7 @@ impl Disk {
         })
     }
 
-    pub(crate) fn dropped_from(&self, index: u64) -> Result<Option<(u64, Vec<u8>)>, StateError> {
+    pub(crate) fn dropped_from(&self, index: u64) -> Result<Option<(u64, Vec<u8>)>> {
         self.read(|tables| {
             let Some(dropped) = &tables.dropped else { return Ok(None) };
             let Some((at, row)) = dropped.range(index..)?.next().transpose()? else {
@@ -137,7 +137,7 @@ impl Disk {
     }
 
     /// The chains of the last entry with a result up to `index`.
-    pub(crate) fn fingerprint(&self, index: u64) -> Result<Option<Fingerprint>, StateError> {
+    pub(crate) fn fingerprint(&self, index: u64) -> Result<Option<Fingerprint>> {
         self.read(|tables| {
             let Some((at, row)) = tables.results.range(..=index)?.next_back().transpose()? else {
                 return Ok(None);
@@ -156,7 +156,7 @@ impl Disk {
         self.tables.load().is_none()
     }
 
-    fn read<T>(&self, f: impl FnOnce(&Tables) -> Result<T, StateError>) -> Result<T, StateError> {
+    fn read<T>(&self, f: impl FnOnce(&Tables) -> Result<T>) -> Result<T> {
         match &*self.tables.load() {
             Some(tables) => guarded(|| f(tables)),
             None => Err(StateError::ViewExpired(self.generation)),
@@ -171,7 +171,7 @@ pub(crate) struct Rows {
 }
 
 impl Rows {
-    fn read(&mut self) -> Result<Option<(Key, Value)>, StateError> {
+    fn read(&mut self) -> Result<Option<(Key, Value)>> {
         let next = match self.order {
             Order::Ascending => self.range.next(),
             Order::Descending => self.range.next_back(),
@@ -188,7 +188,7 @@ impl Rows {
 }
 
 impl Iterator for Rows {
-    type Item = Result<(Key, Value), StateError>;
+    type Item = Result<(Key, Value)>;
 
     fn next(&mut self) -> Option<Self::Item> {
         guarded(|| self.read()).transpose()

@@ -58,6 +58,8 @@ pub enum StateError {
     Storage(#[source] Box<redb::Error>),
 }
 
+pub(crate) type Result<T, E = StateError> = std::result::Result<T, E>;
+
 impl StateError {
     pub(crate) fn io(path: impl Into<PathBuf>) -> impl FnOnce(io::Error) -> Self {
         let path = path.into();
@@ -69,7 +71,7 @@ impl StateError {
 ///
 /// redb verifies a page's checksum only during a repair, and panics on a malformed page. This function turns the panic
 /// into an error. The error stops the realm, so the engine is not used after a panic.
-pub(crate) fn guarded<T>(f: impl FnOnce() -> Result<T, StateError>) -> Result<T, StateError> {
+pub(crate) fn guarded<T>(f: impl FnOnce() -> Result<T>) -> Result<T> {
     guarded_as(f)
 }
 

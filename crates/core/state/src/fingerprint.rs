@@ -1,6 +1,6 @@
 //! The chains after an entry, kept beside its result.
 
-use crate::{Applied, StateError};
+use crate::{Applied, Result, StateError};
 use althing_protocol::Hash;
 
 /// Both chains after an entry. Nodes with equal fingerprints agree on every entry and every result up to there. Once
@@ -23,7 +23,7 @@ impl Fingerprint {
     }
 
     /// Splits a row into the chains and the encoded result.
-    pub(crate) fn split(index: u64, row: &[u8]) -> Result<(Self, &[u8]), StateError> {
+    pub(crate) fn split(index: u64, row: &[u8]) -> Result<(Self, &[u8])> {
         let short = || StateError::Corrupt(format!("result {index} is too short"));
         let (chains, result) = row.split_at_checked(BYTES).ok_or_else(short)?;
         let (entry, of_results) = chains.split_at(BYTES / 2);

@@ -1,7 +1,7 @@
 //! Making the frozen part of the state durable.
 
 use crate::{
-    Applied, StateError,
+    Applied, Result,
     digest::StateSum,
     disk::Disk,
     error::guarded,
@@ -93,7 +93,7 @@ impl Flusher {
     ///
     /// # Errors
     /// When the disk fails. The durable state is then unknown until the store is opened again, so the realm must stop.
-    pub fn flush(&mut self) -> Result<Option<Flushed>, StateError> {
+    pub fn flush(&mut self) -> Result<Option<Flushed>> {
         self.reap();
         let Base { disk, frozen: Some(frozen) } = self.shared.base() else {
             return Ok(None);
@@ -122,7 +122,7 @@ impl Flusher {
         Ok(Some(Flushed { applied, state_hash: sum.hash(), writes }))
     }
 
-    fn write_results(&self, txn: &WriteTransaction, frozen: &Frozen) -> Result<(), StateError> {
+    fn write_results(&self, txn: &WriteTransaction, frozen: &Frozen) -> Result<()> {
         let floor = self.shared.results_floor.load(Ordering::Relaxed);
         let mut table = txn.open_table(RESULTS)?;
         let mut notes = txn.open_table(NOTES)?;
@@ -162,7 +162,7 @@ impl Store {
     ///
     /// # Panics
     /// While the store has a tip, or the flusher has work.
-    pub fn amend(&self, writes: Writes) -> Result<Hash, StateError> {
+    pub fn amend(&self, writes: Writes) -> Result<Hash> {
         let mut tip = self.tip();
         tip.merge(writes);
         tip.amend()
@@ -174,7 +174,7 @@ pub(crate) fn write_state(
     txn: &WriteTransaction,
     writes: &Layer,
     mut sum: StateSum,
-) -> Result<StateSum, StateError> {
+) -> Result<StateSum> {
     let mut table = txn.open_table(STATE)?;
     let mut row = Vec::new();
     for (key, new) in writes {

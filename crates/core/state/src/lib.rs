@@ -50,6 +50,7 @@ mod writes;
 pub use althing_protocol::CheckpointValues;
 pub use applied::Applied;
 pub use check::{Report, check_file};
+use error::Result;
 pub use error::StateError;
 pub use fingerprint::Fingerprint;
 pub use flush::{FlushPolicy, Flushed, Flusher};

@@ -1,6 +1,6 @@
 //! An ordered walk over layers of writes and the table on disk, the newest winning.
 
-use crate::{Key, Order, StateError, Value, disk::Rows, range::Span};
+use crate::{Key, Order, Result, Value, disk::Rows, range::Span};
 use imbl::OrdMap;
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ pub(crate) struct Merge<'a> {
 }
 
 impl<'a> Merge<'a> {
-    pub(crate) fn new(mut disk: Rows, order: Order) -> Result<Self, StateError> {
+    pub(crate) fn new(mut disk: Rows, order: Order) -> Result<Self> {
         let disk_head = disk.next().transpose()?;
         Ok(Self { order, memory: Vec::new(), disk_head, disk, failed: false })
     }
@@ -50,7 +50,7 @@ impl<'a> Merge<'a> {
         self.memory.push(Memory { head, rest });
     }
 
-    fn step(&mut self) -> Result<Option<(Key, Option<Value>)>, StateError> {
+    fn step(&mut self) -> Result<Option<(Key, Option<Value>)>> {
         let heads = self.memory.iter().filter_map(|memory| memory.head.map(|(key, _)| key));
         let heads = heads.chain(self.disk_head.as_ref().map(|(key, _)| key));
         let next = match self.order {
@@ -79,7 +79,7 @@ impl<'a> Merge<'a> {
 }
 
 impl Iterator for Merge<'_> {
-    type Item = Result<(Key, Option<Value>), StateError>;
+    type Item = Result<(Key, Option<Value>)>;
 
     /// Ends after the first error.
     fn next(&mut self) -> Option<Self::Item> {

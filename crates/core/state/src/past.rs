@@ -1,7 +1,7 @@
 //! The results of past entries, for a store that a snapshot made.
 
 use crate::{
-    Fingerprint, StateError, Store,
+    Fingerprint, Result, Store,
     tables::{NOTES, RESULTS, seal},
 };
 
@@ -20,7 +20,7 @@ pub struct Past {
 
 impl Store {
     /// Keeps results durably. Views show them once the store is opened again.
-    pub fn past_put(&self, entries: &[Past]) -> Result<(), StateError> {
+    pub fn past_put(&self, entries: &[Past]) -> Result<()> {
         self.write_local(|txn| {
             let (mut results, mut notes) = (txn.open_table(RESULTS)?, txn.open_table(NOTES)?);
             let mut row = Vec::new();

@@ -1,8 +1,7 @@
 //! The reads and writes of one instruction.
 
 use crate::{
-    Applied, Key, Page, Range, StateError, Value, View, Writes, gaps::Gaps, key::shown,
-    writes::weight,
+    Applied, Key, Page, Range, Result, Value, View, Writes, gaps::Gaps, key::shown, writes::weight,
 };
 use althing_protocol::{Error, limits};
 use std::{cell::RefCell, collections::BTreeMap, ops::Bound};
@@ -60,7 +59,7 @@ impl Scope {
     }
 
     /// The value of `key`.
-    pub fn get(&self, key: &Key) -> Result<Option<Value>, StateError> {
+    pub fn get(&self, key: &Key) -> Result<Option<Value>> {
         match self.writes.get(key) {
             Some(value) => Ok(value.cloned()),
             None => self.view.get(key),
@@ -68,7 +67,7 @@ impl Scope {
     }
 
     /// Like [`get`](Self::get), with a cache; see [`View::get_often`].
-    pub fn get_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
+    pub fn get_often(&self, key: &Key) -> Result<Option<Value>> {
         match self.writes.get(key) {
             Some(value) => Ok(value.cloned()),
             None => self.view.get_often(key),
@@ -83,7 +82,7 @@ impl Scope {
         prefix: &[u8],
         limit_pairs: usize,
         limit_bytes: usize,
-    ) -> Result<Page, StateError> {
+    ) -> Result<Page> {
         let range = Range { start, ..Range::of_prefix(prefix) };
         self.range(keyspace, range, limit_pairs, limit_bytes)
     }
@@ -95,7 +94,7 @@ impl Scope {
         range: Range<'_>,
         limit_pairs: usize,
         limit_bytes: usize,
-    ) -> Result<Page, StateError> {
+    ) -> Result<Page> {
         let overlay = Some((&self.writes, &self.gaps));
         self.view.page(overlay, range.within(keyspace), limit_pairs, limit_bytes)
     }
@@ -187,7 +186,7 @@ impl Scope {
     }
 
     /// The changes since the innermost savepoint, in key order.
-    pub fn changes(&self) -> Result<Vec<Change>, StateError> {
+    pub fn changes(&self) -> Result<Vec<Change>> {
         let since = self.undo.last().into_iter().flatten();
         since
             .map(|(key, before)| {

@@ -3,7 +3,7 @@
 //! The number is the format version of the state file and of a snapshot, so a binary refuses a state that
 //! it cannot run. Every writer derives the version from the pair, so the two cannot drift apart.
 
-use crate::{Key, StateError, View, Writes};
+use crate::{Key, Result, StateError, View, Writes};
 use althing_protocol::SEMANTICS_FIRST;
 
 impl Key {
@@ -18,7 +18,7 @@ impl View {
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
-    pub fn semantics(&self) -> Result<u32, StateError> {
+    pub fn semantics(&self) -> Result<u32> {
         decode_semantics(self.get(&Key::semantics())?.as_deref())
     }
 }
@@ -41,7 +41,7 @@ pub fn encode_semantics(number: u32) -> [u8; 4] {
 ///
 /// # Errors
 /// When the value is not a number above the first.
-pub fn decode_semantics(value: Option<&[u8]>) -> Result<u32, StateError> {
+pub fn decode_semantics(value: Option<&[u8]>) -> Result<u32> {
     let Some(value) = value else { return Ok(SEMANTICS_FIRST) };
     match value.try_into().map(u32::from_be_bytes) {
         Ok(number) if number > SEMANTICS_FIRST => Ok(number),

@@ -1,7 +1,7 @@
 //! An open store, shared by the apply thread, the flusher and the readers.
 
 use crate::{
-    Applied, FlushPolicy, Flusher, StateError, Tip, View, Writes,
+    Applied, FlushPolicy, Flusher, Result, StateError, Tip, View, Writes,
     disk::Disk,
     engine::Engine,
     error::guarded,
@@ -65,7 +65,7 @@ impl Store {
     ///
     /// # Errors
     /// When there is a store already, a pair breaks a limit, or the disk fails.
-    pub fn create(path: &Path, genesis: &[u8], writes: Writes) -> Result<Self, StateError> {
+    pub fn create(path: &Path, genesis: &[u8], writes: Writes) -> Result<Self> {
         if path.exists() {
             return Err(StateError::Exists(path.to_owned()));
         }
@@ -81,7 +81,7 @@ impl Store {
         genesis: &[u8],
         writes: Writes,
         options: &Options,
-    ) -> Result<Self, StateError> {
+    ) -> Result<Self> {
         let db = Engine::new(builder(options).create_with_backend(backend)?);
         fill_genesis(&db, genesis, &writes)?;
         Self::start(db, options)
@@ -92,20 +92,17 @@ impl Store {
     /// # Errors
     /// When there is none, another process has it open, it is not ours, a newer program wrote it,
     /// or it is damaged.
-    pub fn open(path: &Path) -> Result<Self, StateError> {
+    pub fn open(path: &Path) -> Result<Self> {
         Self::open_with(path, &Options::default())
     }
 
     /// [`open`](Self::open) with options.
-    pub fn open_with(path: &Path, options: &Options) -> Result<Self, StateError> {
+    pub fn open_with(path: &Path, options: &Options) -> Result<Self> {
         Self::start(guarded(|| open_file(path, options))?, options)
     }
 
     /// Opens the store in a storage of the caller's.
-    pub fn open_with_backend(
-        backend: impl StorageBackend,
-        options: &Options,
-    ) -> Result<Self, StateError> {
+    pub fn open_with_backend(backend: impl StorageBackend, options: &Options) -> Result<Self> {
         let db = guarded(|| Ok(Engine::new(builder(options).create_with_backend(backend)?)))?;
         Self::start(db, options)
     }
@@ -135,7 +132,7 @@ impl Store {
         built
     }
 
-    fn start(db: Engine, options: &Options) -> Result<Self, StateError> {
+    fn start(db: Engine, options: &Options) -> Result<Self> {
         let db = Arc::new(db);
         let disk = Arc::new(Disk::open(&db, 0)?);
         let base = Base { disk, frozen: None };
@@ -286,7 +283,7 @@ fn builder(options: &Options) -> redb::Builder {
     builder
 }
 
-pub(crate) fn open_file(path: &Path, options: &Options) -> Result<Engine, StateError> {
+pub(crate) fn open_file(path: &Path, options: &Options) -> Result<Engine> {
     if path.exists() {
         forget_cached(path).map_err(StateError::io(path))?;
     }
@@ -309,7 +306,7 @@ fn forget_cached(path: &Path) -> io::Result<()> {
     Ok(rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed)?)
 }
 
-fn fill_genesis(db: &Database, genesis: &[u8], writes: &Writes) -> Result<(), StateError> {
+fn fill_genesis(db: &Database, genesis: &[u8], writes: &Writes) -> Result<()> {
     tables::initialise(db, genesis, &Applied::at_genesis(genesis), |filler| {
         for (key, value) in writes.iter() {
             let Some(value) = value else { continue };
@@ -321,7 +318,7 @@ fn fill_genesis(db: &Database, genesis: &[u8], writes: &Writes) -> Result<(), St
 }
 
 /// Makes a rename durable.
-fn sync_directory(path: &Path) -> Result<(), StateError> {
+fn sync_directory(path: &Path) -> Result<()> {
     let parent = match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
         _ => Path::new("."),

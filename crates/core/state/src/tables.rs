@@ -34,7 +34,9 @@
 //! boundary with its position, chains, sum and results. Installing a snapshot removes the old state, results and
 //! checkpoints in the same transaction. Their pages can be reused once no view reads them.
 
-use crate::{Applied, Key, StateError, decode_semantics, digest::StateSum, key::shown, local};
+use crate::{
+    Applied, Key, Result, StateError, decode_semantics, digest::StateSum, key::shown, local,
+};
 use althing_protocol::{SEMANTICS, SEMANTICS_FIRST};
 use redb::{
     Database, Durability, ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition,
@@ -63,7 +65,7 @@ pub(crate) fn seal<'a>(row: &'a mut Vec<u8>, key: &[u8], value: &[u8]) -> &'a [u
 }
 
 /// The value of a row whose check holds. `table` and `key` are named if it does not.
-pub(crate) fn unseal<'a>(table: &str, key: &[u8], row: &'a [u8]) -> Result<&'a [u8], StateError> {
+pub(crate) fn unseal<'a>(table: &str, key: &[u8], row: &'a [u8]) -> Result<&'a [u8]> {
     match row.split_last_chunk::<CHECK_BYTES>() {
         Some((value, stored)) if check(key, value) == *stored => Ok(value),
         _ => Err(StateError::Corrupt(format!(
@@ -98,7 +100,7 @@ pub(crate) fn write_position(
     txn: &WriteTransaction,
     applied: &Applied,
     sum: &StateSum,
-) -> Result<(), StateError> {
+) -> Result<()> {
     let mut head = txn.open_table(HEAD)?;
     let mut row = Vec::new();
     head.insert("applied", seal(&mut row, b"applied", &applied.encode()))?;
@@ -108,7 +110,7 @@ pub(crate) fn write_position(
 }
 
 /// The number of the semantics among the pairs that `txn` commits.
-fn semantics(txn: &WriteTransaction) -> Result<u32, StateError> {
+fn semantics(txn: &WriteTransaction) -> Result<u32> {
     let (state, key) = (txn.open_table(STATE)?, Key::semantics());
     let row = state.get(key.as_bytes())?;
     let value = row.as_ref().map(|row| unseal("state", key.as_bytes(), row.value()));
@@ -124,7 +126,7 @@ pub(crate) struct Filler<'txn> {
 
 impl Filler<'_> {
     /// Adds a pair that is not there yet.
-    pub(crate) fn put(&mut self, key: &Key, value: &[u8]) -> Result<(), StateError> {
+    pub(crate) fn put(&mut self, key: &Key, value: &[u8]) -> Result<()> {
         self.state.insert(key.as_bytes(), seal(&mut self.row, key.as_bytes(), value))?;
         self.sum.add(key, value);
         Ok(())
@@ -178,7 +180,7 @@ fn fill_state<E: From<StateError>>(
 }
 
 /// Drops the pairs, results, notes and checkpoints.
-fn clear(txn: &WriteTransaction) -> Result<(), StateError> {
+fn clear(txn: &WriteTransaction) -> Result<()> {
     txn.delete_table(STATE)?;
     txn.delete_table(RESULTS)?;
     txn.delete_table(NOTES)?;
@@ -188,7 +190,7 @@ fn clear(txn: &WriteTransaction) -> Result<(), StateError> {
     Ok(())
 }
 
-fn create_tables(txn: &WriteTransaction, genesis: &[u8]) -> Result<(), StateError> {
+fn create_tables(txn: &WriteTransaction, genesis: &[u8]) -> Result<()> {
     txn.open_table(RESULTS)?;
     txn.open_table(CHECKPOINTS)?;
     txn.open_table(META)?;
@@ -205,7 +207,7 @@ pub(crate) type ByIndex = ReadOnlyTable<u64, &'static [u8]>;
 pub(crate) fn open_optional(
     txn: &ReadTransaction,
     table: TableDefinition<'_, u64, &'static [u8]>,
-) -> Result<Option<ByIndex>, StateError> {
+) -> Result<Option<ByIndex>> {
     match txn.open_table(table) {
         Err(redb::TableError::TableDoesNotExist(_)) => Ok(None),
         opened => Ok(Some(opened?)),
@@ -220,14 +222,14 @@ pub(crate) struct Head {
 }
 
 /// Reads `head`. Refuses a file of another program, or of a newer format.
-pub(crate) fn read_head(txn: &ReadTransaction) -> Result<Head, StateError> {
+pub(crate) fn read_head(txn: &ReadTransaction) -> Result<Head> {
     let not_ours = |what: &str| StateError::NotOurs(what.to_owned());
     let table = match txn.open_table(HEAD) {
         Ok(table) => table,
         Err(redb::TableError::Storage(error)) => return Err(error.into()),
         Err(error) => return Err(StateError::NotOurs(error.to_string())),
     };
-    let row = |name: &'static str| -> Result<Vec<u8>, StateError> {
+    let row = |name: &'static str| -> Result<Vec<u8>> {
         let row = table.get(name)?.ok_or_else(|| not_ours(&format!("it has no {name}")))?;
         unseal("head", name.as_bytes(), row.value()).map(<[u8]>::to_vec)
     };

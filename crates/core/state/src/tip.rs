@@ -1,7 +1,7 @@
 //! The head of the state, which only the apply thread changes.
 
 use crate::{
-    Applied, Fingerprint, Key, StateError, View, Writes,
+    Applied, Fingerprint, Key, Result, View, Writes,
     disk::Disk,
     error::{guarded, guarded_as},
     flush::{Load, write_state},
@@ -194,7 +194,7 @@ impl Tip {
     }
 
     /// Writes the merged changes to disk, without changing the position.
-    pub(crate) fn amend(self) -> Result<Hash, StateError> {
+    pub(crate) fn amend(self) -> Result<Hash> {
         let shared = Arc::clone(&self.shared);
         let disk = shared.base().disk;
         assert!(!shared.is_flushing(), "the flusher writes the state that is to be changed");

@@ -1,7 +1,7 @@
 //! Immutable views of the state, for readers.
 
 use crate::{
-    Applied, Fingerprint, Key, Range, StateError, Value, Writes,
+    Applied, Fingerprint, Key, Range, Result, Value, Writes,
     digest::StateSum,
     disk::Disk,
     gaps::{Gaps, Run},
@@ -80,13 +80,13 @@ impl View {
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
-    pub fn get(&self, key: &Key) -> Result<Option<Value>, StateError> {
+    pub fn get(&self, key: &Key) -> Result<Option<Value>> {
         self.in_memory(key).map_or_else(|| self.0.base.disk.get(key), Ok)
     }
 
     /// Like [`get`](Self::get), for the few keys that nearly every entry reads and few entries write. Between two
     /// flushes, only the first read of such a key searches the file.
-    pub fn get_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
+    pub fn get_often(&self, key: &Key) -> Result<Option<Value>> {
         self.in_memory(key).map_or_else(|| self.0.base.disk.get_often(key), Ok)
     }
 
@@ -111,7 +111,7 @@ impl View {
         prefix: &[u8],
         limit_pairs: usize,
         limit_bytes: usize,
-    ) -> Result<Page, StateError> {
+    ) -> Result<Page> {
         let range = Range { start, ..Range::of_prefix(prefix) };
         self.range(keyspace, range, limit_pairs, limit_bytes)
     }
@@ -127,7 +127,7 @@ impl View {
         range: Range<'_>,
         limit_pairs: usize,
         limit_bytes: usize,
-    ) -> Result<Page, StateError> {
+    ) -> Result<Page> {
         self.page(None, range.within(keyspace), limit_pairs, limit_bytes)
     }
 
@@ -138,7 +138,7 @@ impl View {
         span: Option<Span>,
         limit_pairs: usize,
         limit_bytes: usize,
-    ) -> Result<Page, StateError> {
+    ) -> Result<Page> {
         let mut page = Page::default();
         let mut bytes = 0;
         let Some(mut span) = span else { return Ok(page) };
@@ -177,11 +177,7 @@ impl View {
         Ok(page)
     }
 
-    fn merge<'a>(
-        &'a self,
-        overlay: Option<&'a Writes>,
-        span: &Span,
-    ) -> Result<Merge<'a>, StateError> {
+    fn merge<'a>(&'a self, overlay: Option<&'a Writes>, span: &Span) -> Result<Merge<'a>> {
         let Layers { base, fresh, .. } = &*self.0;
         let mut merge = Merge::new(base.disk.rows(span)?, span.order)?;
         if let Some(overlay) = overlay {
@@ -195,10 +191,8 @@ impl View {
     }
 
     /// Every pair, in key order.
-    pub(crate) fn pairs(
-        &self,
-    ) -> Result<impl Iterator<Item = Result<(Key, Value), StateError>> + '_, StateError> {
-        let live = |pair: Result<(Key, Option<Value>), StateError>| {
+    pub(crate) fn pairs(&self) -> Result<impl Iterator<Item = Result<(Key, Value)>> + '_> {
+        let live = |pair: Result<(Key, Option<Value>)>| {
             pair.map(|(key, value)| Some((key, value?))).transpose()
         };
         Ok(self.merge(None, &Span::everything())?.filter_map(live))
@@ -218,7 +212,7 @@ impl View {
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
-    pub fn result(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
+    pub fn result(&self, index: u64) -> Result<Option<Vec<u8>>> {
         match self.kept_in_memory(index) {
             Some(kept) => Ok(Some(Fingerprint::split(index, &kept.row)?.1.to_vec())),
             None => self.0.base.disk.result(index),
@@ -229,7 +223,7 @@ impl View {
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
-    pub fn note(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
+    pub fn note(&self, index: u64) -> Result<Option<Vec<u8>>> {
         match self.kept_in_memory(index) {
             Some(kept) => Ok(kept.note.clone()),
             None => self.0.base.disk.note(index),
@@ -240,7 +234,7 @@ impl View {
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
-    pub fn dropped_from(&self, index: u64) -> Result<Option<(u64, Vec<u8>)>, StateError> {
+    pub fn dropped_from(&self, index: u64) -> Result<Option<(u64, Vec<u8>)>> {
         let Layers { base, results, .. } = &*self.0;
         let layers = base.frozen.iter().map(|frozen| &frozen.results).chain([results]);
         let mut in_memory = layers.flat_map(|results| results.range(index..));
@@ -258,7 +252,7 @@ impl View {
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
-    pub fn fingerprint(&self, index: u64) -> Result<Option<Fingerprint>, StateError> {
+    pub fn fingerprint(&self, index: u64) -> Result<Option<Fingerprint>> {
         let Layers { base, results, applied, .. } = &*self.0;
         if index > applied.index {
             return Ok(None);
@@ -279,12 +273,12 @@ impl View {
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
-    pub fn state_hash(&self) -> Result<Hash, StateError> {
+    pub fn state_hash(&self) -> Result<Hash> {
         Ok(self.tally()?.0.hash())
     }
 
     /// The sum over all pairs, and how many they are.
-    pub(crate) fn tally(&self) -> Result<(StateSum, u64), StateError> {
+    pub(crate) fn tally(&self) -> Result<(StateSum, u64)> {
         let Layers { base, fresh, .. } = &*self.0;
         let mut sum = base.disk.sum.clone();
         let mut pairs = base.disk.pairs()?;

@@ -248,7 +248,11 @@ impl ReencodeComponent for Meter {
         self.modules += 1;
         self.flow = self.flow.saturating_add(plan.flow());
         if self.flow > limits::FLOW_MAX {
-            return Err(reencode::Error::UserError(too_much_flow()));
+            return Err(reencode::Error::UserError(Error::invalid(format!(
+                "component: its functions have more than {} branches times locals, which takes too long to \
+                 compile; leave out what it does not use",
+                limits::FLOW_MAX
+            ))));
         }
         self.module = Some(plan);
         let rewritten = component_utils::parse_component_submodule(self, component, parser, module);
@@ -334,14 +338,6 @@ fn gauge(budget: i32) -> Module {
     code.function(&overflow);
     module.section(&code);
     module
-}
-
-fn too_much_flow() -> Error {
-    Error::invalid(format!(
-        "component: its functions have more than {} branches times locals, which takes too long to \
-         compile; leave out what it does not use",
-        limits::FLOW_MAX
-    ))
 }
 
 /// Type of `left`.

@@ -68,25 +68,15 @@ fn monotonic(linker: &mut Linker<State>) -> Result<()> {
         Ok(on.store.data().now_ns())
     })?;
     offer_plain(clock, "monotonic-clock.resolution", price::CLOCK, |_, (): ()| Ok(NS_PER_US))?;
-    offer_plain(
-        clock,
-        "monotonic-clock.subscribe-instant",
-        price::POLLABLE,
-        |on, (ns,): (u64,)| {
-            on.tell("when", ns);
-            on.store.data_mut().pollable(ns)
-        },
-    )?;
-    offer_plain(
-        clock,
-        "monotonic-clock.subscribe-duration",
-        price::POLLABLE,
-        |on, (ns,): (u64,)| {
-            on.tell("when", ns);
-            let state = on.store.data_mut();
-            state.pollable(state.now_ns().saturating_add(ns))
-        },
-    )
+    offer_plain(clock, "monotonic-clock.subscribe-instant", price::POLLABLE, |on, (ns,)| {
+        on.tell("when", ns);
+        on.store.data_mut().pollable(ns)
+    })?;
+    offer_plain(clock, "monotonic-clock.subscribe-duration", price::POLLABLE, |on, (ns,)| {
+        on.tell("when", ns);
+        let state = on.store.data_mut();
+        state.pollable(state.now_ns().saturating_add(ns))
+    })
 }
 
 fn poll(linker: &mut Linker<State>) -> Result<()> {

@@ -198,7 +198,6 @@ impl Tip {
         let shared = Arc::clone(&self.shared);
         let disk = shared.base().disk;
         assert!(!shared.is_flushing(), "the flusher writes the state that is to be changed");
-
         let sum = guarded(|| {
             tables::write(&shared.db, |txn| {
                 let sum = write_state(txn, &self.fresh, disk.sum.clone())?;

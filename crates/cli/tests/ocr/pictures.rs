@@ -3,7 +3,7 @@
 use crate::{
     common::User,
     model_dir,
-    samples::{RECEIPT, Sample, TEXT, scan},
+    samples::{PICTURE, RECEIPT, Sample, TEXT, scan, scan_in},
 };
 use image::ImageFormat::{Jpeg, Png, WebP};
 use serde_json::Value;
@@ -48,6 +48,28 @@ fn the_pixels_of_a_pdf_overrule_a_wrong_text_layer_even_in_the_cache() {
     assert_eq!(user.ocr(&Sample::turned(90.0).pdf())["pages"][0]["source"], "text");
     user.says(&["models", "remove", "ocr"]);
     user.needs_model(&scan());
+}
+
+#[test]
+fn the_hidden_text_of_a_scan_counts_only_without_the_model() {
+    let user = User::new();
+    let _node = user.up();
+    let guess = RECEIPT.replace("5,85", "5,35");
+    let scans = [
+        format!("{PICTURE} 3 Tr {guess}"),
+        format!("{PICTURE} /Clear gs {guess}"),
+        format!("{guess} {PICTURE}"),
+    ]
+    .map(|content| scan_in(&content));
+    for scan in &scans {
+        let read = user.ocr(scan);
+        assert_eq!(read["text"], TEXT.replace("5,85", "5,35"));
+        assert_eq!(read["lines"][0]["confidence"], 0.0);
+    }
+    user.says(&["models", "install", "ocr", "--from", model_dir()]);
+    for scan in &scans {
+        is_receipt(&user.ocr(scan), 0.0);
+    }
 }
 
 #[test]

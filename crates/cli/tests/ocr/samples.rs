@@ -100,10 +100,18 @@ impl Sample {
 
 /// A PDF with a scan of the receipt, and a caption as its only text.
 pub(crate) fn scan() -> Vec<u8> {
+    scan_in(&format!("{PICTURE} BT /F 10 Tf 20 20 Td (Scanned) Tj ET"))
+}
+
+/// Draws the scan over the whole page.
+pub(crate) const PICTURE: &str = "q 150 0 0 150 0 0 cm /I Do Q";
+
+/// A PDF whose `content` may draw the scan, and may make text transparent by `/Clear gs`.
+pub(crate) fn scan_in(content: &str) -> Vec<u8> {
     let jpeg = data_encoding::HEXUPPER.encode(&Sample::of(RECEIPT).picture(ImageFormat::Jpeg));
     let entries = "/Subtype /Image /Width 300 /Height 300 /ColorSpace /DeviceRGB \
                    /BitsPerComponent 8 /Filter [/ASCIIHexDecode /DCTDecode]";
-    let page = Sample::of("q 150 0 0 150 0 0 cm /I Do Q BT /F 10 Tf 20 20 Td (Scanned) Tj ET");
+    let resources = "/XObject << /I 4 0 R >> /ExtGState << /Clear << /ca 0 >> >>";
     let objects = vec![stream(entries, &format!("{jpeg}>"))];
-    Sample { objects, resources: "/XObject << /I 4 0 R >>", ..page }.pdf()
+    Sample { objects, resources, ..Sample::of(content) }.pdf()
 }

@@ -5,7 +5,7 @@ use crate::{geometry::Strip, layout::Piece};
 use hayro::{
     hayro_interpret::{
         BlendMode, ClipPath, Context, Device, DrawMode, DrawProps, Image, ImageDrawProps,
-        InterpreterCache, InterpreterSettings, SoftMask, TransformExt,
+        InterpreterCache, InterpreterSettings, Paint, SoftMask, TransformExt,
         font::{Glyph, GlyphRun},
         hayro_cmap::BfString,
         interpret_page,
@@ -25,23 +25,30 @@ const WORD_GAP_MAX: f64 = 0.9;
 const CAPTION_GLYPHS_MAX: usize = 200;
 /// Pictures that cover this part of the page may be a scan.
 const SCAN_SHARE_MIN: f64 = 0.15;
+/// A picture that covers this part of the page hides the glyphs that were drawn before it.
+const COVER_SHARE_MIN: f64 = 0.7;
 /// So many curves may be text that was turned into outlines.
 const OUTLINE_CURVES_MIN: usize = 2000;
 
 /// The lines of `page`. None if the layer is missing or rubbish, or is only the caption of a scan.
+/// The hidden text of a scan is another program's guess, so its confidence is 0.
 pub(crate) fn text_layer(page: &Page<'_>) -> Option<Vec<Piece>> {
     let (area, cache) = (size(page).to_rect(), InterpreterCache::new());
     let (transform, settings) = (page.initial_transform(true), InterpreterSettings::default());
     let mut context = Context::new(transform.to_kurbo(), area, &cache, page.xref(), settings);
     let mut marks = Marks { area, ..Marks::default() };
     interpret_page(page, &mut context, &mut marks);
-    if marks.may_show_more() {
+    let is_scan = marks.may_show_more();
+    if is_scan && marks.hidden == 0 {
         return None;
     }
     // Some writers draw the parts of a word at different times.
     marks.runs.sort_by_key(|run| (run.start.y.round() as i64, run.start.x.round() as i64));
     marks.runs.dedup_by(|next, run| run.absorb(next));
-    let pieces: Vec<Piece> = marks.runs.into_iter().map(Run::into_piece).collect();
+    let mut pieces: Vec<Piece> = marks.runs.into_iter().map(Run::into_piece).collect();
+    if is_scan {
+        pieces.iter_mut().for_each(|piece| piece.confidence = 0.0);
+    }
     let texts: Vec<&str> = pieces.iter().map(|piece| piece.text.as_str()).collect();
     (!is_rubbish(&texts.join(" "))).then_some(pieces)
 }
@@ -129,8 +136,8 @@ struct Marks {
     runs: Vec<Run>,
     /// Each glyph with its place, in twentieths of an em.
     glyphs: HashSet<(u32, i64, i64)>,
-    /// Scanners lay the text that they recognised invisibly over the picture.
-    has_invisible_text: bool,
+    /// The number of glyphs that nobody sees: invisible, transparent, or below a picture.
+    hidden: usize,
     has_paths: bool,
     curves: usize,
     picture_area: f64,
@@ -144,7 +151,7 @@ impl Marks {
         }
         let is_drawn = self.picture_area >= SCAN_SHARE_MIN * self.area.area()
             || self.curves >= OUTLINE_CURVES_MIN;
-        is_drawn && !self.has_invisible_text && self.glyphs.len() <= CAPTION_GLYPHS_MAX
+        is_drawn && self.glyphs.len() - self.hidden <= CAPTION_GLYPHS_MAX.max(self.hidden)
     }
 
     /// Writers make bold text by drawing a glyph twice, at nearly the same place.
@@ -157,7 +164,9 @@ impl Marks {
 
 impl<'a> Device<'a> for Marks {
     fn draw_glyph_run(&mut self, glyphs: &GlyphRun<'_, 'a>, props: DrawProps<'a>, mode: &DrawMode) {
-        self.has_invisible_text |= matches!(mode, DrawMode::Invisible);
+        let is_clear =
+            matches!(&props.paint, Paint::Color(color) if color.to_rgba().to_rgba8()[3] == 0);
+        let before = self.glyphs.len();
         for glyph in glyphs.glyphs() {
             let run = Run::of(glyph, props.transform * glyph.transform());
             let is_shown = run.em.is_normal() && self.area.contains(run.start.midpoint(run.end));
@@ -169,12 +178,18 @@ impl<'a> Device<'a> for Marks {
                 self.runs.push(run);
             }
         }
+        if is_clear || matches!(mode, DrawMode::Invisible) {
+            self.hidden += self.glyphs.len() - before;
+        }
     }
 
     fn draw_image(&mut self, image: Image<'a, '_>, props: ImageDrawProps<'a>) {
         let pixels = Rect::new(0.0, 0.0, image.width().into(), image.height().into());
-        self.picture_area +=
-            props.transform.transform_rect_bbox(pixels).intersect(self.area).area();
+        let area = props.transform.transform_rect_bbox(pixels).intersect(self.area).area();
+        self.picture_area += area;
+        if area >= COVER_SHARE_MIN * self.area.area() {
+            self.hidden = self.glyphs.len();
+        }
     }
 
     fn draw_path(&mut self, path: &BezPath, _: DrawProps<'a>, _: &DrawMode) {

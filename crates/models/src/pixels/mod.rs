@@ -64,6 +64,7 @@ impl Engine {
     }
 
     /// Whether the pixels clearly show other words than most samples of a text layer claim.
+    /// A scanner's guess needs no samples: it stands only if the model lacks its script.
     /// `to_picture` maps the places of the layer to pixels.
     pub(crate) fn refutes(
         &self,
@@ -71,11 +72,14 @@ impl Engine {
         layer: &[Piece],
         to_picture: Affine,
     ) -> Result<bool> {
-        let mut fit: Vec<_> = layer.iter().filter(|piece| piece.text.len() >= 4).collect();
-        fit.sort_by_key(|piece| piece.text.len().abs_diff(12));
         let known = |piece: &&Piece| piece.text.chars().all(|c| self.recogniser.knows(c));
+        let mut fit: Vec<_> = layer.iter().filter(known).collect();
+        if layer.iter().all(|piece| piece.confidence == 0.0) {
+            return Ok(4 * fit.len() > 3 * layer.len());
+        }
+        fit.sort_by_key(|piece| piece.text.len().abs_diff(12));
         let mut votes = 0;
-        for claimed in fit.into_iter().filter(known).take(SAMPLES) {
+        for claimed in fit.into_iter().filter(|piece| piece.text.len() >= 4).take(SAMPLES) {
             let seen = self.recogniser.read(picture, claimed.strip.mapped(to_picture))?;
             let is_same = strsim::normalized_levenshtein(&seen.text, &claimed.text) >= 0.5;
             votes += if is_same { -1 } else { i32::from(seen.confidence > 0.8) };

@@ -5,7 +5,7 @@ use crate::{
     imap::{self, DOWNLOAD_BYTES_MAX, LISTED_MAX, Listed, MESSAGE_BYTES_MAX, Session},
     source::Source,
     status::Fault,
-    writer::{BATCH_MESSAGES_MAX, Batch, Cursor, MessageWriter},
+    writer::{BATCH_MESSAGES_MAX, Cursor, MessageWriter},
 };
 use althing_operations::Context;
 use althing_protocol::Result;
@@ -119,7 +119,7 @@ impl<'a> Fetcher<'a> {
             (large.len() + sent.values().filter(|bytes| bytes.is_none()).count()) as u64;
         let (whole, messages): (Vec<_>, Vec<_>) =
             sent.into_iter().filter_map(|(uid, bytes)| Some((uid, bytes?))).unzip();
-        let stored = self.writer.put(Batch { folder, cursor, messages, too_large }).await?;
+        let stored = self.writer.put(folder, cursor, messages, too_large).await?;
         fetched.known += (whole.len() - stored.len()) as u64;
         fetched.too_large += too_large;
         fetched.stored.extend(stored);

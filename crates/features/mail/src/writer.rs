@@ -38,14 +38,6 @@ pub(crate) struct Cursor {
     pub(crate) uid: u32,
 }
 
-/// The messages between a folder's last cursor and the next one.
-pub(crate) struct Batch<'a> {
-    pub(crate) folder: &'a str,
-    pub(crate) cursor: Cursor,
-    pub(crate) messages: Vec<Vec<u8>>,
-    pub(crate) too_large: u64,
-}
-
 /// Writes the messages of one account.
 pub(crate) struct MessageWriter {
     capsules: Arc<Capsules>,
@@ -101,18 +93,24 @@ impl MessageWriter {
         cursor.filter(|cursor| cursor.validity == validity).map_or(0, |cursor| cursor.uid)
     }
 
-    /// Stores the new messages of `batch`, and moves the cursor. Gives the paths of the new capsules.
-    pub(crate) async fn put(&mut self, batch: Batch<'_>) -> Result<Vec<String>> {
-        let new = self.new_ones(batch.messages).await?;
+    /// Stores the new messages of `folder`, and moves its cursor. Gives the paths of the new capsules.
+    pub(crate) async fn put(
+        &mut self,
+        folder: &str,
+        cursor: Cursor,
+        messages: Vec<Vec<u8>>,
+        too_large: u64,
+    ) -> Result<Vec<String>> {
+        let new = self.new_ones(messages).await?;
         let paths = Vec::from_iter(new.keys().cloned());
         let writes = Vec::from_iter(
             new.into_iter().map(|(path, (mark, bytes))| self.write(path, mark, bytes).boxed()),
         );
         let changes: Vec<Change> = stream::iter(writes).buffered(WRITES_MAX).try_collect().await?;
         let mut progress = self.progress.clone();
-        progress.cursors.insert(batch.folder.into(), batch.cursor);
+        progress.cursors.insert(folder.into(), cursor);
         progress.mails = progress.mails.saturating_add(paths.len() as u64);
-        progress.too_large = progress.too_large.saturating_add(batch.too_large);
+        progress.too_large = progress.too_large.saturating_add(too_large);
         if !paths.is_empty() {
             progress.last_mail_us = Some(now_us());
         }

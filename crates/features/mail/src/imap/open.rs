@@ -25,13 +25,6 @@ use tokio::{net::TcpStream, time::timeout};
 use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
 
-/// The abilities of a server that matter here.
-#[derive(Default)]
-struct Offers {
-    plain: bool,
-    idle: bool,
-}
-
 /// If a guard has `checked` addresses, the node connects to these, and does not look the name up again.
 pub(crate) async fn open(
     outbound: &Arc<Outbound>,
@@ -60,7 +53,7 @@ pub(crate) async fn open(
         });
     }
     // A server tells some abilities only to its users.
-    let can_idle = offers(&mut wire).await?.idle;
+    let can_idle = offers(&mut wire).await?.contains(&"IDLE".into());
     Ok(Session { wire, user: user.to_owned(), can_idle })
 }
 
@@ -116,17 +109,16 @@ async fn secure(source: &Source, stream: Box<dyn Stream>) -> Result<Wire> {
     Ok(Wire::new(Box::new(stream), silence))
 }
 
-async fn offers(wire: &mut Wire) -> Result<Offers> {
-    let mut offers = Offers::default();
+/// The server's capabilities, in upper case.
+async fn offers(wire: &mut Wire) -> Result<Vec<String>> {
+    let mut offers = Vec::new();
     let ending = wire.command("CAPABILITY", |response, _| {
         let Response::Capabilities(all) = response else { return Ok(()) };
-        for capability in all {
-            match capability {
-                Capability::Auth(name) => offers.plain |= name.eq_ignore_ascii_case("PLAIN"),
-                Capability::Atom(name) => offers.idle |= name.eq_ignore_ascii_case("IDLE"),
-                _ => {}
-            }
-        }
+        offers = Vec::from_iter(all.iter().filter_map(|capability| match capability {
+            Capability::Auth(name) => Some(format!("AUTH={name}").to_ascii_uppercase()),
+            Capability::Atom(name) => Some(name.to_ascii_uppercase()),
+            _ => None,
+        }));
         Ok(())
     });
     done(ending.await?).map(|()| offers)
@@ -143,7 +135,9 @@ async fn log_in(wire: &mut Wire, user: &str, secret: &CredentialSecret) -> Resul
     wire.secrets.extend([quoted(text), text.to_owned()].map(Zeroizing::new));
     let (mechanism, answer) = match secret.kind {
         CredentialKind::Oauth => ("XOAUTH2", format!("user={user}\x01auth=Bearer {text}\x01\x01")),
-        _ if offers(wire).await?.plain => ("PLAIN", format!("\0{user}\0{text}")),
+        _ if offers(wire).await?.contains(&"AUTH=PLAIN".into()) => {
+            ("PLAIN", format!("\0{user}\0{text}"))
+        }
         _ => {
             let command = Zeroizing::new(format!("LOGIN {} {}", quoted(user), quoted(text)));
             return wire.command(&command, |_, _| Ok(())).await;

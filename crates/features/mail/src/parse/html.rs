@@ -6,7 +6,7 @@ use mail_parser::decoders::html::add_html_token;
 const ENTITY_BYTES_MAX: usize = 34;
 
 /// The space between two words. If several tags stand there, the greatest gap counts.
-#[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Gap {
     #[default]
     None,
@@ -67,9 +67,7 @@ impl Page {
     }
 
     fn widen(&mut self, gap: Gap) {
-        if gap > self.gap {
-            self.gap = gap;
-        }
+        self.gap = self.gap.max(gap);
     }
 
     fn write(&mut self, mut rest: &str) {

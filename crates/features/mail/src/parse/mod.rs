@@ -21,7 +21,7 @@ use althing_capsules::{Capsules, Upload, WHOLE, collect, path::SCRATCH};
 use althing_operations::{Context, Need, Operation, task::spawn_blocking, text, with};
 use althing_protocol::{Error, Hash, Result, limits};
 use head::Head;
-use message::{File, Message};
+use message::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -123,21 +123,6 @@ struct Attachment {
     data_base64: Option<String>,
 }
 
-impl Attachment {
-    fn of(number: u32, file: &File) -> Self {
-        Self {
-            number,
-            name: file.name.clone(),
-            content_type: file.content_type.clone(),
-            size: file.bytes.len() as u64,
-            inline: file.is_inline,
-            content_id: file.content_id.clone(),
-            path: None,
-            data_base64: None,
-        }
-    }
-}
-
 async fn parse(parser: Arc<Parser>, context: Context, mut input: ParseInput) -> Result<Parsed> {
     let name = input.path.clone().unwrap_or_else(|| "mail".into());
     let turn = Arc::clone(&parser.turns).acquire_owned().await;
@@ -159,7 +144,16 @@ async fn parse(parser: Arc<Parser>, context: Context, mut input: ParseInput) -> 
     }
     let mut attachments = Vec::new();
     for (number, file) in (1..).zip(files) {
-        let mut attachment = Attachment::of(number, &file);
+        let mut attachment = Attachment {
+            number,
+            name: file.name.clone(),
+            content_type: file.content_type.clone(),
+            size: file.bytes.len() as u64,
+            inline: file.is_inline,
+            content_id: file.content_id.clone(),
+            path: None,
+            data_base64: None,
+        };
         if let Some(piece) = &input.piece {
             if piece.number != number {
                 continue;

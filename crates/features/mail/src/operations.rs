@@ -4,7 +4,7 @@ use crate::{
     AccountList, Fetched, Mail, api,
     once::Once,
     parse,
-    source::{self, Followed, Source, check_range},
+    source::{self, Followed, Source},
     status::{self, REPORTS},
 };
 use althing_capsules::{Change, Concluded, write_need};
@@ -13,7 +13,7 @@ use althing_outbound::{
     credentials,
     stored::{delete_need, encode},
 };
-use althing_protocol::{Error, Result, SYS};
+use althing_protocol::{Error, Result, SYS, limits::within};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -115,8 +115,8 @@ pub struct DisconnectInput {
 async fn fetch(mail: Arc<Mail>, context: Context, input: FetchInput) -> Result<Fetched> {
     let FetchInput { account, source, limit, wait_s } = input;
     let (limit, source) = (limit.unwrap_or(FETCH_MESSAGES_MAX), source.checked(&account)?);
-    check_range("limit", limit, 1..=FETCH_MESSAGES_MAX)?;
-    check_range("wait_s", wait_s, 0..=WAIT_S_MAX)?;
+    within("limit", limit, 1..=FETCH_MESSAGES_MAX)?;
+    within("wait_s", wait_s, 0..=WAIT_S_MAX)?;
     let wait = Duration::from_secs(wait_s.into());
     Once { mail, context, account, source, limit: limit as usize, wait }.run().await
 }

@@ -7,11 +7,11 @@ use althing_outbound::{
     credentials::{self, Receiver},
     stored::check_name,
 };
-use althing_protocol::{Error, Kind, NODE_ROLE, Need, Result, SYS};
+use althing_protocol::{Error, Kind, NODE_ROLE, Need, Result, SYS, limits::within};
 use althing_realm::{View, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{ops::RangeInclusive, time::Duration};
+use std::time::Duration;
 
 pub(crate) const ACCOUNTS: &str = "/.althing/mail/";
 /// Accounts of a realm, followed or fetched.
@@ -110,28 +110,19 @@ pub(crate) fn revision(view: &View, account: &str) -> Result<u64> {
     kv::revision(view, &format!("{ACCOUNTS}{account}"))
 }
 
-pub(crate) fn check_range(field: &str, value: u32, range: RangeInclusive<u32>) -> Result<()> {
-    let (least, most) = (range.start(), range.end());
-    match range.contains(&value) {
-        true => Ok(()),
-        false => Err(Error::invalid(format!("{field}: is {value}; give {least} to {most}"))),
-    }
-}
-
 impl Source {
     /// The same source, with address and path in their normal forms.
     pub(crate) fn checked(mut self, account: &str) -> Result<Self> {
         self.address = self.server()?.to_string();
         credentials::use_need(&self.credential)?;
         self.path = folder_of(account, Some(&self.path))?;
-        let count = self.folders.len().try_into().unwrap_or(u32::MAX);
-        check_range("number of folders", count, 1..=FOLDERS_MAX as u32)?;
+        within("number of folders", self.folders.len(), 1..=FOLDERS_MAX)?;
         self.folders.iter().try_for_each(|folder| check_text("folder", folder))?;
         if !self.since.as_deref().is_none_or(is_day) {
             return Err(Error::invalid("since: is no day; give YYYY-MM-DD, like 2025-01-31"));
         }
         self.ca.iter().try_for_each(|pem| check_certificates(pem, CERTIFICATES_BYTES_MAX))?;
-        check_range("timeout_s", self.timeout_s, 1..=300).map(|()| self)
+        within("timeout_s", self.timeout_s, 1..=300).map(|_| self)
     }
 
     /// The address may have a password in it, so the error does not repeat the address.
@@ -188,8 +179,8 @@ fn is_day(text: &str) -> bool {
 impl Followed {
     pub(crate) fn checked(self, account: &str) -> Result<Self> {
         // Servers and routers drop a connection that is silent for half an hour.
-        check_range("poll_s", self.poll_s, 1..=1_500)?;
-        check_range("lease_s", self.lease_s, 3..=3_600)?;
+        within("poll_s", self.poll_s, 1..=1_500)?;
+        within("lease_s", self.lease_s, 3..=3_600)?;
         Ok(Self { source: self.source.checked(account)?, ..self })
     }
 

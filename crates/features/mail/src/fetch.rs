@@ -47,7 +47,7 @@ impl<'a> Fetcher<'a> {
     ) -> Result<Self, Fault> {
         let session = imap::open(&mail.outbound, source, checked).await?;
         let writer =
-            MessageWriter::open(&mail.capsules, context, account, source, &session.user).await?;
+            MessageWriter::open(&mail.capsules, context, account, source, &session).await?;
         Ok(Self { source, session, writer })
     }
 
@@ -80,7 +80,7 @@ impl<'a> Fetcher<'a> {
         let (mut uid, mut width) = (self.writer.uid(folder, open.validity), LISTED_MAX as u32);
         while uid < open.uid_last {
             let end = uid.saturating_add(width).min(open.uid_last);
-            let listed = self.session.list(uid + 1..=end).await?;
+            let listed = self.session.list(uid + 1, end).await?;
             // UIDs have gaps of any size. A window that grows crosses each gap in a few steps.
             (uid, width) = match listed.last() {
                 Some(last) if listed.len() == LISTED_MAX => (last.uid, LISTED_MAX as u32),

@@ -4,7 +4,7 @@
 //! folder, where the same grant covers them. They are attached keys: lists leave them out, and they outlive a
 //! message that a person moves or deletes.
 
-use crate::{identity::Identity, source::Source};
+use crate::{identity::Identity, imap::Session, source::Source};
 use althing_capsules::{Announced, Attributes, Capsules, Change, attached, body_of};
 use althing_operations::Context;
 use althing_outbound::stored::encode;
@@ -71,14 +71,17 @@ impl MessageWriter {
         context: &Context,
         account: &str,
         source: &Source,
-        user: &str,
+        Session { user, has_limit, .. }: &Session,
     ) -> Result<Self> {
         let Source { address, folders, path, since, .. } = source;
         let (key, own) = (progress_key(path, account), (path.to_owned(), account.to_owned()));
         let read =
             capsules.look(Freshness::Linearizable, move |_, view| progress(view, &own.0, &own.1));
         let (mut progress, revision) = read.await?;
-        let mailbox = format!("{address}\n{user}\n{}", since.as_deref().unwrap_or_default());
+        // Older versions let cursors pass mail on a server with a limit. Another hash makes those cursors begin anew.
+        let (since, limit) =
+            (since.as_deref().unwrap_or_default(), if *has_limit { "\nlimit" } else { "" });
+        let mailbox = format!("{address}\n{user}\n{since}{limit}");
         let mailbox = blake3::hash(mailbox.as_bytes()).to_hex().to_string();
         let is_same = progress.mailbox == mailbox;
         progress.cursors.retain(|folder, _| is_same && folders.contains(folder));

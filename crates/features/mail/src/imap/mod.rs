@@ -9,7 +9,7 @@ pub use wire::MESSAGE_BYTES_MAX;
 
 use althing_protocol::{Error, Result};
 use imap_proto::{AttributeValue, MailboxDatum, Response, ResponseCode};
-use std::{collections::BTreeMap, ops::RangeInclusive, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 use tokio::time::Instant;
 use wire::{Ending, Frame, Wire, foreign};
 
@@ -25,6 +25,8 @@ pub(crate) struct Session {
     pub(crate) user: String,
     /// Whether the server announces new messages.
     pub(crate) can_idle: bool,
+    /// Whether the server may answer for only a part of a range (RFC 9738).
+    pub(crate) has_limit: bool,
 }
 
 /// The folder that is open.
@@ -92,26 +94,34 @@ impl Session {
     }
 
     /// The first [`LISTED_MAX`] messages with these UIDs.
-    pub(crate) async fn list(&mut self, uids: RangeInclusive<u32>) -> Result<Vec<Listed>> {
-        let (mut all, set) = (BTreeMap::new(), format!("{}:{}", uids.start(), uids.end()));
-        let fetched = self.fetch(&set, "UID RFC822.SIZE INTERNALDATE", |uid, values, _| {
-            if !uids.contains(&uid) {
-                return Ok(());
-            }
-            let listed = all.entry(uid).or_insert(Listed { uid, bytes: 0, day: None });
-            for value in values {
-                match value {
-                    AttributeValue::Rfc822Size(bytes) => listed.bytes = bytes as usize,
-                    AttributeValue::InternalDate(date) => listed.day = names::day(&date),
-                    _ => {}
+    pub(crate) async fn list(&mut self, first: u32, mut last: u32) -> Result<Vec<Listed>> {
+        let mut all = BTreeMap::new();
+        loop {
+            let set = format!("{first}:{last}");
+            let fetched = self.fetch(&set, "UID RFC822.SIZE INTERNALDATE", |uid, values, _| {
+                if !(first..=last).contains(&uid) {
+                    return Ok(());
                 }
+                let listed = all.entry(uid).or_insert(Listed { uid, bytes: 0, day: None });
+                for value in values {
+                    match value {
+                        AttributeValue::Rfc822Size(bytes) => listed.bytes = bytes as usize,
+                        AttributeValue::InternalDate(date) => listed.day = names::day(&date),
+                        _ => {}
+                    }
+                }
+                if all.len() > LISTED_MAX {
+                    all.pop_last();
+                }
+                Ok(())
+            });
+            fetched.await?;
+            // Some servers answer only for the newest messages, so the UIDs below the answer need another question.
+            match all.keys().next() {
+                Some(&lowest) if first < lowest && lowest <= last => last = lowest - 1,
+                _ => return Ok(all.into_values().collect()),
             }
-            if all.len() > LISTED_MAX {
-                all.pop_last();
-            }
-            Ok(())
-        });
-        fetched.await.map(|()| all.into_values().collect())
+        }
     }
 
     /// The messages with these UIDs, without those that were deleted meanwhile. Their flags stay. A message
@@ -138,7 +148,7 @@ impl Session {
         fetched.await?;
         // The cursor must not pass a message that the server has, and did not send.
         for &uid in uids.iter().filter(|uid| !all.contains_key(uid)) {
-            if !self.list(uid..=uid).await?.is_empty() {
+            if !self.list(uid, uid).await?.is_empty() {
                 return Err(Error::unavailable(format!(
                     "the server does not send the message with the UID {uid}; if this lasts, move that message away"
                 )));

@@ -53,8 +53,10 @@ pub(crate) async fn open(
         });
     }
     // A server tells some abilities only to its users.
-    let can_idle = offers(&mut wire).await?.contains(&"IDLE".into());
-    Ok(Session { wire, user: user.to_owned(), can_idle })
+    let offers = offers(&mut wire).await?;
+    let can_idle = offers.contains(&"IDLE".into());
+    let has_limit = offers.iter().any(|name| name.starts_with("MESSAGELIMIT"));
+    Ok(Session { wire, user: user.to_owned(), can_idle, has_limit })
 }
 
 fn refusal(source: &Source, secret: &CredentialSecret, reason: &str) -> Fault {

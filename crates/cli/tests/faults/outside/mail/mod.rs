@@ -4,6 +4,7 @@ mod fetch;
 mod follow;
 mod killed;
 mod logins;
+mod odd;
 mod scripted;
 
 use crate::machine::{Machine, until};

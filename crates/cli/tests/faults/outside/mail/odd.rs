@@ -1,0 +1,97 @@
+//! A server with a whole mailbox, and with the oddities of real providers.
+
+use super::*;
+use crate::capsules::alone;
+use std::{
+    io::Write,
+    net::TcpListener,
+    sync::{Arc, Mutex},
+};
+
+/// Each folder has the same UIDs, and other messages.
+#[derive(Clone, Default)]
+struct Mailbox {
+    uids: Vec<usize>,
+    /// A command gets an answer for only so many of its newest messages.
+    limit: Option<usize>,
+    /// The server cannot read this message.
+    bad: Option<usize>,
+    /// Whether the server hangs up at the bad message.
+    hangs_up: bool,
+}
+
+impl Mailbox {
+    /// Gives the address, and the mailbox to change.
+    fn serve(self, machine: &Machine) -> (String, Arc<Mutex<Self>>) {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = format!("imap://{}", listener.local_addr().unwrap());
+        let mailbox = Arc::new(Mutex::new(self));
+        let served = Arc::clone(&mailbox);
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                let _ = stream.write_all(b"* OK hello\r\n");
+                let lines = BufReader::new(stream.try_clone().unwrap()).lines();
+                for line in lines.map_while(Result::ok) {
+                    let (tag, command) = line.split_once(' ').unwrap();
+                    let (lines, status) = served.lock().unwrap().answer(command);
+                    let _ = stream.write_all(format!("{lines}{tag} {status} so\r\n").as_bytes());
+                }
+            }
+        });
+        log_in(machine, &address, "sesame");
+        (address, mailbox)
+    }
+
+    fn answer(&self, command: &str) -> (String, &'static str) {
+        match Vec::from_iter(command.split(' '))[..] {
+            ["CAPABILITY"] => {
+                let limit = self.limit.map(|limit| format!(" MESSAGELIMIT={limit}"));
+                (format!("* CAPABILITY IMAP4rev1{}\r\n", limit.unwrap_or_default()), "OK")
+            }
+            ["EXAMINE", "\"Gone\""] => (String::new(), "NO"),
+            ["EXAMINE", _] => {
+                let next = self.uids.last().unwrap() + 1;
+                (format!("* OK [UIDVALIDITY 1] so\r\n* OK [UIDNEXT {next}] so\r\n"), "OK")
+            }
+            ["UID", "FETCH", set, ..] => self.fetch(set, command.contains("BODY")),
+            _ => (String::new(), "OK"),
+        }
+    }
+
+    fn fetch(&self, set: &str, wants_body: bool) -> (String, &'static str) {
+        let has = |range: &str, uid: &usize| {
+            let (first, last) = range.split_once(':').unwrap_or((range, range));
+            (first.parse::<usize>().unwrap()..=last.parse().unwrap()).contains(uid)
+        };
+        let mut uids = self.uids.clone();
+        uids.retain(|uid| set.split(',').any(|range| has(range, uid)));
+        let (mut lines, mut status) = (String::new(), "OK");
+        for &uid in &uids[uids.len().saturating_sub(self.limit.unwrap_or(usize::MAX))..] {
+            let (mail, size) = (letter(uid), letter(uid).len());
+            if !wants_body {
+                lines +=
+                    &format!("* 1 FETCH (UID {uid} RFC822.SIZE {size} INTERNALDATE \"-\")\r\n");
+            } else if self.bad != Some(uid) {
+                lines += &format!("* 1 FETCH (UID {uid} BODY[] {{{size}}}\r\n{mail})\r\n");
+            } else if self.hangs_up {
+                lines += "* BYE cannot read\r\n";
+            } else {
+                status = "NO";
+            }
+        }
+        (lines, status)
+    }
+}
+
+#[tokio::test]
+async fn a_server_with_a_limit_gives_all_mail_also_behind_an_old_cursor() {
+    let machine = alone(&[]).await;
+    let newest = Mailbox { uids: (1_008..=1_012).collect(), ..Mailbox::default() };
+    let (http, (address, mailbox)) = (machine.http(), newest.serve(&machine));
+    // This cursor is the one that an older version has left.
+    assert_eq!(counts(&http.call(FETCH, input(&address, json!({})))), (5, 0));
+    *mailbox.lock().unwrap() =
+        Mailbox { uids: (1_001..=1_012).collect(), limit: Some(5), ..Mailbox::default() };
+    assert_eq!(counts(&http.call(FETCH, input(&address, json!({})))), (7, 5));
+    assert_eq!(counts(&http.call(FETCH, input(&address, json!({})))), (0, 0));
+}

@@ -260,8 +260,12 @@ fn in_words(accounts: &[Account]) -> String {
     let none = "no accounts; add one with `althing mail connect NAME imaps://HOST`";
     let head = ["ACCOUNT", "STATE", "SERVER", "TO", "MAILS", "LAST MAIL SEEN"];
     let mut lines = vec![table(&head, accounts.iter().map(row), none)];
-    for Account { name, trouble, too_large, .. } in accounts {
+    for Account { name, trouble, too_large, failed, .. } in accounts {
         lines.extend(trouble.iter().map(|it| printable(&format!("{name}: {it}")).into_owned()));
+        if let count @ 1.. = failed.len() {
+            let named = printable(&failed.join(", ")).into_owned();
+            lines.push(format!("{name}: failed, and will be tried again: {count} ({named})"));
+        }
         if *too_large > 0 {
             lines.push(format!(
                 "{name}: messages that were too large, and stay in the mailbox: {too_large}"

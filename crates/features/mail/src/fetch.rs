@@ -8,13 +8,15 @@ use crate::{
     writer::{BATCH_MESSAGES_MAX, Cursor, MessageWriter},
 };
 use althing_operations::Context;
-use althing_protocol::Result;
+use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{net::SocketAddr, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
 
 /// A server that announces mail without end gets no more passes than this allows.
 const PASS_PAUSE: Duration = Duration::from_millis(250);
+/// Failed messages that the cursor of one folder remembers.
+const FAILED_MAX: usize = 500;
 
 /// The result of a fetch.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -51,17 +53,24 @@ impl<'a> Fetcher<'a> {
         Ok(Self { source, session, writer })
     }
 
-    /// Stores the new messages of all folders, and stops after it has looked at `limit` of them.
+    /// Stores the new messages of all folders, and stops after it has looked at `limit` of them. The error of one
+    /// folder waits until the other folders are done.
     pub(crate) async fn pass(&mut self, limit: usize) -> Result<Fetched> {
-        let (mut fetched, mut left) = (Fetched::default(), limit);
-        // The first folder comes last and stays open, so that the server announces its mail.
-        for folder in self.source.folders.iter().rev() {
-            self.folder(folder, &mut left, &mut fetched).await?;
-            if fetched.more {
+        let (mut fetched, mut left, mut all) = (Fetched::default(), limit, Ok(()));
+        // A failed message may end the connection again, so all new mail comes first.
+        for retries in [false, true] {
+            // The first folder comes last and stays open, so that the server announces its mail.
+            for folder in self.source.folders.iter().rev() {
+                all = all.and(self.folder(folder, retries, &mut left, &mut fetched).await);
+                if fetched.more {
+                    return Ok(fetched);
+                }
+            }
+            if self.writer.progress.cursors.values().all(|cursor| cursor.failed.is_empty()) {
                 break;
             }
         }
-        Ok(fetched)
+        all.map(|()| fetched)
     }
 
     /// Returns when a pass may find something, and after about `most` at the latest.
@@ -73,11 +82,18 @@ impl<'a> Fetcher<'a> {
     async fn folder(
         &mut self,
         folder: &str,
+        retries: bool,
         left: &mut usize,
         fetched: &mut Fetched,
     ) -> Result<()> {
         let open = self.session.select(folder, self.source.mark_read).await?;
-        let (mut uid, mut width) = (self.writer.uid(folder, open.validity), LISTED_MAX as u32);
+        let mut cursor = self.writer.cursor(folder, open.validity);
+        for uid in cursor.failed.clone().into_iter().take(if retries { *left } else { 0 }) {
+            let listed = self.session.list(uid, uid).await?;
+            cursor.failed.remove(&uid);
+            *left -= self.batch(folder, &mut cursor, &listed, fetched).await?;
+        }
+        let (mut uid, mut width) = (cursor.last, LISTED_MAX as u32);
         while uid < open.uid_last {
             let end = uid.saturating_add(width).min(open.uid_last);
             let listed = self.session.list(uid + 1, end).await?;
@@ -95,28 +111,32 @@ impl<'a> Fetcher<'a> {
                 }
                 let batch;
                 (batch, rest) = rest.split_at(batch_size(self.source, rest, *left));
-                *left -= batch.iter().filter(|one| is_wanted(self.source, one)).count();
-                self.batch(folder, open.validity, batch, fetched).await?;
+                *left -= self.batch(folder, &mut cursor, batch, fetched).await?;
             }
         }
         Ok(())
     }
 
+    /// Gives the number of the wanted messages among `listed`.
     async fn batch(
         &mut self,
         folder: &str,
-        validity: u32,
+        cursor: &mut Cursor,
         listed: &[Listed],
         fetched: &mut Fetched,
-    ) -> Result<()> {
-        let cursor = Cursor { validity, uid: listed.last().map_or(0, |last| last.uid) };
-        let wanted = listed.iter().filter(|one| is_wanted(self.source, one));
-        let (small, large): (Vec<_>, Vec<_>) =
-            wanted.partition(|one| one.bytes <= MESSAGE_BYTES_MAX);
-        let uids = Vec::from_iter(small.iter().map(|one| one.uid));
-        let sent = self.session.download(&uids).await?;
-        let too_large =
-            (large.len() + sent.values().filter(|bytes| bytes.is_none()).count()) as u64;
+    ) -> Result<usize> {
+        let wanted = Vec::from_iter(listed.iter().filter(|one| is_wanted(self.source, one)));
+        let small = wanted.iter().filter(|one| one.bytes <= MESSAGE_BYTES_MAX);
+        let (uids, mut sent) = (Vec::from_iter(small.map(|one| one.uid)), BTreeMap::new());
+        let downloaded = self.session.download(&uids, &mut sent).await;
+        cursor.last = cursor.last.max(listed.last().map_or(0, |last| last.uid));
+        cursor.failed.extend(uids.iter().filter(|uid| !sent.contains_key(*uid)));
+        if cursor.failed.len() > FAILED_MAX {
+            let reason = format!("the server fails to send many messages of {folder:?}");
+            return Err(Error::unavailable(format!("{reason}; move them to another folder")));
+        }
+        let cut = sent.values().filter(|bytes| bytes.is_none()).count();
+        let too_large = (wanted.len() - uids.len() + cut) as u64;
         let (whole, messages): (Vec<_>, Vec<_>) =
             sent.into_iter().filter_map(|(uid, bytes)| Some((uid, bytes?))).unzip();
         let stored = self.writer.put(folder, cursor, messages, too_large).await?;
@@ -124,10 +144,10 @@ impl<'a> Fetcher<'a> {
         fetched.too_large += too_large;
         fetched.stored.extend(stored);
         // The flag comes after the commit: a message that looks read is in the realm.
-        match self.source.mark_read {
-            true => self.session.mark_read(&whole).await,
-            false => Ok(()),
+        if downloaded.is_ok() && self.source.mark_read {
+            self.session.mark_read(&whole).await?;
         }
+        downloaded.map(|()| wanted.len())
     }
 }
 

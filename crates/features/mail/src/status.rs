@@ -57,6 +57,9 @@ pub struct Account {
     pub mails: u64,
     /// Messages that were passed over for their size.
     pub too_large: u64,
+    /// Messages that the server has not sent, each as `UID 7 of INBOX`. Each look tries them again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub failed: Vec<String>,
     /// If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trouble: Option<String>,
@@ -206,10 +209,13 @@ fn account(view: &View, name: &str) -> Result<Option<Account>> {
             return Ok(Some(account.failing(&error.into())));
         }
     };
-    let (Progress { mails, too_large, last_mail_us, .. }, _) =
+    let (Progress { mails, too_large, last_mail_us, cursors, .. }, _) =
         writer::progress(view, &account.path, name)?;
-    (account.mails, account.too_large, account.last_mail_us) = (mails, too_large, last_mail_us);
-    Ok(Some(account))
+    for (folder, cursor) in cursors {
+        account.failed.extend(cursor.failed.iter().map(|uid| format!("UID {uid} of {folder}")));
+    }
+    account.failed.sort();
+    Ok(Some(Account { mails, too_large, last_mail_us, ..account }))
 }
 
 /// The accounts and their states, whichever nodes follow them.

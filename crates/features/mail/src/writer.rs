@@ -12,7 +12,10 @@ use althing_protocol::{Result, limits::TXN_OPS_MAX};
 use althing_realm::{Freshness, View, blocking, kv, now_us};
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashSet},
+    sync::Arc,
+};
 
 /// Messages of one transaction. Each takes a capsule and a mark, and the cursor takes one write more.
 pub(crate) const BATCH_MESSAGES_MAX: usize = (TXN_OPS_MAX - 1) / 2;
@@ -20,22 +23,28 @@ pub(crate) const BATCH_MESSAGES_MAX: usize = (TXN_OPS_MAX - 1) / 2;
 const WRITES_MAX: usize = 16;
 
 /// The work that one account has done in a folder of capsules.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Progress {
     /// A hash of server, user and first day. The cursors hold for these only.
     mailbox: String,
     /// By the name of the folder on the server.
-    cursors: BTreeMap<String, Cursor>,
+    pub(crate) cursors: BTreeMap<String, Cursor>,
     pub(crate) mails: u64,
     pub(crate) too_large: u64,
     pub(crate) last_mail_us: Option<u64>,
 }
 
-/// No message up to `uid` needs a download, for as long as the folder has this `validity`.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+/// The place in one folder, for as long as the folder has this `validity`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct Cursor {
-    pub(crate) validity: u32,
-    pub(crate) uid: u32,
+    validity: u32,
+    /// No message up to this UID needs a download. Older versions read no other field, and so lose no message.
+    uid: u32,
+    /// Of the messages up to this UID, only the `failed` ones need a download.
+    pub(crate) last: u32,
+    /// Each connection has another order. So a message that ends the connection does not always come first.
+    pub(crate) failed: HashSet<u32>,
 }
 
 /// Writes the messages of one account.
@@ -44,7 +53,7 @@ pub(crate) struct MessageWriter {
     context: Context,
     path: String,
     key: String,
-    progress: Progress,
+    pub(crate) progress: Progress,
     /// The revision of `key`. If a former holder of the lease wakes up, its transaction fails at this condition.
     revision: u64,
 }
@@ -90,17 +99,18 @@ impl MessageWriter {
         Ok(Self { capsules, context, path: path.into(), key, progress, revision })
     }
 
-    /// The last UID of `folder` that needs no download.
-    pub(crate) fn uid(&self, folder: &str, validity: u32) -> u32 {
-        let cursor = self.progress.cursors.get(folder);
-        cursor.filter(|cursor| cursor.validity == validity).map_or(0, |cursor| cursor.uid)
+    pub(crate) fn cursor(&self, folder: &str, validity: u32) -> Cursor {
+        match self.progress.cursors.get(folder).filter(|cursor| cursor.validity == validity) {
+            Some(cursor) => Cursor { last: cursor.last.max(cursor.uid), ..cursor.clone() },
+            None => Cursor { validity, ..Cursor::default() },
+        }
     }
 
     /// Stores the new messages of `folder`, and moves its cursor. Gives the paths of the new capsules.
     pub(crate) async fn put(
         &mut self,
         folder: &str,
-        cursor: Cursor,
+        cursor: &Cursor,
         messages: Vec<Vec<u8>>,
         too_large: u64,
     ) -> Result<Vec<String>> {
@@ -111,11 +121,14 @@ impl MessageWriter {
         );
         let changes: Vec<Change> = stream::iter(writes).buffered(WRITES_MAX).try_collect().await?;
         let mut progress = self.progress.clone();
-        progress.cursors.insert(folder.into(), cursor);
+        let uid = cursor.failed.iter().min().map_or(cursor.last, |uid| uid.saturating_sub(1));
+        progress.cursors.insert(folder.into(), Cursor { uid, ..cursor.clone() });
         progress.mails = progress.mails.saturating_add(paths.len() as u64);
         progress.too_large = progress.too_large.saturating_add(too_large);
         if !paths.is_empty() {
             progress.last_mail_us = Some(now_us());
+        } else if progress == self.progress {
+            return Ok(paths);
         }
         let cursor = Change::default().expect(&self.key, Some(self.revision));
         let change =

@@ -90,7 +90,7 @@ impl Session {
             last = last.max(uid);
             Ok(())
         });
-        fetched.await.map(|()| last)
+        done(fetched.await?).map(|()| last)
     }
 
     /// The first [`LISTED_MAX`] messages with these UIDs.
@@ -115,7 +115,7 @@ impl Session {
                 }
                 Ok(())
             });
-            fetched.await?;
+            done(fetched.await?)?;
             // Some servers answer only for the newest messages, so the UIDs below the answer need another question.
             match all.keys().next() {
                 Some(&lowest) if first < lowest && lowest <= last => last = lowest - 1,
@@ -124,17 +124,17 @@ impl Session {
         }
     }
 
-    /// The messages with these UIDs, without those that were deleted meanwhile. Their flags stay. A message
-    /// that is too large has no bytes.
+    /// Adds the messages that the server sends of these UIDs to `all`. Their flags stay. A message that is too
+    /// large has no bytes. A server that cannot read one message refuses the command, so a refusal is no error.
     pub(crate) async fn download(
         &mut self,
         uids: &[u32],
-    ) -> Result<BTreeMap<u32, Option<Vec<u8>>>> {
-        let (mut all, mut bytes_left) = (BTreeMap::new(), MESSAGE_BYTES_MAX + DOWNLOAD_BYTES_MAX);
+        all: &mut BTreeMap<u32, Option<Vec<u8>>>,
+    ) -> Result<()> {
         if uids.is_empty() {
-            return Ok(all);
+            return Ok(());
         }
-        let set = names::set(uids);
+        let (set, mut bytes_left) = (names::set(uids), MESSAGE_BYTES_MAX + DOWNLOAD_BYTES_MAX);
         let fetched = self.fetch(&set, "UID BODY.PEEK[]", |uid, values, frame| {
             for value in values.into_iter().filter(|_| uids.contains(&uid)) {
                 let AttributeValue::BodySection { data: Some(data), .. } = value else { continue };
@@ -145,16 +145,7 @@ impl Session {
             }
             Ok(())
         });
-        fetched.await?;
-        // The cursor must not pass a message that the server has, and did not send.
-        for &uid in uids.iter().filter(|uid| !all.contains_key(uid)) {
-            if !self.list(uid, uid).await?.is_empty() {
-                return Err(Error::unavailable(format!(
-                    "the server does not send the message with the UID {uid}; if this lasts, move that message away"
-                )));
-            }
-        }
-        Ok(all)
+        fetched.await.map(drop)
     }
 
     pub(crate) async fn mark_read(&mut self, uids: &[u32]) -> Result<()> {
@@ -198,7 +189,7 @@ impl Session {
         set: &str,
         items: &str,
         mut take: impl FnMut(u32, Vec<AttributeValue<'_>>, &Frame) -> Result<()>,
-    ) -> Result<()> {
+    ) -> Result<Ending> {
         let command = format!("UID FETCH {set} ({items})");
         let ending = self.wire.command(&command, |response, frame| {
             let Response::Fetch(_, values) = response else { return Ok(()) };
@@ -208,7 +199,7 @@ impl Session {
             });
             uid.map_or(Ok(()), |uid| take(uid, values, frame))
         });
-        done(ending.await?)
+        ending.await
     }
 }
 

@@ -5,7 +5,7 @@
 
 use althing_operations::text::on_one_line;
 use althing_protocol::{Error, Result};
-use imap_proto::{Response, Status};
+use imap_proto::{AttributeValue, Response, Status};
 use std::{io, time::Duration};
 use tokio::{
     io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader},
@@ -56,14 +56,24 @@ pub(super) enum Ending {
 }
 
 impl Frame {
-    fn is_about_a_message(&self) -> bool {
-        let third = self.bytes.split(|byte| *byte == b' ').nth(2);
-        third.is_some_and(|word| word.eq_ignore_ascii_case(b"FETCH"))
+    /// The words before the first literal.
+    fn words(&self) -> impl Iterator<Item = &[u8]> {
+        let line = self.bytes.split(|byte| *byte == b'\n').take(1);
+        line.flat_map(|line| line.split(|byte| b" ()".contains(byte)))
     }
 
+    fn is_about_a_message(&self) -> bool {
+        self.words().nth(2).is_some_and(|word| word.eq_ignore_ascii_case(b"FETCH"))
+    }
+
+    /// Of an unreadable response about a message, the UID stays. So only that message fails.
     fn parsed(&self) -> Option<Response<'_>> {
         let parsed = (!self.is_nested).then(|| Response::parse(&self.bytes).ok());
-        parsed.flatten().map(|(_, response)| response)
+        parsed.flatten().map(|(_, response)| response).or_else(|| {
+            let uid = self.words().skip_while(|word| !word.eq_ignore_ascii_case(b"UID")).nth(1)?;
+            let uid = AttributeValue::Uid(str::from_utf8(uid).ok()?.parse().ok()?);
+            self.is_about_a_message().then(|| Response::Fetch(0, vec![uid]))
+        })
     }
 
     fn starts_with(&self, start: &str) -> bool {
@@ -271,7 +281,6 @@ pub(super) fn foreign() -> Error {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use imap_proto::AttributeValue;
 
     /// Runs a command against a server that sends `answer`, and then stays silent. Gives the size of each body.
     async fn ask(answer: impl AsyncRead + Send + Unpin + 'static) -> Result<Vec<Option<usize>>> {

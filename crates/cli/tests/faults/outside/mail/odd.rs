@@ -95,3 +95,26 @@ async fn a_server_with_a_limit_gives_all_mail_also_behind_an_old_cursor() {
     assert_eq!(counts(&http.call(FETCH, input(&address, json!({})))), (7, 5));
     assert_eq!(counts(&http.call(FETCH, input(&address, json!({})))), (0, 0));
 }
+
+#[tokio::test]
+async fn a_bad_message_or_folder_holds_up_no_other_and_is_tried_again() {
+    let machine = alone(&[]).await;
+    let three = Mailbox { uids: vec![1, 2, 3], bad: Some(2), ..Mailbox::default() };
+    let (http, (address, mailbox)) = (machine.http(), three.serve(&machine));
+    let fetch = |more: Value| http.try_call(FETCH, input(&address, more));
+    assert_eq!(counts(&fetch(json!({})).json()), (2, 0));
+    assert!(machine.user.says(&["mail"]).contains("tried again: 1 (UID 2 of INBOX)"));
+
+    mailbox.lock().unwrap().uids.push(4);
+    fetch(json!({"folders": ["INBOX", "Gone"]})).refused(404, "Gone");
+    assert_eq!(capsules(&machine, "/post/"), 3);
+
+    mailbox.lock().unwrap().uids.push(5);
+    mailbox.lock().unwrap().hangs_up = true;
+    fetch(json!({})).refused(503, "cannot read");
+    assert_eq!(capsules(&machine, "/post/"), 4);
+
+    mailbox.lock().unwrap().bad = None;
+    assert_eq!(counts(&fetch(json!({})).json()), (1, 0));
+    assert!(account(&machine)["failed"].is_null());
+}

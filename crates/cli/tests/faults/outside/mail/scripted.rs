@@ -66,9 +66,12 @@ async fn a_server_that_breaks_the_rules_loses_no_message() {
         *server.download.lock().unwrap() = download.to_owned();
         http.try_call(FETCH, input(address, json!({ "timeout_s": timeout_s })))
     };
-    fetch("", 30).refused(503, "does not send the message with the UID 1");
-    fetch("* 1 FETCH (UID 1 BODY[] NIL)\r\n", 30).refused(503, "does not send");
-    fetch("* 1 FETCH (UID 1 BODY[] {2}\r\nlonger)\r\n", 30).refused(503, "IMAP does not allow");
+    for bad in
+        ["", "* 1 FETCH (UID 1 BODY[] NIL)\r\n", "* 1 FETCH (UID 1 BODY[] {2}\r\nlonger)\r\n"]
+    {
+        assert_eq!(counts(&fetch(bad, 30).json()), (0, 0), "{bad}");
+        assert_eq!(account(&machine)["failed"], json!(["UID 1 of INBOX"]), "{bad}");
+    }
     fetch("* 1 FETCH (UID 1 BODY[] {4000000000}\r\nshort)\r\n", 1).refused(503, "has not answered");
     let fetched = fetch("* 1 FETCH (BODY[] {4}\r\nmail UID 1)\r\n", 30).json();
     assert_eq!(http.get(fetched["stored"][0].as_str().unwrap()).ok(), b"mail");

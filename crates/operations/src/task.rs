@@ -2,10 +2,12 @@
 //!
 //! tokio compiles its whole task for each type of future or closure. These functions hide that type behind a box.
 
+use althing_protocol::Error;
 use futures::{FutureExt as _, future::BoxFuture};
 use std::{
     any::Any,
     marker::PhantomData,
+    panic::AssertUnwindSafe,
     pin::Pin,
     task::{Context, Poll},
 };
@@ -16,6 +18,12 @@ type AnyResult = Box<dyn Any + Send>;
 /// As [`tokio::spawn`].
 pub fn spawn<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
     tokio::spawn::<BoxFuture<'static, T>>(Box::pin(work))
+}
+
+/// Runs `work`, and gives an error about `what` if it panics. For work that parses the bytes of strangers.
+pub async fn confined<T>(what: &str, work: impl Future<Output = T>) -> Result<T, Error> {
+    let ended = AssertUnwindSafe(work).catch_unwind().await;
+    ended.map_err(|_| Error::internal(format!("{what}: has a defect; see its log")))
 }
 
 /// As [`tokio::task::spawn_blocking`].
@@ -39,5 +47,17 @@ impl<T: 'static> Future for Blocking<T> {
             Ok(result) => *result,
             Err(_) => unreachable!("`spawn_blocking` has boxed a result of this type"),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_panic_is_an_error_of_its_own_work() {
+        let read = |bytes: &[u8]| confined("reader", async { bytes[0] }).now_or_never();
+        assert_eq!(read(b""), Some(Err(Error::internal("reader: has a defect; see its log"))));
+        assert_eq!(read(b"a"), Some(Ok(b'a')));
     }
 }

@@ -8,7 +8,7 @@ use crate::{
     status::{self, Fault, Report},
 };
 use althing_context::lease::{Lease, LeaseTerms};
-use althing_operations::{Authority, Caller, Context};
+use althing_operations::{Authority, Caller, Context, task::confined};
 use althing_outbound::credentials;
 use althing_protocol::{Backoff, Need, Result, v1};
 use althing_realm::{Freshness, View, kv};
@@ -94,7 +94,8 @@ async fn hold(mail: &Arc<Mail>, order: &Order, fence: u64) -> Infallible {
     let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
     loop {
         let begun = Instant::now();
-        let Err(fault) = talk(mail, order, fence).await;
+        let talked = confined("the node", talk(mail, order, fence)).await;
+        let Err(fault) = talked.unwrap_or_else(|defect| Err(defect.into()));
         althing_context::note_error(&fault.error);
         let pause = backoff.pause_after(begun.elapsed());
         let account = Account::of(&order.name, &order.followed.source).failing(&fault);

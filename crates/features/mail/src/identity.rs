@@ -21,7 +21,10 @@ impl Identity {
     /// some shops use one for all receipts. Without a Message-ID, every byte counts.
     pub(crate) fn of(message: &[u8]) -> Self {
         let (head, body) = message.split_at(head_bytes(message));
-        let parsed = MessageParser::default().parse_headers(head);
+        // A panic of the parser must not keep the message, or the others of its batch, out of the realm.
+        let parsed = std::panic::catch_unwind(|| MessageParser::default().parse_headers(head))
+            .ok()
+            .flatten();
         let mut hasher = blake3::Hasher::new_derive_key("althing mail identity 1");
         let content = match parsed.as_ref().filter(|parsed| parsed.message_id().is_some()) {
             Some(parsed) => {

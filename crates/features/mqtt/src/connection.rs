@@ -135,7 +135,9 @@ impl Receiver {
     async fn event(&mut self) -> Result<Event, Trouble> {
         // A flood must leave time for the sending half and the lease, which run in the same task.
         tokio::task::yield_now().await;
-        Box::pin(self.0.poll()).await.map_err(|error| in_words(&error))
+        let polled = althing_operations::task::confined("node", Box::pin(self.0.poll())).await;
+        let unread = |_| Trouble::passing("The node cannot read a packet of the broker.", LOOK);
+        polled.map_err(unread)?.map_err(|error| in_words(&error))
     }
 }
 

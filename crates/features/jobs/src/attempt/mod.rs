@@ -9,15 +9,13 @@ mod transfer;
 pub(crate) use news::Tail;
 
 use crate::{Worker, blocking, signer::Verdict, workspace};
+use althing_operations::task::confined;
 use althing_protocol::{Error, Result, jobs, v1};
 use althing_tasks::Failure;
 use futures::FutureExt as _;
 use news::News;
 use parking_lot::Mutex;
-use std::{
-    collections::BTreeMap, fs::File, panic::AssertUnwindSafe, path::PathBuf, sync::Arc,
-    time::Duration,
-};
+use std::{collections::BTreeMap, fs::File, path::PathBuf, sync::Arc, time::Duration};
 use tokio::{
     sync::{mpsc, oneshot, watch},
     time::{sleep, timeout},
@@ -114,9 +112,7 @@ impl Attempt {
         if stop.is_cancelled() {
             return Err(Failure::Stopped);
         }
-        let panicked = |_| Err(Error::internal("worker: has a defect; see its log"));
-        let work = AssertUnwindSafe(self.work().boxed()).catch_unwind();
-        let mut work = work.map(|ended| ended.unwrap_or_else(panicked));
+        let mut work = confined("worker", self.work().boxed()).map(Result::flatten).boxed();
         let failure = tokio::select! {
             biased;
             () = stop.cancelled() => Failure::Stopped,

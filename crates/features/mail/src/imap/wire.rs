@@ -6,7 +6,7 @@
 use althing_operations::text::on_one_line;
 use althing_protocol::{Error, Result};
 use imap_proto::{AttributeValue, Response, Status};
-use std::{io, time::Duration};
+use std::{io, panic::catch_unwind, time::Duration};
 use tokio::{
     io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader},
     time::timeout,
@@ -68,7 +68,8 @@ impl Frame {
 
     /// Of an unreadable response about a message, the UID stays. So only that message fails.
     fn parsed(&self) -> Option<Response<'_>> {
-        let parsed = (!self.is_nested).then(|| Response::parse(&self.bytes).ok());
+        let parsed =
+            (!self.is_nested).then(|| catch_unwind(|| Response::parse(&self.bytes).ok()).ok()?);
         parsed.flatten().map(|(_, response)| response).or_else(|| {
             let uid = self.words().skip_while(|word| !word.eq_ignore_ascii_case(b"UID")).nth(1)?;
             let uid = AttributeValue::Uid(str::from_utf8(uid).ok()?.parse().ok()?);
@@ -186,6 +187,7 @@ impl Wire {
             let start = bytes.len();
             self.line(&mut bytes, text_left).await?;
             text_left -= bytes.len() - start;
+            quote_missing_date(&mut bytes[start..]);
             brackets += bytes[start..].iter().filter(|byte| **byte == b'(').count();
             let Some((at, size)) = literal(&bytes[start..]) else {
                 return Ok(Frame { bytes, is_nested: brackets > BRACKETS_MAX, is_cut });
@@ -240,6 +242,14 @@ impl Wire {
     }
 }
 
+/// The parser panics at a date of NIL. A text that is no date stands for an unknown day.
+fn quote_missing_date(line: &mut [u8]) {
+    const NIL: &[u8] = b"INTERNALDATE NIL";
+    if let Some(at) = line.windows(NIL.len()).position(|some| some.eq_ignore_ascii_case(NIL)) {
+        line[at..at + NIL.len()].copy_from_slice(b"INTERNALDATE \"-\"");
+    }
+}
+
 /// If `line` ends with `{SIZE}`: the place of the brace, and the size.
 fn literal(line: &[u8]) -> Option<(usize, usize)> {
     let line = line.strip_suffix(b"}\r\n")?;
@@ -281,6 +291,7 @@ pub(super) fn foreign() -> Error {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use proptest::{prelude::*, test_runner::RngSeed};
 
     /// Runs a command against a server that sends `answer`, and then stays silent. Gives the size of each body.
     async fn ask(answer: impl AsyncRead + Send + Unpin + 'static) -> Result<Vec<Option<usize>>> {
@@ -335,6 +346,43 @@ mod tests {
         ] {
             let error = ask(text(answer)).await.unwrap_err();
             assert!(error.message.contains(cause), "{error}");
+        }
+    }
+
+    /// The responses in `answer` that are about a message, up to the first error.
+    fn described(answer: Vec<u8>) -> Vec<Vec<String>> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
+        let stream = tokio::io::join(io::Cursor::new(answer), tokio::io::sink());
+        let (mut wire, mut all) = (Wire::new(Box::new(stream), Duration::from_secs(60)), vec![]);
+        drop(runtime.block_on(wire.command("X", |response, _| {
+            if let Response::Fetch(_, values) = response {
+                all.push(values.iter().map(|value| format!("{value:?}")).collect());
+            }
+            Ok(())
+        })));
+        all
+    }
+
+    const SOUND: &str = "* 1 FETCH (UID 1)\r\n";
+    const ODD: &str = "* 2 FETCH (UID 2 INTERNALDATE nil RFC822.SIZE 9)\r\n* 3 FETCH (UID 3 ?)\r\n\
+        * OK [UIDNEXT 5] so\r\n* 4 FETCH (UID 4 BODY[] {4}\r\nmail FLAGS (\\Seen))\r\na1 OK\r\n";
+
+    #[test]
+    fn a_missing_date_or_an_unreadable_line_loses_no_message() {
+        let all = described(ODD.into());
+        assert_eq!(all[0], ["Uid(2)", "InternalDate(\"-\")", "Rfc822Size(9)"]);
+        assert_eq!(all[1], ["Uid(3)"]);
+        assert_eq!(all.len(), 3);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
+        #[test]
+        fn damage_spares_the_earlier_responses(edits in prop::collection::vec((0..ODD.len(), any::<u8>()), 0..8)) {
+            let mut odd = ODD.as_bytes().to_vec();
+            edits.iter().for_each(|(at, byte)| odd[*at] = *byte);
+            let all = described([SOUND.as_bytes(), &odd[..]].concat());
+            prop_assert_eq!(all[0].concat(), "Uid(1)");
         }
     }
 

@@ -9,7 +9,7 @@ use super::{
 };
 use althing_protocol::Hash;
 use data_encoding::BASE64_MIME;
-use proptest::prelude::*;
+use proptest::{prelude::*, test_runner::RngSeed};
 
 const HEAD: &str = "From: =?utf-8?q?B=C3=A4ckerei?= <till@kern.example>\r\nTo: ada@home.example\r\n\
     Subject: Your\r\n receipt\r\nDate: Mon, 24 Mar 2025 08:15:00 +0100\r\nMessage-ID: <1@kern.example>\r\n";
@@ -223,6 +223,7 @@ fn winmail_gives_its_files_and_stays_if_it_is_damaged() {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
     #[test]
     fn no_damage_panics(edits in prop::collection::vec((any::<usize>(), any::<u8>()), 0..12), cut: usize) {
         for mut bytes in [usual().into_bytes(), [b"Content-Type: a/b\n\n".to_vec(), winmail()].concat()] {

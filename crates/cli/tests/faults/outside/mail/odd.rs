@@ -69,8 +69,7 @@ impl Mailbox {
         for &uid in &uids[uids.len().saturating_sub(self.limit.unwrap_or(usize::MAX))..] {
             let (mail, size) = (letter(uid), letter(uid).len());
             if !wants_body {
-                lines +=
-                    &format!("* 1 FETCH (UID {uid} RFC822.SIZE {size} INTERNALDATE \"-\")\r\n");
+                lines += &format!("* 1 FETCH (UID {uid} RFC822.SIZE {size} INTERNALDATE NIL)\r\n");
             } else if self.bad != Some(uid) {
                 lines += &format!("* 1 FETCH (UID {uid} BODY[] {{{size}}}\r\n{mail})\r\n");
             } else if self.hangs_up {

@@ -1,9 +1,8 @@
 //! Recognises a message that comes a second time, from another folder or under another UID.
 
+use crate::parse::head::{self, HEAD_BYTES_MAX};
 use mail_parser::{DateTime, HeaderName, MessageParser};
 
-/// Headers beyond this size count as content, and the parser does not see them.
-const HEAD_BYTES_MAX: usize = 256 << 10;
 /// Two messages share these digits of their hashes by chance only; the marks have all digits.
 const NAME_DIGITS: usize = 20;
 
@@ -20,7 +19,9 @@ impl Identity {
     /// Each delivery adds headers of its own, so only the sender's headers count. A Message-ID alone would not do:
     /// some shops use one for all receipts. Without a Message-ID, every byte counts.
     pub(crate) fn of(message: &[u8]) -> Self {
-        let (head, body) = message.split_at(head_bytes(message));
+        // Headers beyond the limit count as content, and the parser does not see them.
+        let head_bytes = message.len() - head::split(message).1.len();
+        let (head, body) = message.split_at(head_bytes.min(HEAD_BYTES_MAX));
         // A panic of the parser must not keep the message, or the others of its batch, out of the realm.
         let parsed = std::panic::catch_unwind(|| MessageParser::default().parse_headers(head))
             .ok()
@@ -53,21 +54,6 @@ impl Identity {
     }
 }
 
-/// The size of the headers, with the empty line behind them.
-fn head_bytes(message: &[u8]) -> usize {
-    let mut bytes = 0;
-    for line in message.split_inclusive(|byte| *byte == b'\n') {
-        if bytes + line.len() > HEAD_BYTES_MAX {
-            break;
-        }
-        bytes += line.len();
-        if matches!(line, b"\n" | b"\r\n") {
-            break;
-        }
-    }
-    bytes
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -96,6 +82,12 @@ mod tests {
         let bare = |day| of(&format!("Received: by a; {day} Mar\r\nSubject: Rent\r\n\r\n500"));
         assert_ne!(bare(1), bare(2));
         assert!(bare(1).file_name.starts_with("undated-"));
+    }
+
+    #[test]
+    fn a_body_counts_also_without_an_empty_line_before_it() {
+        let mail = MAIL.replace("\r\n\r\n", "\r\n");
+        assert_ne!(of(&mail), of(&mail.replace("3.50", "4.50")));
     }
 
     #[test]

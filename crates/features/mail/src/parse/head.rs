@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 /// The header lines of one part. Later lines are passed over.
-pub(super) const HEAD_BYTES_MAX: usize = 256 << 10;
+pub(crate) const HEAD_BYTES_MAX: usize = 256 << 10;
 /// A file name. Most file systems take 255 bytes, and a capsule's name gets a tag.
 const NAME_BYTES_MAX: usize = 200;
 /// A media type or a Content-ID.
@@ -63,16 +63,22 @@ pub(super) struct Label {
     pub(super) is_inline: bool,
 }
 
-/// The header lines and the body of `part`. Without an empty line, all lines are header lines.
-pub(super) fn split(part: &[u8]) -> (&[u8], &[u8]) {
+/// The header lines and the body of `part`. Without an empty line, the first line that is no header begins the body.
+pub(crate) fn split(part: &[u8]) -> (&[u8], &[u8]) {
     let mut at = 0;
     for line in part.split_inclusive(|byte| *byte == b'\n') {
-        if matches!(line, b"\n" | b"\r\n") {
-            return (&part[..at], &part[at + line.len()..]);
+        let name = line.iter().position(|byte| *byte == b':').map(|end| line[..end].trim_ascii());
+        let is_header = name.is_some_and(|name| !name.contains(&b' '));
+        match line {
+            b"\n" | b"\r\n" => return (&part[..at], &part[at + line.len()..]),
+            // A folded header, and the first line of an mbox.
+            [b' ' | b'\t', ..] if at > 0 => {}
+            _ if is_header || (at == 0 && line.starts_with(b"From ")) => {}
+            _ => break,
         }
         at += line.len();
     }
-    (part, &[])
+    part.split_at(at)
 }
 
 /// Header lines should be ASCII, but many are UTF-8 or Latin-1.

@@ -126,6 +126,9 @@ impl Walk {
                 "headers have more than {HEAD_BYTES_MAX} bytes; the rest is left out"
             ));
         }
+        if !body.is_empty() && head.len() + body.len() == part.len() {
+            self.fault("no empty line ends the headers; the rest is read as the body".into());
+        }
         let mut label = Label::read(head);
         let kind = label.content_type.get_or_insert_with(|| default_type.into()).clone();
         if let Some(subtype) = kind.strip_prefix("multipart/")

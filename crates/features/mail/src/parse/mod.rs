@@ -9,7 +9,7 @@
 //! Only `store` and this file know the realm.
 
 mod decode;
-mod head;
+pub(crate) mod head;
 mod html;
 mod message;
 mod store;

@@ -106,6 +106,17 @@ fn a_mail_without_date_or_end_gives_the_rest() {
 }
 
 #[test]
+fn the_first_line_that_is_no_header_begins_the_body() {
+    for text in ["Rye 3.40\nTotal: 4.59", "Paid at 10:00\n\nThanks"] {
+        for mail in [format!("{HEAD}{text}"), mixed(&[text.into()])] {
+            let message = read(mail);
+            assert_eq!(message.text, text);
+            assert!(message.faults[0].contains("no empty line"));
+        }
+    }
+}
+
+#[test]
 fn base64_needs_no_padding() {
     for size in 0..6 {
         let part = file("Content-Type: a/b", &PDF[..size]);

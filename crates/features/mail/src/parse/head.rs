@@ -85,7 +85,31 @@ pub(crate) fn split(part: &[u8]) -> (&[u8], &[u8]) {
 fn lines_of(head: &[u8]) -> String {
     let mut lines = decode::text(None, &head[..head.len().min(HEAD_BYTES_MAX)]);
     lines.truncate(lines.trim_end().len());
-    lines + "\n\n"
+    with_whole_letters(&lines) + "\n\n"
+}
+
+/// Careless senders split a letter between two encoded words. The parser decodes each word alone, so they become one.
+fn with_whole_letters(lines: &str) -> String {
+    // The beginning of the last encoded word, like `=?utf-8?q?`.
+    let (mut all, mut form) = (String::new(), "=?");
+    for word in lines.split_inclusive([' ', '\t']) {
+        let decoded = || MessageStream::new(word.get(1..)?.as_bytes()).decode_rfc2047();
+        if let Some(rest) = word.strip_prefix(form)
+            && decoded().is_some_and(|text| text.starts_with('\u{fffd}'))
+            && let Some(open) = all.trim_end().strip_suffix("?=")
+        {
+            all.truncate(open.len());
+            all += rest;
+            continue;
+        }
+        if let Some(at) = word.find("=?")
+            && let Some((end, _)) = word[at..].match_indices('?').nth(2)
+        {
+            form = &word[at..=at + end];
+        }
+        all += word;
+    }
+    all
 }
 
 impl Head {
@@ -118,9 +142,14 @@ impl Head {
 
 fn mailboxes(list: Option<&Address<'_>>) -> Vec<Mailbox> {
     let all = list.into_iter().flat_map(Address::iter);
-    all.map(|one| Mailbox {
-        name: one.name().map(str::to_owned),
-        address: one.address().map(str::to_owned),
+    all.map(|one| {
+        // Careless senders encode the address together with the name.
+        let both = one.name().filter(|_| one.address().is_none());
+        let (name, address) = match both.and_then(|it| it.strip_suffix('>')?.rsplit_once('<')) {
+            Some((name, address)) => (Some(name.trim_matches([' ', '"'])), Some(address)),
+            None => (one.name(), one.address()),
+        };
+        Mailbox { name: name.map(str::to_owned), address: address.map(str::to_owned) }
     })
     .collect()
 }

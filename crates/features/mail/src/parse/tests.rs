@@ -117,6 +117,22 @@ fn the_first_line_that_is_no_header_begins_the_body() {
 }
 
 #[test]
+fn carelessly_encoded_words_are_read() {
+    let split = "=?UTF-8?Q?B=C3?=\r\n =?UTF-8?Q?=A4ckerei_Sonne?=";
+    for from in [
+        format!("{split} <till@shop.example>"),
+        "=?utf-8?b?QsM=?= =?utf-8?b?pGNrZXJlaSBTb25uZQ==?= <till@shop.example>".into(),
+        "=?UTF-8?B?QsOkY2tlcmVpIFNvbm5lIDx0aWxsQHNob3AuZXhhbXBsZT4=?=".into(),
+    ] {
+        let head = read(format!("From: {from}\r\nSubject: {split}\r\n\r\n")).head;
+        assert_eq!(head.from[0].name.as_deref(), Some("Bäckerei Sonne"), "{from}");
+        assert_eq!(head.from[0].address.as_deref(), Some("till@shop.example"), "{from}");
+        assert_eq!(head.subject.as_deref(), Some("Bäckerei Sonne"));
+    }
+    assert_eq!(names(&read(mixed(&[pdf(split)]))), ["Bäckerei Sonne"]);
+}
+
+#[test]
 fn base64_needs_no_padding() {
     for size in 0..6 {
         let part = file("Content-Type: a/b", &PDF[..size]);

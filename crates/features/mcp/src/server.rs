@@ -156,6 +156,8 @@ fn portable(mut schema: Schema) -> Arc<JsonObject> {
         }
     });
     strip.transform(&mut schema);
+    // OpenAI's API refuses all tools if the schema of one lacks `properties`.
+    schema.ensure_object().entry("properties").or_insert(JsonObject::new().into());
     Arc::new(std::mem::take(schema.ensure_object()))
 }
 

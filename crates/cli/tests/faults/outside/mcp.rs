@@ -114,3 +114,28 @@ async fn strangers_and_rubbish_are_refused_and_the_server_goes_on() {
     let ran = serve(&utf16);
     assert!(ran.code == 0 && ran.out.is_empty() && ran.err.contains("JSON in UTF-8"), "{ran:?}");
 }
+
+#[tokio::test]
+async fn each_tool_has_a_schema_that_strict_clients_take() {
+    fn arrays_have_items(part: &Value) -> bool {
+        let is_array = |kind: &Value| *kind == "array";
+        let kinds = part["type"].as_array().cloned().unwrap_or_else(|| vec![part["type"].clone()]);
+        let mut below = part.as_object().into_iter().flat_map(|fields| fields.values());
+        (!kinds.iter().any(is_array) || part.get("items").is_some())
+            && below.all(arrays_have_items)
+            && part.as_array().into_iter().flatten().all(arrays_have_items)
+    }
+    let machine = alone(&[]).await;
+    machine.user.says(&["mcp", "pick", "*"]);
+    let token = fs::read_to_string(machine.data().join("callers/local.token")).unwrap();
+    let answer = post(&machine, &[&format!("authorization: Bearer {}", token.trim())], LIST);
+    let answer: Value = serde_json::from_str(answer.strip_suffix(" 200").unwrap()).unwrap();
+    let tools = answer["result"]["tools"].as_array().unwrap();
+    assert!(tools.len() > 100);
+    for tool in tools {
+        let schema = &tool["inputSchema"];
+        assert!(schema["type"] == "object" && schema["properties"].is_object(), "{tool}");
+        assert!(["oneOf", "anyOf", "allOf"].iter().all(|key| schema.get(key).is_none()), "{tool}");
+        assert!(arrays_have_items(schema), "{tool}");
+    }
+}

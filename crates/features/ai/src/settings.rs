@@ -8,7 +8,7 @@ use std::time::Duration;
 
 /// Any other host counts as another machine.
 const OWN_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
-/// A prompt takes up to three requests, and a member waits at most an hour for another member.
+/// A prompt seldom takes more than three requests, and a member waits at most an hour for another member.
 const TIMEOUT_SECONDS_MAX: u32 = 900;
 
 /// `[ai]`: the models of this node.

@@ -13,6 +13,8 @@ use althing_protocol::{Error, Kind, Result};
 use serde_json::{Value, json};
 use std::{sync::Arc, time::Duration};
 
+const TOO_LONG: &str = "send a shorter text, or raise the context: OLLAMA_CONTEXT_LENGTH in Ollama";
+
 /// The server that the node's owner has set.
 pub(crate) struct Endpoint {
     pub(crate) url: Url,
@@ -36,21 +38,21 @@ impl Endpoint {
     pub(super) fn origin(&self) -> String {
         self.url.origin().ascii_serialization()
     }
+}
 
-    pub(super) fn chat<'a>(
-        &'a self,
+impl<'a> Chat<'a> {
+    pub(super) fn new(
+        to: &'a Endpoint,
         outbound: &'a Arc<Outbound>,
         schema: Option<&Value>,
-    ) -> Chat<'a> {
+    ) -> Self {
         // llama.cpp passes over the format `json_object`, so an answer without a schema gets the widest one.
         let schema = schema.cloned().unwrap_or_else(|| json!({"type": "object"}));
         let format =
             json!({"type": "json_schema", "json_schema": {"name": "answer", "schema": schema}});
-        Chat { outbound, endpoint: self, format: Some(format) }
+        Self { outbound, endpoint: to, format: Some(format) }
     }
-}
 
-impl Chat<'_> {
     /// The words of the model's next message.
     pub(super) async fn reply(&mut self, messages: &[Value]) -> Result<String> {
         let replied = async {
@@ -59,10 +61,28 @@ impl Chat<'_> {
             if matches!(response.status.as_u16(), 400 | 422 | 500) && self.format.take().is_some() {
                 response = self.post(messages).await?;
             }
-            content(&response)
+            let (content, tokens) = content(&response)?;
+            if tokens > 0 && self.is_cut(messages, tokens).await? {
+                let reason = format!("has read only {tokens} tokens of the text");
+                return Err(Error::invalid(format!("{reason}; {TOO_LONG}")));
+            }
+            Ok(content)
         };
         let replied = replied.await;
         replied.map_err(|error| error.at(format!("endpoint {}", self.endpoint.origin())))
+    }
+
+    /// Ollama drops the part of a prompt that exceeds its context. Only its count of `tokens` shows that.
+    async fn is_cut(&self, messages: &[Value], tokens: u64) -> Result<bool> {
+        let texts = messages.iter().filter_map(|message| message["content"].as_str());
+        // Each word takes a token at least.
+        let is_short = tokens < texts.flat_map(str::split_whitespace).count() as u64;
+        // A context has a round size. A count near such a size is no chance if a longer prompt counts no more.
+        if is_short || tokens < 1_016 || (9..1_016).contains(&(tokens % 1_024)) {
+            return Ok(is_short);
+        }
+        let longer = [messages, &[super::message("user", "Answer with JSON only.")]].concat();
+        Ok(content(&self.post(&longer).await?)?.1 <= tokens)
     }
 
     async fn post(&self, messages: &[Value]) -> Result<Response> {
@@ -93,8 +113,9 @@ fn blame_setup(error: Error) -> Error {
     if error.kind == Kind::Unavailable { error } else { Error::conflict(error.message) }
 }
 
+/// The model's words, and the tokens that it has read, or 0 if the server does not tell.
 /// No error repeats the server's words. Some servers quote the key in them.
-fn content(response: &Response) -> Result<String> {
+fn content(response: &Response) -> Result<(String, u64)> {
     let status = response.status;
     let answers = |remedy: &str| format!("answers {status}; {remedy}");
     match status.as_u16() {
@@ -112,6 +133,10 @@ fn content(response: &Response) -> Result<String> {
     let message = body.pointer("/choices/0/message").ok_or_else(|| {
         Error::conflict("answers with no chat completion; check that ai.endpoint ends like /v1")
     })?;
-    // A model that refuses, or that spends all tokens on reasoning, has no content.
-    Ok(message["content"].as_str().unwrap_or_default().to_owned())
+    if body["choices"][0]["finish_reason"] == "length" {
+        return Err(Error::invalid(format!("has cut the answer; ask for less, {TOO_LONG}")));
+    }
+    // A model that refuses has no content.
+    let content = message["content"].as_str().unwrap_or_default().to_owned();
+    Ok((content, body["usage"]["prompt_tokens"].as_u64().unwrap_or(0)))
 }

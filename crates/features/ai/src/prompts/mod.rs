@@ -151,7 +151,7 @@ impl Prompts {
             message("system", &format!("{prompt}\n\n{RULES} {shape}")),
             message("user", &text),
         ];
-        let mut chat = endpoint.chat(&self.outbound, schema.as_ref());
+        let mut chat = endpoint::Chat::new(endpoint, &self.outbound, schema.as_ref());
         let first = chat.reply(&messages).await?;
         let fault = match judge(&first, &schema).await? {
             Ok(answer) => return Ok(answer),

@@ -134,3 +134,28 @@ async fn a_person_is_told_before_a_text_leaves_the_machine() {
     let stalled = machine.http().try_call(CLASSIFY, json!({"text": "stall", "prompt": "p"}));
     stalled.refused(503, "within 3 s");
 }
+
+#[tokio::test]
+async fn a_text_or_an_answer_that_the_server_has_cut_is_refused() {
+    // The context has 2,048 tokens, and each `x` is one.
+    let server = ModelServer::at("127.0.0.1", |request| {
+        let text = request["messages"][1]["content"].as_str().unwrap();
+        let messages = request["messages"].as_array().unwrap().len();
+        let tokens = (text.matches('x').count() + 10 * messages).min(2_048);
+        let reason = if text.starts_with("long answer") { "length" } else { "stop" };
+        let choice = json!({"message": {"content": GOOD}, "finish_reason": reason});
+        (200, json!({"choices": [choice], "usage": {"prompt_tokens": tokens}}).to_string())
+    });
+    let machine = node(&server, &[]).await;
+    for (text, words) in [
+        ("x ".repeat(3_000), "only 2048 tokens"),
+        ("x".repeat(3_000), "OLLAMA_CONTEXT_LENGTH"),
+        ("long answer".into(), "has cut the answer"),
+    ] {
+        refuses(&machine.user, &ask(&text), "invalid", words);
+    }
+    // The first count is round by chance.
+    for count in [1_004, 1_500] {
+        assert_eq!(machine.user.json(&ask(&"x".repeat(count)))["result"]["total"], 5.85);
+    }
+}

@@ -48,8 +48,9 @@ impl<'a> Fetcher<'a> {
         checked: Option<&[SocketAddr]>,
     ) -> Result<Self, Fault> {
         let session = imap::open(&mail.outbound, source, checked).await?;
+        let Session { user, has_limit, .. } = &session;
         let writer =
-            MessageWriter::open(&mail.capsules, context, account, source, &session).await?;
+            MessageWriter::open(&mail.capsules, context, account, source, user, *has_limit).await?;
         Ok(Self { source, session, writer })
     }
 

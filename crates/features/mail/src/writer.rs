@@ -4,7 +4,7 @@
 //! folder, where the same grant covers them. They are attached keys: lists leave them out, and they outlive a
 //! message that a person moves or deletes.
 
-use crate::{identity::Identity, imap::Session, source::Source};
+use crate::{identity::Identity, source::Source};
 use althing_capsules::{Announced, Attributes, Capsules, Change, attached, body_of};
 use althing_operations::Context;
 use althing_outbound::stored::encode;
@@ -80,7 +80,8 @@ impl MessageWriter {
         context: &Context,
         account: &str,
         source: &Source,
-        Session { user, has_limit, .. }: &Session,
+        user: &str,
+        has_limit: bool,
     ) -> Result<Self> {
         let Source { address, folders, path, since, .. } = source;
         let (key, own) = (progress_key(path, account), (path.to_owned(), account.to_owned()));
@@ -89,7 +90,7 @@ impl MessageWriter {
         let (mut progress, revision) = read.await?;
         // Older versions let cursors pass mail on a server with a limit. Another hash makes those cursors begin anew.
         let (since, limit) =
-            (since.as_deref().unwrap_or_default(), if *has_limit { "\nlimit" } else { "" });
+            (since.as_deref().unwrap_or_default(), if has_limit { "\nlimit" } else { "" });
         let mailbox = format!("{address}\n{user}\n{since}{limit}");
         let mailbox = blake3::hash(mailbox.as_bytes()).to_hex().to_string();
         let is_same = progress.mailbox == mailbox;

@@ -2,7 +2,7 @@
 
 use crate::archive::Backup;
 use althing_outbound::Outbound;
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Kind, Result};
 use serde_json::json;
 use std::{sync::Arc, time::Duration};
 
@@ -25,11 +25,7 @@ impl Heartbeat {
         let mut pauses = PAUSES.into_iter();
         while let Err(error) = self.outbound.post(&self.webhook, &backup.id, &body).await {
             let Some(pause) = pauses.next().filter(|_| error.kind == Kind::Unavailable) else {
-                let message = format!(
-                    "the backup is good, but backup.heartbeat has failed: {}",
-                    error.message
-                );
-                return Err(Error::new(error.kind, message));
+                return Err(error.at("the backup is good, but backup.heartbeat has failed"));
             };
             tokio::time::sleep(pause).await;
         }

@@ -96,10 +96,8 @@ impl Once {
         let fetched = timeout(FETCH_TIME_MAX + self.wait, self.fetch(checked)).await;
         let fetched = fetched.unwrap_or_else(|_| {
             let seconds = FETCH_TIME_MAX.as_secs();
-            Err(Error::unavailable(format!(
-                "the fetch has taken {seconds} s; the next fetch goes on"
-            ))
-            .into())
+            let slow = format!("the fetch has taken {seconds} s; the next fetch goes on");
+            Err(Error::unavailable(slow).into())
         });
         let account = Account::of(&self.account, &self.source);
         let account = match &fetched {
@@ -110,9 +108,7 @@ impl Once {
         if let Err(error) = (Report { fence: 0, revision: 0, account }).write(&self.mail).await {
             tracing::warn!(%error, "the state of the mail account {} is not written", self.account);
         }
-        fetched.map_err(|Fault { error, .. }| {
-            Error::new(error.kind, format!("account {}: {}", self.account, error.message))
-        })
+        fetched.map_err(|fault| fault.error.at(format!("account {}", self.account)))
     }
 
     async fn fetch(&self, checked: Option<&[SocketAddr]>) -> Result<Fetched, Fault> {

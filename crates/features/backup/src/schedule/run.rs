@@ -8,7 +8,7 @@ use crate::{
 use althing_capsules::Change;
 use althing_context::lease::{self, Lease, LeaseTerms};
 use althing_outbound::stored;
-use althing_protocol::{Backoff, Error, Kind, Result};
+use althing_protocol::{Backoff, Kind, Result};
 use althing_realm::{Freshness, blocking, now_us};
 use futures::FutureExt;
 use std::{sync::Arc, time::Duration};
@@ -170,9 +170,7 @@ impl Member<'_> {
         state.recipient.clone_from(&taken.backup.recipient);
         let heartbeat = self.schedule.backups.heartbeat.send(&taken.backup).await;
         let pruned = blocking(move || archive.retain(&retention)).await;
-        let deleted = pruned.map_err(|error| {
-            Error::new(error.kind, format!("old backups cannot be deleted: {}", error.message))
-        })?;
+        let deleted = pruned.map_err(|error| error.at("old backups cannot be deleted"))?;
         tracing::info!(
             id = taken.backup.id,
             deleted = deleted.len(),

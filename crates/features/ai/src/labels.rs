@@ -40,9 +40,9 @@ pub(crate) async fn classify(
     let texts: Vec<&str> = labels.iter().map(String::as_str).chain(iter::once(text)).collect();
     let (member, mut meanings) = embeddings.of(&texts, read).await?;
     let text = meanings.pop().ok_or_else(|| Error::internal("embedding: is missing"))?;
-    let scores = labels.iter().zip(meanings).map(|(label, meaning)| LabelScore {
-        label: label.clone(),
-        score: (f64::from(dot(&text.numbers, &meaning.numbers)) * 1e4).round() / 1e4,
+    let scores = labels.iter().zip(meanings).map(|(label, meaning)| {
+        let cosine: f32 = text.numbers.iter().zip(&meaning.numbers).map(|(a, b)| a * b).sum();
+        LabelScore { label: label.clone(), score: (f64::from(cosine) * 1e4).round() / 1e4 }
     });
     let mut scores: Vec<_> = scores.collect();
     scores.sort_by(|a, b| b.score.total_cmp(&a.score));
@@ -69,8 +69,4 @@ fn check(labels: &[String]) -> Result<()> {
         }
     }
     Ok(())
-}
-
-fn dot(one: &[f32], other: &[f32]) -> f32 {
-    one.iter().zip(other).map(|(a, b)| a * b).sum()
 }

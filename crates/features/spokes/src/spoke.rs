@@ -35,7 +35,7 @@ pub(crate) struct Spoke {
     /// The name of the machine.
     wish: String,
     obey: Option<Obey>,
-    link: Arc<Mutex<Link>>,
+    pub(crate) link: Arc<Mutex<Link>>,
     run: u64,
     sent_us: u64,
     /// Each push has these until one is answered. So the hub never hands a command out again once it is done.
@@ -61,10 +61,6 @@ impl Spoke {
         let (link, wish) = (Arc::new(Mutex::new(link)), name.to_owned());
         let (run, reports) = (rand::random(), Vec::new());
         Self { store, options, wish, obey, link, run, sent_us: 0, reports, retry: RETRY }
-    }
-
-    pub(crate) fn link(&self) -> Arc<Mutex<Link>> {
-        Arc::clone(&self.link)
     }
 
     pub(crate) async fn run(mut self) {

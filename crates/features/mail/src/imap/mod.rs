@@ -171,11 +171,7 @@ impl Session {
     }
 
     async fn listen(&mut self, until: Instant) -> Result<()> {
-        while !self.wire.has_news && Instant::now() < until {
-            if !self.wire.listen(until - Instant::now()).await? {
-                break;
-            }
-        }
+        while !self.wire.has_news && Instant::now() < until && self.wire.listen(until).await? {}
         Ok(())
     }
 

@@ -9,7 +9,7 @@ use imap_proto::{AttributeValue, Response, Status};
 use std::{io, panic::catch_unwind, time::Duration};
 use tokio::{
     io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader},
-    time::timeout,
+    time::{Instant, timeout, timeout_at},
 };
 
 /// A larger message is passed over. Common providers accept 35 MiB or less.
@@ -137,9 +137,9 @@ impl Wire {
         frame.starts_with("* OK").then_some(()).ok_or_else(foreign)
     }
 
-    /// Reads one response that no command asked for. Gives false if none has begun within `most`.
-    pub(super) async fn listen(&mut self, most: Duration) -> Result<bool> {
-        let Ok(filled) = timeout(most, self.stream.fill_buf()).await else { return Ok(false) };
+    /// Reads one response that no command asked for. Gives false if none has begun by `until`.
+    pub(super) async fn listen(&mut self, until: Instant) -> Result<bool> {
+        let Ok(filled) = timeout_at(until, self.stream.fill_buf()).await else { return Ok(false) };
         filled.map_err(broken)?;
         let frame = self.unasked().await?;
         self.untagged(&frame).map(|_| true)

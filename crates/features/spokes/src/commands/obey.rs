@@ -111,12 +111,8 @@ impl CommandStore {
             let sent_us = time_of_entry(&self.realm, waiting.id).await;
             if waiting.asked.until_us(sent_us) < now_us {
                 let reason = "the machine did not fetch it in time, so it is dropped".to_owned();
-                tracing::warn!(
-                    id = waiting.id,
-                    node = waiting.node,
-                    reason,
-                    "a command is not done"
-                );
+                let (id, node) = (waiting.id, waiting.node.as_str());
+                tracing::warn!(id, node, reason, "a command is not done");
                 // A record without a time would be deleted before its sender could read it.
                 self.close(&waiting, sent_us.or(Some(now_us)), CommandState::Late, Some(reason))
                     .await?;

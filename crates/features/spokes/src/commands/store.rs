@@ -114,11 +114,8 @@ fn read<T>(
     kv::each(view, prefix, start, |key, stored| {
         found.extend(std::str::from_utf8(&key).ok().and_then(|key| parse(key, stored)));
         looked += 1;
-        Ok(if looked < LOOKED_KEYS_MAX {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        })
+        let has_room = looked < LOOKED_KEYS_MAX;
+        Ok(if has_room { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
     })?;
     Ok(found)
 }

@@ -100,7 +100,7 @@ async fn dispatch(
 }
 
 async fn call_as(n: u8, node: &Arc<Spokes>, operation: &str, input: Value) -> Result<Value> {
-    dispatch(n, &node.store.realm, Arc::clone(node).operations(), operation, input).await
+    dispatch(n, &node.node.realm, Arc::clone(node).operations(), operation, input).await
 }
 
 async fn call(node: &Arc<Spokes>, operation: &str, input: Value) -> Value {

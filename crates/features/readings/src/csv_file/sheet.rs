@@ -223,13 +223,16 @@ impl Plan<'_> {
         let labels = self.keys.iter().map(|key| unguarded(row.get(key.at).unwrap_or_default()));
         let labels = Vec::from_iter(labels).join(" ");
         let is_named = !of.is("value") || self.keys.is_empty();
-        let with = |own: &str| format!("{labels} {}", if is_named { own } else { "" });
-        let [column, name] = [&of.title, &of.name].map(|own| with(own).trim().to_owned());
+        let with = |labels: &str, own| format!("{labels} {}", if is_named { own } else { "" });
+        let [column, name] = [with(&labels, &of.title), with(&title::legible(&labels), &of.name)]
+            .map(|text| text.trim().to_owned());
         // An exported series comes back with its name and with each of its units.
         let is_exported = title::is_path(&name, 3);
         let unit = if unit.is_empty() { &of.unit } else { unit };
         let unit = if is_exported { unit.to_owned() } else { title::spelt(unit) };
-        let is_same = |it: &Found| !self.units.is_empty() && it.series.column == column;
+        let is_long = !self.units.is_empty() || !self.keys.is_empty();
+        let lower = column.to_lowercase();
+        let is_same = |it: &Found| is_long && it.series.column.to_lowercase() == lower;
         let fits = |it: &Found| Conversion::between(&unit, &it.series.unit).is_some();
         if let Some(place) = all.iter().position(|it| is_same(it) && fits(it) && !is_exported) {
             return place;

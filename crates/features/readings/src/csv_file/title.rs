@@ -3,6 +3,7 @@
 use super::words;
 use crate::series::{NAME_BYTES_MAX, is_name};
 use crate::unit::{self, Unit};
+use althing_protocol::Hash;
 use csv::StringRecord;
 
 const OPENING: [char; 3] = ['(', '[', '（'];
@@ -82,6 +83,14 @@ pub(super) fn plain(text: &str) -> String {
     }
     name.truncate(NAME_BYTES_MAX);
     name.trim_end_matches('-').into()
+}
+
+/// `label`, or its hash if a name would keep none of its letters. A number would depend on the order of the rows.
+pub(super) fn legible(label: &str) -> String {
+    if !label.contains(char::is_alphabetic) || plain(label).contains(char::is_alphabetic) {
+        return label.into();
+    }
+    Hash::of(label.to_lowercase().as_bytes()).to_string()[..8].into()
 }
 
 /// Whether `text` is `count` names with slashes between them.

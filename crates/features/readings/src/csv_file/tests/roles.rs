@@ -104,3 +104,17 @@ fn units_of_one_quantity_are_converted_and_others_stay_apart() {
 fn a_few_values_among_texts_are_not_dropped() {
     assert!(plain(&table("t,u", &["LOW,1", "LOW,1", "11.5,1"])).contains("\"LOW\" is no number"));
 }
+
+#[test]
+fn a_sensor_keeps_its_series_in_any_case_script_and_order() {
+    let text = table("room,t", &["Cellar,1", "attic,7", "cellar,2"]);
+    assert_eq!(plain(&text), "cellar-t  20T14:00=1 20T14:20=2; attic-t  20T14:10=7");
+    let name_of_first = |rows: [&str; 2]| {
+        let all = plain(&table("room,t", &rows));
+        let series = all.split("; ").find(|series| series.ends_with("=1"));
+        series.and_then(|series| series.split(' ').next()).map(str::to_owned)
+    };
+    let name = name_of_first(["Кухня,1", "Чердак,7"]);
+    assert!(name.is_some());
+    assert_eq!(name_of_first(["Чердак,7", "кухня,1"]), name);
+}

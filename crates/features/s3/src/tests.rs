@@ -404,3 +404,15 @@ async fn the_settings_of_a_folder_that_ends_like_a_raw_bucket_reach_no_other_fol
     let folders = Vec::from_iter(all.iter().map(|(bucket, _)| Place::of_bucket(bucket).path));
     assert_eq!(folders, ["/box--raw/"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_all_versions_were_deleted_by_id_an_undelete_brings_back_the_newest() {
+    let server = Server::new().await;
+    server.versioning(OWNER, "Enabled").await;
+    let (first, last) = (server.put("a", "first").await, server.put("a", "last").await);
+    for id in [last, first] {
+        server.delete("a", Some(&id)).await;
+    }
+    server.node.call("action:trash.undelete.v1", json!({"path": "/box/a"})).await;
+    assert_eq!(server.get(OWNER, "a", None).await, "last");
+}

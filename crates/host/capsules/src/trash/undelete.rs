@@ -31,8 +31,12 @@ impl Choice {
         let id = self.version.as_deref().unwrap_or_default();
         let mut named = newest_first.iter().filter(|it| it.id.to_string().starts_with(id));
         let is_other = |it: &&Version| Some(it.id) != present;
+        // A client of S3 that deletes all versions by id gives each older one its path for a moment.
+        let is_purged = newest_first.first().is_some_and(|it| !it.is_kept())
+            && newest_first.iter().any(|it| !it.version_id.is_null());
         match self.since_us {
             Some(since_us) => named.rfind(|it| it.dropped_us >= since_us).filter(is_other),
+            None if is_purged => named.filter(is_other).max_by_key(|it| it.modified_us),
             None => named.find(is_other),
         }
     }

@@ -207,3 +207,14 @@ fn the_operation_refuses_bad_values_and_callers_without_grants() {
         "it is not half done"
     );
 }
+
+#[test]
+fn an_export_has_each_value_of_a_second() {
+    let user = User::new();
+    let _node = user.up();
+    let rows = ["000,1", "100,0", "105,1"].map(|row| format!("2026-01-01T10:20:30.{row}\n"));
+    import(&user, "log.csv", &format!("time,door\n{}", rows.concat()), &["--zone", "UTC"]);
+    let exported = export(&user, &["import/log/door"]);
+    let values = exported.lines().skip(1).map(|line| line.split(',').nth(2).unwrap());
+    assert_eq!(Vec::from_iter(values), ["1", "0", "1"], "{exported}");
+}

@@ -9,7 +9,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 /// Values of one answer.
 const PAGE_VALUES: u64 = 5_000;
 /// So much of the history is asked for at once, if all values are wanted.
-const PAGE_US: u64 = 3_600_000_000;
+const PAGE_US: u64 = 60 * MINUTE_US;
+const MINUTE_US: u64 = 60_000_000;
 /// One question skips so much empty time. For a longer time, the node would read summaries, not the measured values.
 const SKIP_US: u64 = 80 * PAGE_US;
 
@@ -70,10 +71,17 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: Args) -> Outco
                 from_us += SKIP_US;
                 continue;
             }
-            let page = history(remote, series, from_us, page_us).await?;
-            is_in_gap = page.times_us.is_empty();
-            is_empty &= is_in_gap;
-            print(context, &page, args.to, is_csv)?;
+            let mut spans = vec![(from_us, page_us)];
+            while let Some((from_us, span_us)) = spans.pop() {
+                let page = history(remote, series, from_us, span_us).await?;
+                if every_us.is_none() && span_us >= MINUTE_US && has_merged_values(&page) {
+                    spans.extend((0..60).rev().map(|n| (from_us + n * span_us / 60, span_us / 60)));
+                    continue;
+                }
+                is_in_gap = page.times_us.is_empty();
+                is_empty &= is_in_gap;
+                print(context, &page, args.to, is_csv)?;
+            }
             from_us = from_us.saturating_add(page_us);
         }
         if is_empty {
@@ -81,6 +89,12 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: Args) -> Outco
         }
     }
     Ok(())
+}
+
+/// Whether different values fell into one step. The means of expired values lie at whole minutes.
+fn has_merged_values(page: &HistoryOutput) -> bool {
+    let mut rows = page.times_us.iter().zip(page.min.iter().zip(&page.max));
+    rows.any(|(time_us, (min, max))| min != max && !time_us.is_multiple_of(MINUTE_US))
 }
 
 async fn history(

@@ -1,6 +1,7 @@
 //! The kind of a cell.
 
 use super::{Clock, Number, Stamp, words};
+use crate::unit::Unit;
 
 #[derive(Debug, PartialEq)]
 pub(super) enum Cell<'a> {
@@ -24,11 +25,15 @@ impl<'a> Cell<'a> {
             _ if is_error || text.chars().all(|c| "-–—.,".contains(c)) => Self::Gap,
             _ if words::is("gap", text) => Self::Gap,
             _ if Clock::parse(text).is_some() => Self::Clock,
-            // A unit is one word. `2 windows open` is a remark.
-            Some(number) if !number.unit.contains([' ', '.', ',']) => Self::Number(number),
+            // A unit is one word. `2 windows open` is a remark, and `1SAG11` a serial number.
+            Some(number) if is_word(number.unit) => Self::Number(number),
             _ if words::is("on", text) => Self::State(true),
             _ if words::is("off", text) => Self::State(false),
             _ => Self::Text,
         }
     }
+}
+
+fn is_word(unit: &str) -> bool {
+    !unit.contains(|c: char| " .,".contains(c) || c.is_ascii_digit()) || Unit::meant(unit).is_some()
 }

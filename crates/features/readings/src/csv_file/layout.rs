@@ -63,6 +63,21 @@ impl<'a> Layout<'a> {
         rows.filter(|row| *row != self.header && *row != self.units)
     }
 
+    /// Refuses a second table that has a title of its own. It is probably that of another sensor.
+    pub(super) fn check_is_alone(&self) -> Result<(), String> {
+        let [.., first, _] = &self.above[..] else { return Ok(()) };
+        let mut before = StringRecord::new();
+        for row in records(self.text, self.separator).skip(self.above.len()) {
+            let is_title = before.len() == first.len() && before != *first && is_aside(&before);
+            if row == self.header && is_title && !words::are_in("total", &before[0]) {
+                let reason = "begins another table; import each table as a file of its own";
+                return Err(self.fault(&before, &before[0], reason));
+            }
+            before = row;
+        }
+        Ok(())
+    }
+
     /// The rows with values.
     pub(super) fn rows(&self) -> impl Iterator<Item = StringRecord> {
         self.all_rows().filter(|row| !is_aside(row))

@@ -71,6 +71,10 @@ impl Series {
                 shown::time(two[0].time_us)
             ));
         }
+        if let Some(odd) = self.values.iter().find(|it| [-999.0, -9999.0].contains(&it.mean)) {
+            notes
+                .push(format!("{column} has {}; if that marks a gap, empty these cells", odd.mean));
+        }
         if self.values[self.means()..].iter().any(Value::is_mean) {
             notes.push(format!("{column} has means of less than a minute; min and max are lost"));
         }

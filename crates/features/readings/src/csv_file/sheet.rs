@@ -58,6 +58,10 @@ impl Sheet {
     pub fn read(text: &str, choices: &Choices) -> Result<Self, String> {
         let (layout, mut notes) = (Layout::find(text, choices)?, Vec::new());
         let all = Column::all(&layout, &mut notes)?;
+        // Only a row that was passed over can be the title of another table.
+        if !notes.is_empty() {
+            layout.check_is_alone()?;
+        }
         let mut columns = Vec::from_iter(all.iter().filter(|it| !it.is_in(&choices.skipped)));
         let time = Time::choose(&columns, &choices.time)?;
         let timeline = Timeline::read(&layout, &time)?;

@@ -33,6 +33,9 @@ fn split_words(title: &str, header: &StringRecord) -> (String, String) {
     let starts = title.match_indices(SIGNS).map(|(at, _)| at).chain(after_marks);
     let found = starts.rev().find_map(|at| {
         let (name, rest) = title.split_at(at);
+        if let Some(unit) = Unit::meant(&rest.replace('_', "/")).filter(|_| rest.contains('_')) {
+            return Some((name.into(), unit.names[0].into()));
+        }
         let (word, rest) = rest.split_once(marks).unwrap_or((rest, ""));
         let is_usual = rest.is_empty()
             && (["V", "W"].contains(&word) || (!title.contains(' ') && "cfvwCF".contains(word)));

@@ -118,3 +118,23 @@ fn a_sensor_keeps_its_series_in_any_case_script_and_order() {
     assert!(name.is_some());
     assert_eq!(name_of_first(["Чердак,7", "кухня,1"]), name);
 }
+
+#[test]
+fn a_title_or_a_cell_that_only_looks_like_a_unit_gives_none() {
+    assert_eq!(plain(&table("wind_avg_km_h", &["3"])), "wind-avg km/h 20T14:00=3");
+    assert_eq!(plain(&table("meter,t", &["1SAG11,3"])), "t  20T14:00=3");
+}
+
+#[test]
+fn a_second_table_with_another_title_is_refused() {
+    let [a, b] = ["1", "2"].map(|n| format!("Phase {n}\ntime,t\n2026-01-20 14:0{n},{n}\n\n"));
+    assert!(plain(&format!("{a}{b}")).contains("line 5: \"Phase 2\" begins another table"));
+    let restarted = format!("{a}{}", b.replace("Phase 2", "Phase 1"));
+    assert_eq!(plain(&restarted), "t  20T14:01=1 20T14:02=2");
+}
+
+#[test]
+fn a_number_that_often_marks_a_gap_gets_a_note() {
+    let sheet = Sheet::read(&table("t", &["1", "-999"]), &choices()).unwrap();
+    assert_eq!(sheet.notes, ["\"t\" has -999; if that marks a gap, empty these cells"]);
+}

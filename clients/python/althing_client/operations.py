@@ -281,6 +281,10 @@ class Queries:
         """Lists the models that this node can run, and says whether the realm has them. Needs no grant."""
         return self._call("query:models.list.v1", input, read)
 
+    def mqtt_discover(self, input: types.QueryMqttDiscoverV1Input | None = None, read: Read = "linearizable") -> types.QueryMqttDiscoverV1Output:
+        """Lists the devices that announce themselves at the MQTT broker, with the inputs that would record them. Needs the grant sys/list at /.althing/mqtt."""
+        return self._call("query:mqtt.discover.v1", input, read)
+
     def mqtt_show(self, input: types.QueryMqttShowV1Input | None = None, read: Read = "linearizable") -> types.QueryMqttShowV1Output:
         """Shows the MQTT broker of the realm, the inputs, and the state of the connection. Needs the grant sys/list at /.althing/mqtt."""
         return self._call("query:mqtt.show.v1", input, read)
@@ -755,6 +759,10 @@ class Actions:
     def mqtt_off(self, input: types.ActionMqttOffV1Input | None = None) -> types.ActionMqttOffV1Output:
         """Ends the connection to the MQTT broker, and forgets the broker. The inputs stay. Needs the grant sys/delete at /.althing/mqtt/broker."""
         return self._call("action:mqtt.off.v1", input)
+
+    def mqtt_publish(self, input: types.ActionMqttPublishV1Input) -> types.ActionMqttPublishV1Output:
+        """Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Needs the grant sys/mqtt.publish at the path in topic."""
+        return self._call("action:mqtt.publish.v1", input)
 
     def mqtt_remove(self, input: types.ActionMqttRemoveV1Input) -> types.ActionMqttRemoveV1Output:
         """Removes an input. The history of its series stays. Needs the grant sys/delete at /.althing/mqtt/inputs/NAME."""

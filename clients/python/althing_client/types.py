@@ -1672,6 +1672,8 @@ class Input(TypedDict):
     """If the messages are JSON: the field with the value, such as `AM2301.Temperature`."""
     interval_s: int
     """The time between two messages, in seconds. After three such times without a value, the reading is stale."""
+    map: NotRequired[dict[str, float]]
+    """The numbers that words stand for, in any letter case."""
     topic: str
     """The topic."""
     unit: str
@@ -2586,6 +2588,8 @@ class MqttAddInput(TypedDict):
     """If the messages are JSON: the field with the value. Dots lead into objects and arrays."""
     interval_s: NotRequired[int | None]
     """The time between two messages, in seconds. Default: 3600."""
+    map: NotRequired[dict[str, float]]
+    """The numbers that words stand for, in any letter case, such as `{"single": 1}`."""
     name: str
     """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
     sign: NotRequired[bool]
@@ -2594,6 +2598,28 @@ class MqttAddInput(TypedDict):
     """One topic, without wildcards."""
     unit: NotRequired[str]
     """The unit of the values."""
+
+
+class MqttEntity(TypedDict):
+    """One sensor or switch of a device."""
+
+    command_topic: str | None
+    """The topic that takes its commands."""
+    input: Input | None
+    """The input that records it, if the node understands the announcement."""
+    reason: str | None
+    """Why there is no input."""
+
+
+class MqttPublishInput(TypedDict):
+    """A message."""
+
+    payload: str
+    """The text of the message, up to 256 KiB. It goes out unchanged."""
+    retain: NotRequired[bool]
+    """Whether the broker keeps the message for later subscribers."""
+    topic: str
+    """One topic, without wildcards."""
 
 
 class MqttRemoveInput(TypedDict):
@@ -4395,27 +4421,6 @@ class Status(TypedDict):
     """Of an observer that was meant to run entries: why it no longer does."""
 
 
-class StoreInput(TypedDict):
-    """A secret, and the places that may receive it."""
-
-    api_key: NotRequired[bool]
-    """The secret is an API key, which a request carries as `Authorization: Bearer KEY`."""
-    header: NotRequired[str | None]
-    """The secret is an API key, which a request carries bare in this header."""
-    name: str
-    """1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced."""
-    receiver: NotRequired[str | None]
-    """One more of the `receivers`."""
-    receivers: NotRequired[list[str]]
-    """The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`."""
-    secret: str
-    """With receivers, a password or an API key. Without receivers, the address of a webhook."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
-    user: NotRequired[str | None]
-    """The user that goes with the password."""
-
-
 class Stripe(TypedDict):
     """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
 
@@ -4876,6 +4881,10 @@ class WaitingOutput(TypedDict):
     """Index of the log entry."""
     waiting: int
     """Messages that wait for this actor, including this one."""
+
+
+WebhookFormatInput: TypeAlias = Literal['ntfy', 'gotify', 'discord', 'slack']
+"""A service that wants a notice in a form of its own."""
 
 
 class WriteInput(TypedDict):
@@ -5940,6 +5949,8 @@ class MailAccount(TypedDict):
     """The server."""
     credential: str
     """The name of the credential."""
+    failed: NotRequired[list[str]]
+    """Messages that the server has not sent, each as `UID 7 of INBOX`. Each look tries them again."""
     folders: list[str]
     """The folders on the server."""
     is_followed: bool
@@ -6053,6 +6064,13 @@ class MoveInput(TypedDict):
     """Default: `fail`."""
     to: str
     """The new path."""
+
+
+class MqttDevices(TypedDict):
+    """The devices that announce themselves."""
+
+    entities: dict[str, MqttEntity]
+    """Their sensors and switches, by `DEVICE/NAME`."""
 
 
 class MqttStatus(TypedDict):
@@ -6216,6 +6234,29 @@ class Stat(TypedDict):
 
 StepInput: TypeAlias = StepInputPut | StepInputDelete | StepInputGet
 """One operation of a transaction."""
+
+
+class StoreInput(TypedDict):
+    """A secret, and the places that may receive it."""
+
+    api_key: NotRequired[bool]
+    """The secret is an API key, which a request carries as `Authorization: Bearer KEY`."""
+    format: NotRequired[WebhookFormatInput | None]
+    """The service behind a webhook. Without one, the webhook gets the whole notice as JSON."""
+    header: NotRequired[str | None]
+    """The secret is an API key, which a request carries bare in this header."""
+    name: str
+    """1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced."""
+    receiver: NotRequired[str | None]
+    """One more of the `receivers`."""
+    receivers: NotRequired[list[str]]
+    """The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`."""
+    secret: str
+    """With receivers, a password or an API key. Without receivers, the address of a webhook."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    user: NotRequired[str | None]
+    """The user that goes with the password."""
 
 
 class Taken(TypedDict):
@@ -7069,6 +7110,8 @@ ActionMqttAddV1Input = MqttAddInput
 ActionMqttAddV1Output = Concluded
 ActionMqttOffV1Input = OffInput
 ActionMqttOffV1Output = Concluded
+ActionMqttPublishV1Input = MqttPublishInput
+ActionMqttPublishV1Output = Nothing
 ActionMqttRemoveV1Input = MqttRemoveInput
 ActionMqttRemoveV1Output = Concluded
 ActionMqttSetV1Input = MqttSetInput
@@ -7276,6 +7319,8 @@ QueryMemberListV1Input = MemberListInput
 QueryMemberListV1Output = MemberList
 QueryModelsListV1Input = ListModelsInput
 QueryModelsListV1Output = Models
+QueryMqttDiscoverV1Input = NothingInput
+QueryMqttDiscoverV1Output = MqttDevices
 QueryMqttShowV1Input = NothingInput
 QueryMqttShowV1Output = MqttStatus
 QueryNameListV1Input = NothingInput

@@ -432,6 +432,11 @@ export interface Operations {
     input: components["schemas"]["ActionMqttOffV1Input"];
     output: components["schemas"]["ActionMqttOffV1Output"];
   };
+  /** Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Needs the grant sys/mqtt.publish at the path in topic. */
+  "action:mqtt.publish.v1": {
+    input: components["schemas"]["ActionMqttPublishV1Input"];
+    output: components["schemas"]["ActionMqttPublishV1Output"];
+  };
   /** Removes an input. The history of its series stays. Needs the grant sys/delete at /.althing/mqtt/inputs/NAME. */
   "action:mqtt.remove.v1": {
     input: components["schemas"]["ActionMqttRemoveV1Input"];
@@ -942,6 +947,11 @@ export interface Operations {
     input: components["schemas"]["QueryModelsListV1Input"];
     output: components["schemas"]["QueryModelsListV1Output"];
   };
+  /** Lists the devices that announce themselves at the MQTT broker, with the inputs that would record them. Needs the grant sys/list at /.althing/mqtt. */
+  "query:mqtt.discover.v1": {
+    input: components["schemas"]["QueryMqttDiscoverV1Input"];
+    output: components["schemas"]["QueryMqttDiscoverV1Output"];
+  };
   /** Shows the MQTT broker of the realm, the inputs, and the state of the connection. Needs the grant sys/list at /.althing/mqtt. */
   "query:mqtt.show.v1": {
     input: components["schemas"]["QueryMqttShowV1Input"];
@@ -1297,6 +1307,8 @@ export interface components {
         ActionMqttAddV1Output: components["schemas"]["Concluded"];
         ActionMqttOffV1Input: components["schemas"]["OffInput"];
         ActionMqttOffV1Output: components["schemas"]["Concluded"];
+        ActionMqttPublishV1Input: components["schemas"]["MqttPublishInput"];
+        ActionMqttPublishV1Output: components["schemas"]["Nothing"];
         ActionMqttRemoveV1Input: components["schemas"]["MqttRemoveInput"];
         ActionMqttRemoveV1Output: components["schemas"]["Concluded"];
         ActionMqttSetV1Input: components["schemas"]["MqttSetInput"];
@@ -3701,6 +3713,10 @@ export interface components {
             field?: string | null;
             /** @description The time between two messages, in seconds. After three such times without a value, the reading is stale. */
             interval_s: number;
+            /** @description The numbers that words stand for, in any letter case. */
+            map?: {
+                [key: string]: number;
+            };
             /** @description The topic. */
             topic: string;
             /** @description The unit of the values. */
@@ -4635,6 +4651,8 @@ export interface components {
             address: string;
             /** @description The name of the credential. */
             credential: string;
+            /** @description Messages that the server has not sent, each as `UID 7 of INBOX`. Each look tries them again. */
+            failed?: string[];
             /** @description The folders on the server. */
             folders: string[];
             /** @description Whether a node follows the account. Otherwise, mail comes only by `action:mail.fetch.v1`. */
@@ -4938,6 +4956,10 @@ export interface components {
             field?: string | null;
             /** @description The time between two messages, in seconds. Default: 3600. */
             interval_s?: number | null;
+            /** @description The numbers that words stand for, in any letter case, such as `{"single": 1}`. */
+            map?: {
+                [key: string]: number;
+            };
             /** @description `DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`. */
             name: string;
             /**
@@ -4952,6 +4974,34 @@ export interface components {
              * @default
              */
             unit?: string;
+        };
+        /** @description The devices that announce themselves. */
+        MqttDevices: {
+            /** @description Their sensors and switches, by `DEVICE/NAME`. */
+            entities: {
+                [key: string]: components["schemas"]["MqttEntity"];
+            };
+        };
+        /** @description One sensor or switch of a device. */
+        MqttEntity: {
+            /** @description The topic that takes its commands. */
+            command_topic: string | null;
+            /** @description The input that records it, if the node understands the announcement. */
+            input: components["schemas"]["Input"] | null;
+            /** @description Why there is no input. */
+            reason: string | null;
+        };
+        /** @description A message. */
+        MqttPublishInput: {
+            /** @description The text of the message, up to 256 KiB. It goes out unchanged. */
+            payload: string;
+            /**
+             * @description Whether the broker keeps the message for later subscribers.
+             * @default false
+             */
+            retain?: boolean;
+            /** @description One topic, without wildcards. */
+            topic: string;
         };
         /** @description An input. */
         MqttRemoveInput: {
@@ -6004,6 +6054,8 @@ export interface components {
         QueryMemberListV1Output: components["schemas"]["MemberList"];
         QueryModelsListV1Input: components["schemas"]["ListModelsInput"];
         QueryModelsListV1Output: components["schemas"]["Models"];
+        QueryMqttDiscoverV1Input: components["schemas"]["NothingInput"];
+        QueryMqttDiscoverV1Output: components["schemas"]["MqttDevices"];
         QueryMqttShowV1Input: components["schemas"]["NothingInput"];
         QueryMqttShowV1Output: components["schemas"]["MqttStatus"];
         QueryNameListV1Input: components["schemas"]["NothingInput"];
@@ -7384,6 +7436,8 @@ export interface components {
              * @default false
              */
             api_key?: boolean;
+            /** @description The service behind a webhook. Without one, the webhook gets the whole notice as JSON. */
+            format?: components["schemas"]["WebhookFormatInput"] | null;
             /** @description The secret is an API key, which a request carries bare in this header. */
             header?: string | null;
             /** @description 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced. */
@@ -8041,6 +8095,11 @@ export interface components {
             /** @description Messages that wait for this actor, including this one. */
             waiting: number;
         };
+        /**
+         * @description A service that wants a notice in a form of its own.
+         * @enum {string}
+         */
+        WebhookFormatInput: "ntfy" | "gotify" | "discord" | "slack";
         /** @description A sidecar with its bytes. */
         WriteInput: {
             /** @description The bytes, as text. */

@@ -89,6 +89,7 @@ fn inner_name(side: Side, owner: &str, field: &str) -> &'static str {
         (Side::Input, "expected") => "KvExpected",
         (Side::Input, "on_conflict") => "OnConflict",
         (Side::Input, "pages") => "OcrPages",
+        (Side::Input, "format") => "WebhookFormat",
         (Side::Input, "upload") => "Upload",
         (Side::Output, "attachments") => "OcrAttachment",
         (Side::Output, "box") => "OcrBox",

@@ -1067,6 +1067,20 @@ impl Operation for HttpAction {
     type Output = HttpAnswer;
 }
 
+/// A value of the field `format`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WebhookFormat {
+    /// The value.
+    Ntfy,
+    /// The value.
+    Gotify,
+    /// The value.
+    Discord,
+    /// The value.
+    Slack,
+}
+
 /// Keeps the address of a webhook, a password or an API key, encrypted with the realm keys.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -1074,6 +1088,9 @@ pub struct StoreCredential {
     /// The secret is an API key, which a request carries as `Authorization: Bearer KEY`.
     #[serde(default)]
     pub api_key: bool,
+    /// The service behind a webhook. Without one, the webhook gets the whole notice as JSON.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub format: Option<WebhookFormat>,
     /// The secret is an API key, which a request carries bare in this header.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub header: Option<String>,

@@ -88,12 +88,12 @@ pub(super) fn plain(text: &str) -> String {
     name.trim_end_matches('-').into()
 }
 
-/// `label`, or its hash if a name would keep none of its letters. A number would depend on the order of the rows.
+/// `label`, with its hash if it has letters beyond Latin, U+024F. A number would depend on the order of the rows.
 pub(super) fn legible(label: &str) -> String {
-    if !label.contains(char::is_alphabetic) || plain(label).contains(char::is_alphabetic) {
+    if !label.contains(|c: char| c.is_alphabetic() && c > '\u{24f}') {
         return label.into();
     }
-    Hash::of(label.to_lowercase().as_bytes()).to_string()[..8].into()
+    format!("{label} {:.8}", Hash::of(label.to_lowercase().as_bytes()).to_string())
 }
 
 /// Whether `text` is `count` names with slashes between them.

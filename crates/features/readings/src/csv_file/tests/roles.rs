@@ -117,6 +117,8 @@ fn a_sensor_keeps_its_series_in_any_case_script_and_order() {
     let name = name_of_first(["Кухня,1", "Чердак,7"]);
     assert!(name.is_some());
     assert_eq!(name_of_first(["Чердак,7", "кухня,1"]), name);
+    let [kitchen, attic] = ["T Кухня,1", "T Чердак,7"];
+    assert_eq!(name_of_first([kitchen, attic]), name_of_first([attic, kitchen]));
 }
 
 #[test]

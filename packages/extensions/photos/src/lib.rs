@@ -5,7 +5,9 @@ use althing_sdk::{extension, extension::*, warn};
 const PICTURES: &str = "/photos";
 const THUMBNAILS: &str = "/processed_photos";
 /// The formats that the task `photo-thumbnails` reads.
-const ENDINGS: [&str; 5] = ["heic", "jpeg", "jpg", "png", "webp"];
+const TYPES: [&str; 5] = ["image/heic", "image/heif", "image/jpeg", "image/png", "image/webp"];
+/// Some clients give each file the type `application/octet-stream`.
+const ENDINGS: [&str; 9] = ["heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg", "png", "webp"];
 
 struct Photos {
     /// The last path that a resync has finished.
@@ -52,8 +54,9 @@ impl Photos {
 
 fn is_picture(entry: &Entry) -> bool {
     let ending = entry.path.rsplit('.').next().unwrap_or_default().to_lowercase();
-    let is_capsule = entry.content_type.is_some();
-    is_capsule && entry.path.starts_with(&format!("{PICTURES}/")) && ENDINGS.contains(&&*ending)
+    let is_readable = |kind: &str| TYPES.contains(&kind) || ENDINGS.contains(&&*ending);
+    entry.path.starts_with(&format!("{PICTURES}/"))
+        && entry.content_type.as_deref().is_some_and(is_readable)
 }
 
 fn dispatch(client: &Client, picture: &Entry) -> Result<()> {

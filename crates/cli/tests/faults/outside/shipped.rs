@@ -109,7 +109,8 @@ async fn photos_asks_once_for_each_picture_and_waits_at_its_limit() {
     assert_eq!(first["folder"], "2026");
 
     for number in 0..32 {
-        http.put(&format!("/photos/{number}.png"), b"bytes").ok();
+        let ending = ["png", "heif", "jfif", "HIF"][number % 4];
+        http.put(&format!("/photos/{number}.{ending}"), b"bytes").ok();
     }
     let audit = || http.call("query:extension.audit.v1", json!({"name": "photos"})).to_string();
     until("photos waits", async || audit().contains("limits.jobs_max is 32")).await;

@@ -116,7 +116,7 @@ test("resize shrinks a JPEG and traps when it is cut", () => {
   assert.throws(() => run("resize", photo), WebAssembly.RuntimeError, "a box is missing");
 });
 
-/** A PNG whose rows all have these pixels: red, green, blue, opacity. */
+/** An unpacked PNG whose rows all have these pixels: red, green, blue, opacity. */
 function png(height, pixels) {
   const part = (type, data) => {
     const body = Buffer.concat([Buffer.from(type), data]);
@@ -129,7 +129,7 @@ function png(height, pixels) {
   head.writeUInt32BE(pixels.length);
   head.writeUInt32BE(height, 4);
   const row = Buffer.from([0, ...pixels.flat()]);
-  const rows = deflateSync(Buffer.concat(Array(height).fill(row)));
+  const rows = deflateSync(Buffer.concat(Array(height).fill(row)), { level: 0 });
   const signature = Buffer.from("\x89PNG\r\n\x1a\n", "latin1");
   return Buffer.concat([signature, part("IHDR", head), part("IDAT", rows), part("IEND", Buffer.alloc(0))]);
 }

@@ -22,15 +22,17 @@ impl Photo {
         }
         let format =
             Format::of(file).ok_or("is no JPEG, PNG, WebP or HEIC; convert it, or leave it out")?;
-        if format == Format::Jpeg && !jpeg::is_whole(file) {
+        if format == Format::Jpeg && jpeg::end(file).is_none() {
             return Err(unreadable("the file is cut short"));
         }
         let decoder = format.decoder(file).map_err(unreadable)?;
         let mut decoder = decoder.ok_or("is an animation; leave it out")?;
-        check_size(decoder.dimensions())?;
+        let (width, height) = decoder.dimensions();
+        check_size((width, height))?;
         let orientation = decoder.orientation().map_err(unreadable)?;
         let profile = pictures::profile(&mut *decoder).map_err(unreadable)?;
-        Ok(Self { pixels: Pixels::decode(decoder).map_err(unreadable)?, orientation, profile })
+        let pixels = Pixels::decode(decoder, file, Size { width, height }).map_err(unreadable)?;
+        Ok(Self { pixels, orientation, profile })
     }
 
     /// The thumbnail has no notes of the camera, so it does not tell where the photo was taken.

@@ -11,7 +11,6 @@ use std::io::Cursor;
 pub enum Format {
     Jpeg,
     Png,
-    /// Written without loss, so a photo in it becomes smaller in pixels, and often not in bytes.
     WebP,
 }
 

@@ -1,25 +1,87 @@
-//! Finds JPEG files that are cut: the decoder would fill the rest with grey.
+//! Decodes a JPEG, and finds its end.
+
+use crate::{Pixels, Size};
+use image::ColorType;
+use moxcms::{ColorProfile, DataColorSpace, Layout};
+use std::error::Error;
+use zune_jpeg::{
+    JpegDecoder,
+    zune_core::{
+        bytestream::ZCursor,
+        colorspace::ColorSpace,
+        options::{DecoderOptions, JpegScale},
+    },
+};
 
 const END: u8 = 0xD9;
 
-/// Does the file have its end marker? What cameras add after it does not matter, and neither does the end
-/// marker of a preview within.
-pub fn is_whole(file: &[u8]) -> bool {
+/// Decodes at half the size if that is `enough`: a progressive file takes as much memory again as its pixels.
+pub(crate) fn decode(
+    file: &[u8],
+    size: Size,
+    colour: ColorType,
+    enough: Size,
+) -> Result<Pixels, Box<dyn Error>> {
+    let mut options = DecoderOptions::default()
+        .set_strict_mode(false)
+        .set_max_width(usize::MAX)
+        .set_max_height(usize::MAX);
+    let half = Size { width: size.width.div_ceil(2), height: size.height.div_ceil(2) };
+    let is_halved = enough.width < half.width && enough.height < half.height;
+    if is_halved {
+        options = options.jpeg_set_scale(JpegScale::Half);
+    }
+    let mut decoder = JpegDecoder::new_with_options(ZCursor::new(file), options);
+    decoder.decode_headers()?;
+    let has_inks = matches!(decoder.input_colorspace(), Some(ColorSpace::CMYK | ColorSpace::YCCK));
+    let press =
+        decoder.icc_profile().and_then(|profile| ColorProfile::new_from_slice(&profile).ok());
+    let to_screen = press
+        .filter(|press| has_inks && press.color_space == DataColorSpace::Cmyk)
+        .and_then(|press| {
+            press
+                .create_transform_8bit(
+                    Layout::Rgba,
+                    &ColorProfile::new_srgb(),
+                    Layout::Rgb,
+                    Default::default(),
+                )
+                .ok()
+        });
+    let (space, colour) = match colour {
+        ColorType::L8 => (ColorSpace::Luma, colour),
+        _ if to_screen.is_some() => (ColorSpace::CMYK, ColorType::Rgb8),
+        _ => (ColorSpace::RGB, ColorType::Rgb8),
+    };
+    decoder.set_options(options.jpeg_set_out_colorspace(space));
+    let mut bytes = decoder.decode()?;
+    if let Some(to_screen) = to_screen {
+        // In a JPEG, 0 is full ink.
+        let inks = Vec::from_iter(bytes.into_iter().map(|ink| !ink));
+        bytes = vec![0; inks.len() / 4 * 3];
+        to_screen.transform(&inks, &mut bytes)?;
+    }
+    Ok(Pixels { size: if is_halved { half } else { size }, colour, bytes })
+}
+
+/// The length up to the end marker, which a cut file lacks. The decoder would fill the rest with grey. The end
+/// marker of a preview within does not count.
+pub fn end(file: &[u8]) -> Option<usize> {
     // Behind the marker that begins the file.
     let mut rest = file.get(2..).unwrap_or_default();
     while let Some((marker, after)) = next_marker(rest) {
         rest = match (marker, after) {
-            (END, _) => return true,
+            (END, _) => return Some(file.len() - after.len()),
             // What is compressed has no length. Its markers have none either, but for the next segment's.
             (0x00 | 0x01 | 0xD0..=0xD8, _) => after,
             (_, [high, low, ..]) => {
                 let length = usize::from(u16::from_be_bytes([*high, *low]));
                 after.get(length.max(2)..).unwrap_or_default()
             }
-            _ => return false,
+            _ => return None,
         };
     }
-    false
+    None
 }
 
 /// The code of the next marker, and what follows it. Bytes before it are compressed, or of no use.

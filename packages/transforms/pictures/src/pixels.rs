@@ -2,7 +2,7 @@
 //!
 //! An image of 16 bits loses the lower half of them, which no screen shows.
 
-use crate::size::Size;
+use crate::{Format, Size, jpeg};
 use fast_image_resize::{
     PixelTrait, ResizeOptions, Resizer,
     images::{TypedImage, TypedImageRef},
@@ -24,10 +24,19 @@ pub struct Pixels {
 }
 
 impl Pixels {
-    /// Decodes an image.
-    pub fn decode(decoder: Box<dyn ImageDecoder + '_>) -> ImageResult<Self> {
+    /// Decodes `file`, whose beginning `decoder` has read. The result may be smaller, but is large `enough`.
+    pub fn decode(
+        decoder: Box<dyn ImageDecoder + '_>,
+        file: &[u8],
+        enough: Size,
+    ) -> Result<Self, Box<dyn Error>> {
         let (width, height) = decoder.dimensions();
-        let decoded = decoder.color_type();
+        let (size, decoded) = (Size { width, height }, decoder.color_type());
+        if Format::of(file) == Some(Format::Jpeg) {
+            // It holds a copy of the file.
+            drop(decoder);
+            return jpeg::decode(file, size, decoded, enough);
+        }
         let mut bytes = vec![0; usize::try_from(decoder.total_bytes()).unwrap_or(usize::MAX)];
         decoder.read_image(&mut bytes)?;
         let colour = match decoded {
@@ -40,7 +49,7 @@ impl Pixels {
         if colour != decoded {
             keep_upper_halves(&mut bytes);
         }
-        Ok(Self { size: Size { width, height }, colour, bytes })
+        Ok(Self { size, colour, bytes })
     }
 
     /// The same picture in another size.
@@ -96,7 +105,7 @@ impl Pixels {
 
 /// The colour profile of the decoded pixels.
 pub fn profile(decoder: &mut dyn ImageDecoder) -> ImageResult<Option<Vec<u8>>> {
-    // Pixels for print become red, green and blue when they are decoded, and their profile means nothing.
+    // Pixels for print become red, green and blue when they are decoded, so their profile is used up.
     let space: &[u8] = if decoder.color_type().has_color() { b"RGB " } else { b"GRAY" };
     Ok(decoder.icc_profile()?.filter(|profile| profile.get(16..20) == Some(space)))
 }

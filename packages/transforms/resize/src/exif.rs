@@ -1,28 +1,26 @@
 //! Notes of the camera, such as the date, which stay with the photo.
 
-use image::metadata::Orientation;
+use exif::{Context, Field, In, Reader, Tag, Value, experimental::Writer};
+use std::io::Cursor;
 
-/// Bytes of one entry in a directory.
-const ENTRY_BYTES: usize = 12;
+/// Notes in formats of their own, which may repeat the place: the maker's, XMP, IPTC and Photoshop's.
+const NESTED: [u16; 4] = [Tag::MakerNote.1, 0x02BC, 0x83BB, 0x8649];
 
-/// Makes the notes true again: the photo is upright now, and their preview would show it as it was.
-pub(crate) fn renew(exif: &mut [u8]) {
-    // The orientation that it returns has been applied.
-    let _ = Orientation::remove_from_exif_chunk(exif);
-    let _ = forget_preview(exif);
-}
-
-/// Ends the list of directories after the first, because the second one has the preview. `None` if the notes
-/// are damaged, and then nothing finds a preview in them.
-fn forget_preview(exif: &mut [u8]) -> Option<()> {
-    let is_little = exif.starts_with(b"II");
-    let u16_at = |at: usize| {
-        let bytes = [*exif.get(at)?, *exif.get(at + 1)?];
-        Some(if is_little { u16::from_le_bytes(bytes) } else { u16::from_be_bytes(bytes) })
+/// Writes the notes anew, without their preview and in no more bytes. Damaged notes are lost.
+pub(crate) fn rewrite(old: &[u8], keeps_place: bool) -> Option<Vec<u8>> {
+    let notes = Reader::new().continue_on_error(true).read_raw(old.to_vec());
+    let notes = notes.or_else(|error| error.distill_partial_result(drop)).ok()?;
+    let stays = |field: &&Field| {
+        let tells_place = field.tag.context() == Context::Gps || NESTED.contains(&field.tag.1);
+        let is_known = !matches!(field.value, Value::Unknown(..));
+        field.ifd_num == In::PRIMARY && is_known && (keeps_place || !tells_place)
     };
-    // The address has four bytes. Notes have fewer than 64 KiB in a JPEG, and the half that counts is here.
-    let directory = usize::from(u16_at(if is_little { 4 } else { 6 })?);
-    let next = directory + 2 + usize::from(u16_at(directory)?) * ENTRY_BYTES;
-    exif.get_mut(next..next + 4)?.fill(0);
-    Some(())
+    let (mut writer, mut new) = (Writer::new(), Vec::new());
+    notes.fields().filter(stays).for_each(|field| writer.push_field(field));
+    writer.write(&mut Cursor::new(&mut new), notes.little_endian()).ok()?;
+    if new.len() > old.len() {
+        // The writer aligns values, which not all cameras do.
+        return notes.fields().all(|field| stays(&field)).then(|| old.to_vec());
+    }
+    Some(new)
 }

@@ -3,22 +3,21 @@
 //! | argument | meaning |
 //! |---|---|
 //! | `width`, `height` | the box in pixels; one of them may be missing |
-//! | `quality` | of a JPEG: 1 to 100, and 85 if left out |
+//! | `quality` | of a JPEG or a lossy WebP: 1 to 100, and 85 if left out |
+//! | `place` | where the photo was taken: `remove`, which is the default, or `keep` |
 //!
-//! JPEG, PNG and WebP are told by their first bytes. Everything else comes out unchanged, because photos lie
-//! beside other files. So do animations, and images that fit already.
-//!
-//! A photo of 12 megapixels takes 74 MiB of memory, and one of 48 takes 204 MiB.
+//! The first bytes tell the format. Other files come out unchanged, because photos lie beside them. HEIC, AVIF,
+//! animations and images that fit already keep their pixels.
 
 mod exif;
 mod picture;
+mod place;
 
 use althing_sdk::{
     Result, ensure, transform,
     transform::{Args, Transform},
 };
 use pictures::{Format, Size};
-use std::mem;
 
 const QUALITY_DEFAULT: u8 = 85;
 /// More than any photo has, in its file.
@@ -29,18 +28,9 @@ const FILE_BYTES_MAX: usize = 256 << 20;
 pub struct Resize {
     bounds: Size,
     quality: u8,
-    input: Input,
-}
-
-/// The kind of the input.
-#[derive(Debug)]
-enum Input {
-    /// Too little is there to tell.
-    Unknown(Vec<u8>),
-    /// An image, of which this much is there.
-    Image(Format, Vec<u8>),
-    /// Something else, which passes.
-    Other,
+    keeps_place: bool,
+    /// The input so far. `None` once it is known to be no image, and passes.
+    file: Option<Vec<u8>>,
 }
 
 impl Transform for Resize {
@@ -51,50 +41,42 @@ impl Transform for Resize {
         ensure!(bounds.width > 0 && bounds.height > 0, "`width` and `height` begin at 1");
         let quality = args.parse("quality")?.unwrap_or(QUALITY_DEFAULT);
         ensure!((1..=100).contains(&quality), "argument `quality`: is {quality}, wants 1 to 100");
-        Ok(Self { bounds, quality, input: Input::Unknown(Vec::new()) })
+        let place = args.get("place").unwrap_or("remove");
+        ensure!(matches!(place, "remove" | "keep"), "argument `place`: wants remove or keep");
+        Ok(Self { bounds, quality, keeps_place: place == "keep", file: Some(Vec::new()) })
     }
 
     fn process(&mut self, chunk: &[u8], output: &mut Vec<u8>) -> Result<()> {
-        match &mut self.input {
-            Input::Unknown(head) => {
-                head.extend(chunk);
-                if head.len() >= Format::HEAD_BYTES {
-                    self.recognise(output);
-                }
-            }
-            Input::Image(_, file) => {
-                let fits = file.len() + chunk.len() <= FILE_BYTES_MAX;
-                ensure!(fits, "the image has more than {FILE_BYTES_MAX} bytes");
-                file.extend(chunk);
-            }
-            Input::Other => output.extend(chunk),
+        let Some(file) = &mut self.file else {
+            output.extend(chunk);
+            return Ok(());
+        };
+        let fits = file.len() + chunk.len() <= FILE_BYTES_MAX;
+        ensure!(fits, "the image has more than {FILE_BYTES_MAX} bytes");
+        file.extend(chunk);
+        if file.len() >= Format::HEAD_BYTES && Format::of(file).is_none() && !is_heif(file) {
+            output.append(file);
+            self.file = None;
         }
         Ok(())
     }
 
     fn finish(&mut self, output: &mut Vec<u8>) -> Result<()> {
-        if matches!(self.input, Input::Unknown(_)) {
-            self.recognise(output);
-        }
-        if let Input::Image(format, file) = mem::replace(&mut self.input, Input::Other) {
-            *output = picture::fit(format, file, self.bounds, self.quality)?;
-        }
+        let file = self.file.take().unwrap_or_default();
+        output.extend(match Format::of(&file) {
+            Some(format) => self.fit(format, file)?,
+            None if is_heif(&file) && !self.keeps_place => {
+                place::remove_from_heif(&file).map_err(picture::damaged)?
+            }
+            None => file,
+        });
         Ok(())
     }
 }
 
-impl Resize {
-    /// Keeps an image until all of it is there, and lets everything else pass.
-    fn recognise(&mut self, output: &mut Vec<u8>) {
-        let Input::Unknown(head) = &mut self.input else { return };
-        self.input = match Format::of(head) {
-            Some(format) => Input::Image(format, mem::take(head)),
-            None => {
-                output.append(head);
-                Input::Other
-            }
-        };
-    }
+/// Videos have the same container, with other brands.
+fn is_heif(head: &[u8]) -> bool {
+    matches!(head.get(4..12), Some(b"ftypheic" | b"ftypheix" | b"ftypmif1" | b"ftypavif"))
 }
 
 transform!(Resize);

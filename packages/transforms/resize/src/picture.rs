@@ -1,88 +1,125 @@
 //! Fits an image into a box.
 
-use crate::exif;
+use crate::{Resize, exif, place};
 use althing_sdk::{Result, ensure};
 use image::{
-    ImageDecoder, ImageEncoder, ImageError, ImageResult,
-    codecs::{jpeg::JpegEncoder, png::PngEncoder, webp::WebPEncoder},
+    ImageDecoder, ImageEncoder, ImageResult,
+    codecs::{
+        jpeg::JpegEncoder,
+        png::{CompressionType, FilterType, PngEncoder},
+    },
     metadata::Orientation,
 };
+use image_webp::{ColorType, EncoderParams, WebPDecoder, WebPEncoder};
 use pictures::{Format, PIXELS_MAX, Pixels, Size, jpeg};
+use std::{error::Error, fmt::Display, io::Cursor};
 
-/// The image in `file`, upright and within `bounds`. One that is so already stays as it is.
-pub(crate) fn fit(format: Format, file: Vec<u8>, bounds: Size, quality: u8) -> Result<Vec<u8>> {
-    ensure!(format != Format::Jpeg || jpeg::is_whole(&file), "the image is cut");
-    let Some(mut decoder) = format.decoder(&file).map_err(damaged)? else { return Ok(file) };
-    let orientation = decoder.orientation().map_err(damaged)?;
-    let (width, height) = decoder.dimensions();
-    let size = Size { width, height };
-    // The picture is turned when it is small, which is quicker. So the box is turned here.
-    let bounds = if is_quarter_turn(orientation) { bounds.turned() } else { bounds };
-    let small = size.within(bounds);
-    if small == size && orientation == Orientation::NoTransforms {
-        drop(decoder);
-        return Ok(file);
-    }
-    let pixels = u64::from(width) * u64::from(height);
-    ensure!(pixels <= PIXELS_MAX, "{width} x {height} pixels are too many");
+impl Resize {
+    /// The image in `file`, upright and within the box. It keeps its pixels if new ones would take more bytes.
+    pub(crate) fn fit(&self, format: Format, mut file: Vec<u8>) -> Result<Vec<u8>> {
+        let bytes_max = file.len();
+        let end = if format == Format::Jpeg {
+            jpeg::end(&file).ok_or("the image is cut")?
+        } else {
+            file.len()
+        };
+        if !self.keeps_place {
+            file.truncate(end);
+            file = place::remove(file).map_err(damaged)?;
+        }
+        let Some(mut decoder) = format.decoder(&file).map_err(damaged)? else { return Ok(file) };
+        let orientation = decoder.orientation().map_err(damaged)?;
+        let (width, height) = decoder.dimensions();
+        let size = Size { width, height };
+        // The picture is turned when it is small, which is quicker. So the box is turned here.
+        let is_quarter_turn = matches!(orientation.to_exif(), 5..=8);
+        let bounds = if is_quarter_turn { self.bounds.turned() } else { self.bounds };
+        let small = size.within(bounds);
+        if small == size && orientation == Orientation::NoTransforms {
+            drop(decoder);
+            return Ok(file);
+        }
+        let pixels = u64::from(width) * u64::from(height);
+        ensure!(pixels <= PIXELS_MAX, "{width} x {height} pixels are too many");
 
-    let notes = Notes::read(&mut *decoder).map_err(damaged)?;
-    let mut pixels = Pixels::decode(decoder).map_err(damaged)?;
-    drop(file);
-    if small != size {
-        pixels = pixels.scaled(small)?;
-    }
-    let pixels = pixels.upright(orientation);
+        let notes = Notes::read(&mut *decoder).map_err(damaged)?;
+        let mut pixels = Pixels::decode(decoder, &file, small).map_err(damaged)?;
+        if small != pixels.size {
+            pixels = pixels.scaled(small)?;
+        }
+        let pixels = pixels.upright(orientation);
 
-    let mut output = Vec::new();
-    match format {
-        Format::Jpeg => notes.encode(&pixels, JpegEncoder::new_with_quality(&mut output, quality)),
-        Format::Png => notes.encode(&pixels, PngEncoder::new(&mut output)),
-        Format::WebP => notes.encode(&pixels, WebPEncoder::new_lossless(&mut output)),
+        let is_lossy = format == Format::Jpeg
+            || WebPDecoder::new(Cursor::new(&file)).is_ok_and(|mut webp| webp.is_lossy());
+        for quality in (1..=self.quality).rev().step_by(15).take(if is_lossy { 4 } else { 1 }) {
+            let output = notes.encode(&pixels, format, is_lossy.then_some(quality));
+            let output = output.map_err(|e| format!("the image cannot be written: {e}"))?;
+            if output.len() <= bytes_max {
+                return Ok(output);
+            }
+        }
+        Ok(file)
     }
-    .map_err(|e| format!("the image cannot be written: {e}"))?;
-    Ok(output)
 }
 
-fn is_quarter_turn(orientation: Orientation) -> bool {
-    matches!(
-        orientation,
-        Orientation::Rotate90
-            | Orientation::Rotate270
-            | Orientation::Rotate90FlipH
-            | Orientation::Rotate270FlipH
-    )
-}
-
-fn damaged(error: ImageError) -> String {
+pub(crate) fn damaged(error: impl Display) -> String {
     format!("the image is damaged: {error}")
 }
 
-/// Notes in a file about its pixels.
+/// Notes in a file about its pixels. The encoders leave out empty ones.
 struct Notes {
     /// The profile, without which the colours of most phones look pale.
-    profile: Option<Vec<u8>>,
-    exif: Option<Vec<u8>>,
+    profile: Vec<u8>,
+    exif: Vec<u8>,
 }
 
 impl Notes {
     fn read(decoder: &mut dyn ImageDecoder) -> ImageResult<Self> {
-        let mut exif = decoder.exif_metadata()?;
-        if let Some(exif) = &mut exif {
-            exif::renew(exif);
-        }
-        Ok(Self { profile: pictures::profile(decoder)?, exif })
+        let mut exif = decoder.exif_metadata()?.and_then(|notes| exif::rewrite(&notes, true));
+        // The photo will be upright.
+        let _ = exif.as_deref_mut().map(Orientation::remove_from_exif_chunk);
+        Ok(Self {
+            profile: pictures::profile(decoder)?.unwrap_or_default(),
+            exif: exif.unwrap_or_default(),
+        })
     }
 
-    fn encode(self, pixels: &Pixels, mut encoder: impl ImageEncoder) -> ImageResult<()> {
-        // All three formats have a place for both.
-        if let Some(profile) = self.profile {
-            encoder.set_icc_profile(profile).map_err(ImageError::Unsupported)?;
+    /// Without a `quality`, nothing is lost.
+    fn encode(
+        &self,
+        pixels: &Pixels,
+        format: Format,
+        quality: Option<u8>,
+    ) -> Result<Vec<u8>, Box<dyn Error>> {
+        let mut file = Vec::new();
+        match (format, quality) {
+            (Format::WebP, _) => {
+                let mut params = EncoderParams::default();
+                (params.use_lossy, params.lossy_quality) =
+                    (quality.is_some(), quality.unwrap_or(100));
+                let mut encoder = WebPEncoder::new(&mut file);
+                encoder.set_params(params);
+                encoder.set_icc_profile(self.profile.clone());
+                encoder.set_exif_metadata(self.exif.clone());
+                let colour =
+                    if pixels.colour.has_alpha() { ColorType::Rgba8 } else { ColorType::Rgb8 };
+                encoder.encode(&pixels.bytes, pixels.size.width, pixels.size.height, colour)?;
+            }
+            (_, Some(quality)) => {
+                self.write(pixels, JpegEncoder::new_with_quality(&mut file, quality))?
+            }
+            (_, None) => {
+                let (packing, filter) = (CompressionType::Default, FilterType::Adaptive);
+                self.write(pixels, PngEncoder::new_with_quality(&mut file, packing, filter))?;
+            }
         }
-        if let Some(exif) = self.exif {
-            encoder.set_exif_metadata(exif).map_err(ImageError::Unsupported)?;
-        }
+        Ok(file)
+    }
+
+    fn write(&self, pixels: &Pixels, mut encoder: impl ImageEncoder) -> Result<(), Box<dyn Error>> {
+        encoder.set_icc_profile(self.profile.clone())?;
+        encoder.set_exif_metadata(self.exif.clone())?;
         let Size { width, height } = pixels.size;
-        encoder.write_image(&pixels.bytes, width, height, pixels.colour.into())
+        Ok(encoder.write_image(&pixels.bytes, width, height, pixels.colour.into())?)
     }
 }

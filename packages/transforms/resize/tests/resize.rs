@@ -25,9 +25,18 @@ fn run(args: &[(&str, &str)], file: &[u8]) -> Result<Vec<u8>> {
     testing::run::<Resize>(args, file, 1000)
 }
 
+/// Room for a result that takes more bytes than a plain drawing does.
+fn padded(file: &[u8]) -> Vec<u8> {
+    [file, &[0; 20_000]].concat()
+}
+
+fn has(file: &[u8], text: &str) -> bool {
+    file.windows(text.len()).any(|bytes| bytes == text.as_bytes())
+}
+
 /// The image that `file` becomes in a box.
 fn resized(width: &str, height: &str, file: &[u8]) -> DynamicImage {
-    let output = run(&[("width", width), ("height", height)], file).unwrap();
+    let output = run(&[("width", width), ("height", height)], &padded(file)).unwrap();
     assert_eq!(image::guess_format(&output).unwrap(), image::guess_format(file).unwrap());
     image::load_from_memory(&output).unwrap()
 }
@@ -123,13 +132,84 @@ fn all_orientations_become_upright() {
 fn notes_of_the_camera_stay_and_are_true() {
     let mut jpeg = Vec::new();
     with_exif(JpegEncoder::new(&mut jpeg), &quarters(16, 8), 6);
-    let output = run(&[("width", "4")], &jpeg).unwrap();
+    let output = run(&[("width", "4")], &padded(&jpeg)).unwrap();
     let mut decoder = JpegDecoder::new(Cursor::new(output)).unwrap();
     assert_eq!(decoder.orientation().unwrap(), Orientation::NoTransforms);
-    // Upright, and without the address of the preview.
+    // Upright, and without the preview.
     let mut expected = exif(1);
     expected[22] = 0;
+    expected.truncate(26);
     assert_eq!(decoder.exif_metadata().unwrap(), Some(expected));
+}
+
+/// Pillow wrote these `quarters` with a date, and with a place in GPS, in the maker's note and in XMP. The JPEG is
+/// progressive, and the WebP is lossy.
+const PLACED: [&[u8]; 4] = [
+    include_bytes!("place.jpg"),
+    include_bytes!("place.png"),
+    include_bytes!("place.webp"),
+    include_bytes!("place.heic"),
+];
+
+#[test]
+fn the_place_goes_and_the_date_stays() {
+    for file in PLACED {
+        for width in ["40", "1000"] {
+            let output = run(&[("width", width)], file).unwrap();
+            assert!(!has(&output, "Hidden Valley") && has(&output, "2025:03:18"), "{width}");
+            let kept = run(&[("width", width), ("place", "keep")], file).unwrap();
+            assert!(has(&kept, "Hidden Valley"), "{width}");
+        }
+    }
+    // Phones append a video to a photo.
+    let moving = [PLACED[0], b"a video of Hidden Valley"].concat();
+    assert!(!has(&run(&[("width", "1000")], &moving).unwrap(), "Hidden Valley"));
+}
+
+#[test]
+fn a_photo_that_fits_keeps_its_pixels() {
+    for file in &PLACED[..3] {
+        let output = run(&[("width", "1000")], file).unwrap();
+        assert_eq!(
+            image::load_from_memory(&output).unwrap(),
+            image::load_from_memory(file).unwrap()
+        );
+    }
+    let pixels = |file: &[u8]| heic_rs::decode(file, &Default::default()).unwrap().data;
+    assert_eq!(pixels(&run(&[("width", "9")], PLACED[3]).unwrap()), pixels(PLACED[3]));
+}
+
+#[test]
+fn no_result_has_more_bytes_than_its_source() {
+    for file in PLACED {
+        for width in ["159", "120", "40"] {
+            let output = run(&[("width", width), ("quality", "100")], file).unwrap();
+            assert!(output.len() <= file.len(), "{width}: {} of {}", output.len(), file.len());
+        }
+    }
+    let lossy = run(&[("width", "80")], PLACED[2]).unwrap();
+    let small = image::load_from_memory(&lossy).unwrap();
+    assert!(has(&lossy, "VP8 "));
+    assert_eq!((small.dimensions(), colours(&small)), ((80, 40), [RED, GREEN, BLUE, GREY]));
+}
+
+#[test]
+fn a_progressive_jpeg_is_decoded_at_half_its_size() {
+    let decoder = pictures::Format::Jpeg.decoder(PLACED[0]).unwrap().unwrap();
+    let enough = pictures::Size { width: 40, height: 20 };
+    let pixels = pictures::Pixels::decode(decoder, PLACED[0], enough).unwrap();
+    assert_eq!((pixels.size.width, pixels.bytes.len()), (80, 80 * 40 * 3));
+    assert_eq!(colours(&resized("40", "40", PLACED[0])), [RED, GREEN, BLUE, GREY]);
+}
+
+#[test]
+fn inks_go_through_their_profile() {
+    let small = resized("128", "128", include_bytes!("press.jpg")).into_rgb8();
+    for wanted in [[0, 166, 80], [44, 47, 146]] {
+        let near =
+            small.pixels().filter(|pixel| (0..3).all(|at| pixel[at].abs_diff(wanted[at]) < 12));
+        assert!(near.count() > 100, "{wanted:?}");
+    }
 }
 
 #[test]
@@ -211,6 +291,7 @@ fn arguments_are_checked() {
     };
     refused(&[], "is missing");
     refused(&[("width", "0")], "begin at 1");
+    refused(&[("width", "9"), ("place", "no")], "`place`");
     refused(&[("width", "big")], "`width`");
     refused(&[("width", "9"), ("quality", "101")], "`quality`");
 }

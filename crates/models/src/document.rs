@@ -11,11 +11,12 @@ use hayro::{
     hayro_syntax::{Pdf, page::Page},
     kurbo::Affine,
 };
-use image::ImageFormat::{Jpeg, Png, WebP};
+use image::ImageFormat::{Jpeg, Png, Tiff, WebP};
 
 pub(crate) enum Document {
     Picture(Picture),
     Pdf(Pdf),
+    Tiff(Vec<u8>),
 }
 
 impl Document {
@@ -23,16 +24,22 @@ impl Document {
     pub(crate) fn open(bytes: Vec<u8>) -> Result<Self> {
         match image::guess_format(&bytes) {
             Ok(format @ (Jpeg | Png | WebP)) => Picture::decode(&bytes, format).map(Self::Picture),
+            Ok(Tiff) => Ok(Self::Tiff(bytes)),
+            _ if heic_rs::ftyp::parse(&bytes).is_ok() => {
+                Picture::decode_heic(&bytes).map(Self::Picture)
+            }
             _ if bytes.windows(5).take(1024).any(|window| window == b"%PDF-") => {
                 pdf::open(bytes).map(Self::Pdf)
             }
-            _ => Err(Error::invalid(refusal(&bytes))),
+            _ if bytes.is_empty() => Err(Error::invalid("is empty; copy the file again")),
+            _ => Err(Error::invalid("is no JPEG, PNG, WebP, HEIC, TIFF or PDF; convert it")),
         }
     }
 
     pub(crate) fn outline(&self) -> Result<Outline> {
         let (page_count, attachments) = match self {
             Self::Picture(_) => (1, Vec::new()),
+            Self::Tiff(bytes) => (Picture::count_tiff(bytes)?, Vec::new()),
             Self::Pdf(pdf) => (pdf.pages().len() as u32, pdf::attachments(pdf)?),
         };
         Ok(Outline { page_count, attachments })
@@ -50,6 +57,9 @@ impl Document {
                 decoded();
                 let pieces = engine.ok_or_else(needs_model)?.read(picture)?;
                 Ok(sheet(number, picture.size(), OcrSource::Pixels, pieces))
+            }
+            Self::Tiff(bytes) => {
+                Self::Picture(Picture::decode_tiff(bytes, number)?).read(number, engine, decoded)
             }
             Self::Pdf(pdf) => {
                 let page = pdf::page(pdf, number)?;
@@ -90,19 +100,4 @@ fn read_pdf<'a>(
 
 fn needs_model() -> Error {
     Error::conflict("needs the model")
-}
-
-fn refusal(bytes: &[u8]) -> &'static str {
-    let brand = bytes.get(4..12).and_then(|head| head.strip_prefix(b"ftyp"));
-    match (bytes, brand) {
-        ([], _) => "is empty; copy the file again",
-        (_, Some(b"heic" | b"heix" | b"hevc" | b"mif1" | b"msf1")) => {
-            "is a HEIC picture, which OCR cannot read; export it as JPEG (an iPhone takes JPEGs \
-             with Settings > Camera > Formats > Most Compatible)"
-        }
-        ([b'I', b'I', 42 | 43, 0, ..] | [b'M', b'M', 0, 42 | 43, ..], _) => {
-            "is a TIFF picture, which OCR cannot read; save it as PDF or PNG"
-        }
-        _ => "is no JPEG, PNG, WebP or PDF; save it in one of these formats",
-    }
 }

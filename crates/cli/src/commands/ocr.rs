@@ -17,7 +17,7 @@ Examples:
   althing ocr invoice.pdf --pages 2-3 --json
   althing ocr --capsule /receipts/bakery.jpg")]
 pub(crate) struct Args {
-    /// A JPEG, PNG, WebP or PDF, or - for stdin
+    /// A JPEG, PNG, WebP, HEIC, TIFF or PDF, or - for stdin
     file: String,
     /// FILE is the path of a capsule in the realm
     #[arg(long)]

@@ -8,6 +8,8 @@ use crate::{
 use image::ImageFormat::{Jpeg, Png, WebP};
 use serde_json::Value;
 
+const HEIC: &[u8] = include_bytes!("receipt.heic");
+
 #[track_caller]
 fn is_receipt(read: &Value, degrees: f64) {
     assert_eq!([&read["text"], &read["model"]], [TEXT, "PP-OCRv6 small"], "{degrees}");
@@ -34,6 +36,21 @@ fn pictures_are_turned_upright_and_read_in_rows() {
     let long = Sample::of(&format!("{RECEIPT} 1 0 0 1 0 45 cm ").repeat(10));
     let read = user.ocr(&Sample { height: Some(560), ..long }.picture(Png));
     assert_eq!(read["text"], [TEXT; 10].join("\n"));
+}
+
+#[test]
+fn the_files_of_phones_and_scanners_are_read() {
+    let user = User::new();
+    let _node = user.up();
+    user.says(&["models", "install", "ocr", "--from", model_dir()]);
+    // Pillow wrote the pages: black and white as a fax, grey and turned, and in colour as a JPEG.
+    for (file, pages) in [(HEIC, 1), (include_bytes!("pages.tiff"), 3)] {
+        let read = user.ocr(file);
+        assert_eq!(read["page_count"], pages);
+        let totals =
+            read["text"].as_str().unwrap().split("\n\n").filter(|page| page.contains("38.50"));
+        assert_eq!(totals.count(), pages, "{}", read["text"]);
+    }
 }
 
 #[test]
@@ -77,9 +94,9 @@ fn unreadable_pictures_get_a_reason_and_a_remedy() {
     let user = User::new();
     let _node = user.up();
     user.ocr_refuses(b"", "sample: is empty");
-    user.ocr_refuses(b"hello", "no JPEG, PNG, WebP or PDF");
-    user.ocr_refuses(b"\0\0\0\x18ftypheic\0\0\0\0", "export it as JPEG");
-    user.ocr_refuses(b"II*\0\x08\0\0\0", "TIFF");
+    user.ocr_refuses(b"hello", "no JPEG, PNG, WebP, HEIC, TIFF or PDF");
+    user.ocr_refuses(&HEIC[..500], "damaged");
+    user.ocr_refuses(b"II*\0\x08\0\0\0", "damaged");
     user.ocr_refuses(&Sample::of(RECEIPT).picture(Png)[..500], "damaged");
     let mut jpeg = Sample::of(RECEIPT).picture(Jpeg);
     user.ocr_refuses(&jpeg[..jpeg.len() / 2], "cut short");

@@ -5,11 +5,11 @@ use althing_models_wire::limits::PICTURE_PIXELS_MAX;
 use althing_protocol::{Error, Result};
 use hayro::kurbo::{Affine, Point, Size};
 use image::{
-    DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Rgb, RgbImage,
-    metadata::Orientation,
+    DynamicImage, ImageDecoder, ImageFormat, ImageReader, Rgb, RgbImage, metadata::Orientation,
 };
 use rten_tensor::NdTensor;
 use std::io::Cursor;
+use tiff::{ColorType, decoder::Decoder};
 
 /// The pixels of a page, as a viewer shows them.
 pub(crate) struct Picture(RgbImage);
@@ -28,17 +28,60 @@ impl Picture {
         }
         let reader = ImageReader::with_format(Cursor::new(bytes), format);
         let mut decoder = reader.into_decoder().map_err(damaged)?;
-        let (width, height) = decoder.dimensions();
+        Self::check_size(decoder.dimensions())?;
+        let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
+        let mut image = DynamicImage::from_decoder(decoder).map_err(damaged)?;
+        image.apply_orientation(orientation);
+        Self::new(opaque(image))
+    }
+
+    pub(crate) fn decode_heic(bytes: &[u8]) -> Result<Self> {
+        let options = heic_rs::DecodeOptions::default().with_max_pixels(Some(PICTURE_PIXELS_MAX));
+        let image = heic_rs::decode(bytes, &options).map_err(damaged)?;
+        Self::new(RgbImage::from_raw(image.width, image.height, image.data).unwrap_or_default())
+    }
+
+    pub(crate) fn count_tiff(bytes: &[u8]) -> Result<u32> {
+        let (mut file, mut count) = (Decoder::new(Cursor::new(bytes)).map_err(damaged)?, 1);
+        while file.more_images() {
+            file.next_image().map_err(damaged)?;
+            count += 1;
+        }
+        Ok(count)
+    }
+
+    /// The page `number`, from 1.
+    pub(crate) fn decode_tiff(bytes: &[u8], number: u32) -> Result<Self> {
+        let mut file = Decoder::new(Cursor::new(bytes)).map_err(damaged)?;
+        file.seek_to_image(number.saturating_sub(1) as usize).map_err(damaged)?;
+        let (width, height) = file.dimensions().map_err(damaged)?;
+        Self::check_size((width, height))?;
+        let colour = file.colortype().map_err(damaged)?;
+        let mut samples = file.read_image().map_err(damaged)?;
+        let samples = samples.as_buffer(0);
+        let samples = samples.as_bytes();
+        let row_bytes = samples.len() / height as usize;
+        let step = row_bytes / width as usize;
+        let pixel: fn(&[u8], usize, usize) -> [u8; 3] = match (colour, step) {
+            (ColorType::Gray(1), _) => |row, x, _| [(row[x / 8] >> (7 - x % 8) & 1) * 255; 3],
+            (ColorType::RGB(8) | ColorType::RGBA(8), 3..) => {
+                |row, x, step| [0, 1, 2].map(|at| row[x * step + at])
+            }
+            (ColorType::Gray(8) | ColorType::YCbCr(8), 1..) => |row, x, step| [row[x * step]; 3],
+            _ => return Err(Error::invalid(format!("is a TIFF in {colour:?}; save it as PNG"))),
+        };
+        let row = |y| &samples[y as usize * row_bytes..];
+        Self::new(RgbImage::from_fn(width, height, |x, y| Rgb(pixel(row(y), x as usize, step))))
+    }
+
+    fn check_size((width, height): (u32, u32)) -> Result<()> {
         if u64::from(width) * u64::from(height) > PICTURE_PIXELS_MAX {
             return Err(Error::invalid(format!(
                 "has {width} x {height} pixels, and the limit is {} million; scale the picture down",
                 PICTURE_PIXELS_MAX / 1_000_000
             )));
         }
-        let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
-        let mut image = DynamicImage::from_decoder(decoder).map_err(damaged)?;
-        image.apply_orientation(orientation);
-        Self::new(opaque(image))
+        Ok(())
     }
 
     pub(crate) fn size(&self) -> Size {
@@ -82,7 +125,7 @@ impl Picture {
     }
 }
 
-fn damaged(error: ImageError) -> Error {
+fn damaged(error: impl ToString) -> Error {
     let reason = error.to_string();
     Error::invalid(format!("the picture is damaged ({}); save it again", reason.trim()))
 }

@@ -256,6 +256,8 @@ fn seen_type(bytes: &[u8]) -> Option<(&'static str, &'static str)> {
         [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'E', b'B', b'P', ..] => {
             Some(("image/webp", ".webp"))
         }
+        [b'I', b'I', 42, 0, ..] | [b'M', b'M', 0, 42, ..] => Some(("image/tiff", ".tiff")),
+        _ if bytes.get(4..12) == Some(b"ftypheic") => Some(("image/heic", ".heic")),
         _ => None,
     }
 }

@@ -15,7 +15,7 @@ use zune_jpeg::{
 
 const END: u8 = 0xD9;
 
-/// Decodes at half the size if that is `enough`: a progressive file takes as much memory again as its pixels.
+/// Decodes at a smaller size if that is `enough`: a progressive file takes as much memory again as its pixels.
 pub(crate) fn decode(
     file: &[u8],
     size: Size,
@@ -26,10 +26,12 @@ pub(crate) fn decode(
         .set_strict_mode(false)
         .set_max_width(usize::MAX)
         .set_max_height(usize::MAX);
-    let half = Size { width: size.width.div_ceil(2), height: size.height.div_ceil(2) };
-    let is_halved = enough.width < half.width && enough.height < half.height;
-    if is_halved {
-        options = options.jpeg_set_scale(JpegScale::Half);
+    let part = |by| Size { width: size.width.div_ceil(by), height: size.height.div_ceil(by) };
+    let smaller = [(JpegScale::Quarter, part(4)), (JpegScale::Half, part(2))]
+        .into_iter()
+        .find(|(_, part)| enough.width < part.width && enough.height < part.height);
+    if let Some((scale, _)) = smaller {
+        options = options.jpeg_set_scale(scale);
     }
     let mut decoder = JpegDecoder::new_with_options(ZCursor::new(file), options);
     decoder.decode_headers()?;
@@ -61,7 +63,7 @@ pub(crate) fn decode(
         bytes = vec![0; inks.len() / 4 * 3];
         to_screen.transform(&inks, &mut bytes)?;
     }
-    Ok(Pixels { size: if is_halved { half } else { size }, colour, bytes })
+    Ok(Pixels { size: smaller.map_or(size, |(_, part)| part), colour, bytes })
 }
 
 /// The length up to the end marker, which a cut file lacks. The decoder would fill the rest with grey. The end

@@ -194,11 +194,14 @@ fn no_result_has_more_bytes_than_its_source() {
 }
 
 #[test]
-fn a_progressive_jpeg_is_decoded_at_half_its_size() {
-    let decoder = pictures::Format::Jpeg.decoder(PLACED[0]).unwrap().unwrap();
-    let enough = pictures::Size { width: 40, height: 20 };
-    let pixels = pictures::Pixels::decode(decoder, PLACED[0], enough).unwrap();
-    assert_eq!((pixels.size.width, pixels.bytes.len()), (80, 80 * 40 * 3));
+fn a_progressive_jpeg_is_decoded_at_a_smaller_size() {
+    for (width, decoded) in [(40, 80), (20, 40)] {
+        let decoder = pictures::Format::Jpeg.decoder(PLACED[0]).unwrap().unwrap();
+        let enough = pictures::Size { width, height: width / 2 };
+        let pixels = pictures::Pixels::decode(decoder, PLACED[0], enough).unwrap();
+        assert_eq!(pixels.size.width, decoded);
+        assert_eq!(pixels.bytes.len() as u32, decoded * decoded / 2 * 3);
+    }
     assert_eq!(colours(&resized("40", "40", PLACED[0])), [RED, GREEN, BLUE, GREY]);
 }
 

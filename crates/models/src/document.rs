@@ -25,9 +25,7 @@ impl Document {
         match image::guess_format(&bytes) {
             Ok(format @ (Jpeg | Png | WebP)) => Picture::decode(&bytes, format).map(Self::Picture),
             Ok(Tiff) => Ok(Self::Tiff(bytes)),
-            _ if heic_rs::ftyp::parse(&bytes).is_ok() => {
-                Picture::decode_heic(&bytes).map(Self::Picture)
-            }
+            _ if heic_rs::ftyp::parse(&bytes).is_ok() => Picture::heic(&bytes).map(Self::Picture),
             _ if bytes.windows(5).take(1024).any(|window| window == b"%PDF-") => {
                 pdf::open(bytes).map(Self::Pdf)
             }
@@ -39,7 +37,7 @@ impl Document {
     pub(crate) fn outline(&self) -> Result<Outline> {
         let (page_count, attachments) = match self {
             Self::Picture(_) => (1, Vec::new()),
-            Self::Tiff(bytes) => (Picture::count_tiff(bytes)?, Vec::new()),
+            Self::Tiff(bytes) => (Picture::tiff_page_count(bytes)?, Vec::new()),
             Self::Pdf(pdf) => (pdf.pages().len() as u32, pdf::attachments(pdf)?),
         };
         Ok(Outline { page_count, attachments })
@@ -59,7 +57,7 @@ impl Document {
                 Ok(sheet(number, picture.size(), OcrSource::Pixels, pieces))
             }
             Self::Tiff(bytes) => {
-                Self::Picture(Picture::decode_tiff(bytes, number)?).read(number, engine, decoded)
+                Self::Picture(Picture::tiff(bytes, number)?).read(number, engine, decoded)
             }
             Self::Pdf(pdf) => {
                 let page = pdf::page(pdf, number)?;

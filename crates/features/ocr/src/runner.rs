@@ -36,10 +36,8 @@ impl Runner {
                 Err(error) => lack = Some(error),
             }
         }
-        match others.find::<String>(realm, |_| true).await {
-            Ok((member, _)) => Ok(member),
-            Err(error) => Err(lack.unwrap_or(error)),
-        }
+        let found = others.find::<String>(realm, |_| true).await;
+        found.map(|(member, _)| member).map_err(|error| lack.unwrap_or(error))
     }
 
     /// The answer to a member that asks for an offer of `model`.

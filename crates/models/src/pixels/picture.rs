@@ -8,8 +8,9 @@ use image::{
     DynamicImage, ImageDecoder, ImageFormat, ImageReader, Rgb, RgbImage, metadata::Orientation,
 };
 use rten_tensor::NdTensor;
-use std::io::Cursor;
-use tiff::{ColorType, decoder::Decoder};
+use std::{io::Cursor, iter};
+use tiff::ColorType::{Gray, RGB, RGBA, YCbCr};
+use tiff::decoder::Decoder;
 
 /// The pixels of a page, as a viewer shows them.
 pub(crate) struct Picture(RgbImage);
@@ -35,23 +36,20 @@ impl Picture {
         Self::new(opaque(image))
     }
 
-    pub(crate) fn decode_heic(bytes: &[u8]) -> Result<Self> {
+    pub(crate) fn heic(bytes: &[u8]) -> Result<Self> {
         let options = heic_rs::DecodeOptions::default().with_max_pixels(Some(PICTURE_PIXELS_MAX));
         let image = heic_rs::decode(bytes, &options).map_err(damaged)?;
         Self::new(RgbImage::from_raw(image.width, image.height, image.data).unwrap_or_default())
     }
 
-    pub(crate) fn count_tiff(bytes: &[u8]) -> Result<u32> {
-        let (mut file, mut count) = (Decoder::new(Cursor::new(bytes)).map_err(damaged)?, 1);
-        while file.more_images() {
-            file.next_image().map_err(damaged)?;
-            count += 1;
-        }
-        Ok(count)
+    pub(crate) fn tiff_page_count(bytes: &[u8]) -> Result<u32> {
+        let mut file = Decoder::new(Cursor::new(bytes)).map_err(damaged)?;
+        let mut later = iter::from_fn(|| file.more_images().then(|| file.next_image()));
+        later.try_fold(1, |count, page| page.map(|()| count + 1)).map_err(damaged)
     }
 
     /// The page `number`, from 1.
-    pub(crate) fn decode_tiff(bytes: &[u8], number: u32) -> Result<Self> {
+    pub(crate) fn tiff(bytes: &[u8], number: u32) -> Result<Self> {
         let mut file = Decoder::new(Cursor::new(bytes)).map_err(damaged)?;
         file.seek_to_image(number.saturating_sub(1) as usize).map_err(damaged)?;
         let (width, height) = file.dimensions().map_err(damaged)?;
@@ -63,11 +61,9 @@ impl Picture {
         let row_bytes = samples.len() / height as usize;
         let step = row_bytes / width as usize;
         let pixel: fn(&[u8], usize, usize) -> [u8; 3] = match (colour, step) {
-            (ColorType::Gray(1), _) => |row, x, _| [(row[x / 8] >> (7 - x % 8) & 1) * 255; 3],
-            (ColorType::RGB(8) | ColorType::RGBA(8), 3..) => {
-                |row, x, step| [0, 1, 2].map(|at| row[x * step + at])
-            }
-            (ColorType::Gray(8) | ColorType::YCbCr(8), 1..) => |row, x, step| [row[x * step]; 3],
+            (Gray(1), _) => |row, x, _| [(row[x / 8] >> (7 - x % 8) & 1) * 255; 3],
+            (RGB(8) | RGBA(8), 3..) => |row, x, step| [0, 1, 2].map(|at| row[x * step + at]),
+            (Gray(8) | YCbCr(8), 1..) => |row, x, step| [row[x * step]; 3],
             _ => return Err(Error::invalid(format!("is a TIFF in {colour:?}; save it as PNG"))),
         };
         let row = |y| &samples[y as usize * row_bytes..];

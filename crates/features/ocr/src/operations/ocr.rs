@@ -23,7 +23,7 @@ pub(super) fn operation(ocr: &Arc<Ocr>) -> Operation {
     .example(json!({"path": "/receipts/bakery.jpg"}))
 }
 
-/// A JPEG, PNG, WebP or PDF. Give one of `path`, `data_base64` and `upload`.
+/// A JPEG, PNG, WebP, HEIC, TIFF or PDF. Give one of `path`, `data_base64` and `upload`.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OcrInput {

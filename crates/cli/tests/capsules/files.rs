@@ -24,6 +24,24 @@ fn a_file_comes_back_whole_and_in_ranges() {
 }
 
 #[test]
+fn the_first_bytes_decide_a_media_type_that_is_not_given() {
+    let house = House::new();
+    for (name, bytes, options, wanted) in [
+        ("IMG_1", &b"\0\0\0\x18ftypheic\0\0\0\0"[..], "", "image/heic"),
+        ("a.txt", b"RIFF\0\0\0\0WEBPVP8 ", "", "image/webp"),
+        ("a.png", b"\xff\xd8\xff", "", "image/jpeg"),
+        ("b.png", b"\xff\xd8\xff", "--type a/b", "a/b"),
+        ("a.mp4", b"\0\0\0\x18ftypisom", "", "video/mp4"),
+        ("a.cr2", b"II*\0\x10\0\0\0CR", "", "image/x-canon-cr2"),
+    ] {
+        fs::write(house.user.path(name), bytes).unwrap();
+        house.says(format!("capsule put {name} / {options}").trim_end());
+        let capsule = &house.json(&format!("capsule stat /{name}"))["capsule"];
+        assert_eq!(capsule["content_type"], wanted, "{name}");
+    }
+}
+
+#[test]
 fn a_token_puts_and_gets_over_tls() {
     let user = User::new();
     let mut node = user.start(&["up", "--listen", "0.0.0.0:0"]);

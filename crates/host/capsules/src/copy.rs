@@ -37,7 +37,7 @@ impl Capsules {
         let mut target = self.target(context, to, false).await?;
         let mut record = source.record.clone();
         if let Some(attributes) = attributes {
-            record.details.content_type = attributes.content_type(&target.path);
+            record.details.content_type = attributes.content_type(&target.path, &[]);
             record.details.metadata = attributes.metadata;
             record.details.modified_us = now_us();
         }

@@ -7,6 +7,7 @@ use crate::{
     decide::Plan,
     keys::Keys,
     limits::{METADATA_BYTES_MAX, TYPE_BYTES_MAX},
+    media_type::{HEAD_BYTES, sniff},
     mount, path,
     record::{Details, Record},
     tasks::timed,
@@ -19,12 +20,12 @@ use data_encoding::HEXLOWER;
 use futures::{StreamExt, TryStreamExt};
 use md5::{Digest, Md5};
 use parking_lot::Mutex;
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, io, sync::Arc};
 
 /// The things that a writer says about a capsule.
 #[derive(Clone, Debug, Default)]
 pub struct Attributes {
-    /// The media type. Without one, the ending of the path decides.
+    /// The media type. Without one, the first bytes decide, or else the ending of the path.
     pub content_type: Option<String>,
     /// Names and values.
     pub metadata: BTreeMap<String, String>,
@@ -56,9 +57,12 @@ impl Attributes {
         Ok(())
     }
 
-    pub(crate) fn content_type(&self, path: &str) -> String {
+    pub(crate) fn content_type(&self, path: &str, head: &[u8]) -> String {
+        let given = self.content_type.as_deref().filter(|given| !given.is_empty());
+        // The raw photos of most cameras begin like a TIFF.
+        let seen = sniff(head).map(|(kind, _)| kind).filter(|kind| *kind != "image/tiff");
         let guessed = || mime_guess::from_path(path).first_or_octet_stream().to_string();
-        self.content_type.clone().filter(|given| !given.is_empty()).unwrap_or_else(guessed)
+        given.or(seen).map_or_else(guessed, str::to_owned)
     }
 }
 
@@ -109,6 +113,7 @@ pub struct Received {
     /// If transforms ran: BLAKE3 of their input, and MD5 of their output.
     transformed: Option<(String, String)>,
     plan: Option<Plan>,
+    head: [u8; HEAD_BYTES],
 }
 
 impl Received {
@@ -120,7 +125,7 @@ impl Received {
 
     pub(crate) fn record(&self, attributes: Attributes) -> Record {
         let hash = self.content.hash.to_string();
-        let content_type = attributes.content_type(&self.target.path);
+        let content_type = attributes.content_type(&self.target.path, &self.head);
         // MD5 would be the slowest stage of a put. Clients of S3 do not take an ETag with a dash for an MD5.
         let etag_of = |hash: &str| attributes.etag.unwrap_or_else(|| format!("{}-1", &hash[..32]));
         let (etag, sent) = match &self.transformed {
@@ -250,10 +255,13 @@ impl Capsules {
             let output = self.chains.run(&chain, Trigger::OnWrite, input).await?;
             body = output.inspect_ok(move |piece| made.lock().update(piece)).boxed();
         }
-        let (content, plan) = self.store_placed(&target, body).await?;
+        let head = Arc::new(Mutex::new(io::Cursor::new([0; HEAD_BYTES])));
+        let seen = Arc::clone(&head);
+        let body = body.inspect_ok(move |piece| _ = io::Write::write(&mut *seen.lock(), piece));
+        let (content, plan) = self.store_placed(&target, body.boxed()).await?;
         let md5 = HEXLOWER.encode(&made.lock().finalize_reset());
         let transformed = target.transforms().then(|| (sent.lock().finalize().to_string(), md5));
-        Ok(Received { target, content, transformed, plan })
+        Ok(Received { target, content, transformed, plan, head: *head.lock().get_ref() })
     }
 
     /// Stores `body` as the placement program of `target` says. Without a program, there is no plan.

@@ -39,7 +39,7 @@ pub(crate) struct Args {
     /// Leave out the on-write transforms; needs the grant sys/put_raw
     #[arg(long)]
     raw: bool,
-    /// The media type [default: by the ending of the path]
+    /// The media type [default: by the first bytes, or else by the ending of the path]
     #[arg(long = "type", value_name = "TYPE")]
     content_type: Option<String>,
     /// A name and a value to keep with each capsule; may be repeated

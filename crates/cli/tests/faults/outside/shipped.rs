@@ -109,8 +109,9 @@ async fn photos_asks_once_for_each_picture_and_waits_at_its_limit() {
     assert_eq!(first["folder"], "2026");
 
     for number in 0..32 {
-        let ending = ["png", "heif", "jfif", "HIF"][number % 4];
-        http.put(&format!("/photos/{number}.{ending}"), b"bytes").ok();
+        let ending = ["png", "heif", "jfif", "HIF", "unknown"][number % 5];
+        let bytes: &[u8] = if ending == "unknown" { b"\xff\xd8\xff" } else { b"bytes" };
+        http.put(&format!("/photos/{number}.{ending}"), bytes).ok();
     }
     let audit = || http.call("query:extension.audit.v1", json!({"name": "photos"})).to_string();
     until("photos waits", async || audit().contains("limits.jobs_max is 32")).await;

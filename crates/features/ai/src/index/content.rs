@@ -1,7 +1,7 @@
 //! The words in the content of an entry, as the caller may read them.
 
 use crate::{Ai, limits::INDEX_BYTES_MAX};
-use althing_capsules::collect;
+use althing_capsules::{collect, sniff};
 use althing_operations::Context;
 use althing_protocol::{Result, text_of};
 use althing_realm::{blocking, kv};
@@ -22,17 +22,10 @@ pub(super) async fn words(ai: &Ai, context: &Context, entry: &Entry) -> Result<S
     let found = capsules.open(context, &path, false).await?;
     let body = capsules.read(context, &found, 0..INDEX_BYTES_MAX as u64).await?;
     let bytes = collect(&path, body, INDEX_BYTES_MAX).await?;
-    if is_for_ocr(&bytes) {
+    if sniff(&bytes).is_some() {
         return ai.ocr.first_page(context, &path).await;
     }
     blocking(move || decode(&path, &content_type, &bytes)).await
-}
-
-/// PDF, JPEG, PNG or WebP. The bytes tell, because writers often give no type.
-fn is_for_ocr(bytes: &[u8]) -> bool {
-    let starts: [&[u8]; 3] = [b"%PDF-", b"\xff\xd8\xff", b"\x89PNG"];
-    starts.iter().any(|start| bytes.starts_with(start))
-        || (bytes.starts_with(b"RIFF") && bytes.get(8..12) == Some(b"WEBP"))
 }
 
 fn decode(path: &str, content_type: &str, bytes: &[u8]) -> Result<String> {

@@ -199,11 +199,10 @@ impl Walk {
     }
 
     fn file(&mut self, label: Label, bytes: Vec<u8>) {
-        let seen = seen_type(&bytes);
-        let ending = seen.map_or("", |(_, ending)| ending);
-        let content_type = seen.map(|(kind, _)| kind.into()).or(label.content_type);
+        let (seen, ending) = althing_capsules::sniff(&bytes).unzip();
+        let content_type = seen.map(String::from).or(label.content_type);
         self.files.push(File {
-            name: label.name.unwrap_or_else(|| format!("attachment{ending}")),
+            name: label.name.unwrap_or_else(|| format!("attachment{}", ending.unwrap_or(""))),
             content_type: content_type.unwrap_or_else(|| "application/octet-stream".into()),
             is_inline: label.is_inline || (label.content_id.is_some() && !label.is_attached),
             content_id: label.content_id,
@@ -245,19 +244,4 @@ fn from_html(charset: Option<&str>, bytes: &[u8]) -> String {
 fn plain(text: &str) -> String {
     let is_dropped = |c: char| (c.is_control() && !matches!(c, '\n' | '\t')) || c == '\u{feff}';
     text.replace(is_dropped, "").trim_matches('\n').trim_end().into()
-}
-
-/// Many senders call each file `application/octet-stream`.
-fn seen_type(bytes: &[u8]) -> Option<(&'static str, &'static str)> {
-    match bytes {
-        [b'%', b'P', b'D', b'F', b'-', ..] => Some(("application/pdf", ".pdf")),
-        [0xff, 0xd8, 0xff, ..] => Some(("image/jpeg", ".jpg")),
-        [0x89, b'P', b'N', b'G', ..] => Some(("image/png", ".png")),
-        [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'E', b'B', b'P', ..] => {
-            Some(("image/webp", ".webp"))
-        }
-        [b'I', b'I', 42, 0, ..] | [b'M', b'M', 0, 42, ..] => Some(("image/tiff", ".tiff")),
-        _ if bytes.get(4..12) == Some(b"ftypheic") => Some(("image/heic", ".heic")),
-        _ => None,
-    }
 }

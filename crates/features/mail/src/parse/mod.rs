@@ -106,7 +106,7 @@ struct Attachment {
     number: u32,
     /// The file name, without folders.
     name: String,
-    /// The media type. For PDF, JPEG, PNG and WebP, the bytes decide.
+    /// The media type. For PDF, JPEG, PNG, WebP, HEIC and TIFF, the bytes decide.
     content_type: String,
     /// The number of bytes.
     size: u64,

@@ -79,6 +79,15 @@ fn a_mail_gives_headers_text_and_files_in_each_form_that_people_have() {
 }
 
 #[test]
+fn the_files_of_phones_and_scanners_are_told_by_their_bytes() {
+    let heads: [&[u8]; 2] = [b"\0\0\0\x18ftypheic", b"MM\0*"];
+    let parts = heads.map(|head| file("Content-Type: application/octet-stream", head));
+    let message = read(mixed(&parts));
+    assert_eq!(names(&message), ["attachment.heic", "attachment.tiff"]);
+    assert_eq!(message.files[1].content_type, "image/tiff");
+}
+
+#[test]
 fn other_files_are_refused_with_the_cause() {
     for (bytes, cause) in
         [(&b""[..], "is empty"), (PDF, "is no mail"), (b"\xD0\xCF\x11\xE0", ".msg")]

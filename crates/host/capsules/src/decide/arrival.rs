@@ -72,7 +72,7 @@ impl Decisions {
         let capsule = CapsuleFacts {
             path: target.path.clone(),
             size,
-            content_type: attributes.content_type(&target.path),
+            content_type: attributes.content_type(&target.path, &[]),
             labels: attributes.metadata.clone(),
             reads_a_day: 0,
         };

@@ -192,7 +192,7 @@ pub struct PutInput {
     pub upload: String,
     /// The number of bytes that were sent. If the node has another number, nothing is written.
     pub size: u64,
-    /// The media type. Default: by the ending of the path.
+    /// The media type. Default: by the first bytes, or else by the ending of the path.
     pub content_type: Option<String>,
     /// Names and values to keep with the capsule.
     #[serde(default)]

@@ -121,13 +121,13 @@ impl Context {
     }
 
     /// The keys of this user.
-    pub(crate) fn keystore(&self) -> Result<Keystore> {
+    pub(crate) fn keystore() -> Result<Keystore> {
         Keystore::open(Keystore::default_dir()?)
     }
 
     /// The key to sign with, when one is named.
     pub(crate) fn signer(&self) -> Result<Option<SecretKey>> {
-        self.globals.key.as_deref().map(|name| self.keystore()?.load(name)).transpose()
+        self.globals.key.as_deref().map(|name| Self::keystore()?.load(name)).transpose()
     }
 
     /// Refuses `--key` for `things` that only the node can sign.
@@ -146,7 +146,7 @@ impl Context {
         if name.len() == 64 && name.bytes().all(|b| b.is_ascii_hexdigit()) {
             return name.parse();
         }
-        self.keystore()?.show(name).map_err(|e| {
+        Self::keystore()?.show(name).map_err(|e| {
             Error::new(
                 e.kind,
                 format!("{}; or give a public key as 64 hexadecimal digits", e.message),
@@ -161,7 +161,7 @@ impl Context {
                 "outbox: belongs to a key, and no key is named; add --key NAME (see `althing key list`)",
             )
         })?;
-        Outbox::of(&self.keystore()?, name)
+        Outbox::of(&Self::keystore()?, name)
     }
 
     /// With `--later`, signs a replicated action into the outbox and ends the command.
@@ -234,7 +234,7 @@ impl Context {
     async fn dial(&self, answer_timeout: Duration) -> Result<Remote> {
         self.refuse_later("this form of the command")?;
         let session_file = match &self.globals.key {
-            Some(name) => Some(self.keystore()?.session_file(name)?),
+            Some(name) => Some(Self::keystore()?.session_file(name)?),
             None => None,
         };
         let options = Options { answer_timeout, session_file, ..Options::default() };
@@ -242,7 +242,7 @@ impl Context {
         let mut last = Error::unavailable("no node is known");
         for endpoint in self.endpoints()? {
             match Client::connect_with(&endpoint, signer.clone(), options.clone()).await {
-                Ok(client) => return Ok(Remote { client, read: self.globals.read }),
+                Ok(client) => return Ok(Remote { client, out: self.out, read: self.globals.read }),
                 Err(error) => last = error,
             }
         }
@@ -306,18 +306,19 @@ fn token(path: &Path) -> Result<Token> {
     Ok(Token::new(&values::read_text(path)?))
 }
 
-/// A connection to a node, and how fresh its reads are.
+/// A command's connection to a node: how fresh its reads are, and where the command prints.
 pub(crate) struct Remote {
     pub client: Client,
+    pub out: Output,
     read: Freshness,
 }
 
 impl Remote {
     /// Connects to the node at `endpoint`, whatever the global flags say.
-    pub(crate) async fn connect(endpoint: &Endpoint) -> Result<Self> {
+    pub(crate) async fn connect(endpoint: &Endpoint, out: Output) -> Result<Self> {
         let options = Options { answer_timeout: ANSWER_WAIT, ..Options::default() };
         let client = Client::connect_with(endpoint, None, options).await?;
-        Ok(Self { client, read: Freshness::default() })
+        Ok(Self { client, out, read: Freshness::default() })
     }
 
     /// Runs an operation whose name is known only at run time.

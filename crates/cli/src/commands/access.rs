@@ -26,7 +26,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     if let Some(path) = &args.path {
         if names.key(path).is_ok() {
             context.out.note(&format!(

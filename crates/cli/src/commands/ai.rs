@@ -76,7 +76,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             };
             show_labels(context, &remote.send(AI_CLASSIFY_TEXT, &input).await?)
         }
-        Command::Ask(args) => ask(context, &remote, read(&args.text)?, args).await,
+        Command::Ask(args) => ask(&remote, read(&args.text)?, args).await,
         Command::Embed { text } => {
             let input = EmbedInput { text: read(&text)? };
             let made = remote.send(AI_GENERATE_EMBEDDING, &input).await?;
@@ -116,7 +116,7 @@ fn place(providers: &Providers) -> String {
     printable(&format!("the model {model} at {provider}, {machine}")).into()
 }
 
-async fn ask(context: &Context, remote: &Remote, text: String, args: Ask) -> Outcome {
+async fn ask(remote: &Remote, text: String, args: Ask) -> Outcome {
     let prompt = args.prompt.read_text(FILE_FACTOR * PROMPT_BYTES_MAX)?;
     let schema = args.schema.map(|schema| schema.read_json(FILE_FACTOR * SCHEMA_BYTES_MAX));
     let schema = schema.transpose()?;
@@ -124,7 +124,7 @@ async fn ask(context: &Context, remote: &Remote, text: String, args: Ask) -> Out
     let may_leave = providers.prompts.leaves;
     match may_leave && !args.yes {
         true => confirm(args.yes, &format!("Send the text to {}?", place(&providers)))?,
-        false => context.out.note(&format!("asking {}", place(&providers))),
+        false => remote.out.note(&format!("asking {}", place(&providers))),
     }
     // If the person was told that the text stays, no other member may send it away.
     let input = ClassifyInput {
@@ -135,7 +135,7 @@ async fn ask(context: &Context, remote: &Remote, text: String, args: Ask) -> Out
         may_leave: Some(may_leave),
     };
     let classified = remote.send(AI_CLASSIFY_TEXT, &input).await?;
-    context.out.show(&classified, || printable_lines(&format!("{:#}", classified.result)))
+    remote.out.show(&classified, || printable_lines(&format!("{:#}", classified.result)))
 }
 
 async fn index(context: &Context, remote: &Remote, folder: &str, values: bool) -> Outcome {

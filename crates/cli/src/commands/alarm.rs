@@ -89,15 +89,15 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
     let remote = context.remote().await?;
     match command {
-        Command::Set(args) => set(context, &remote, args).await,
-        Command::List => list(context, &remote).await,
-        Command::Show(Named { name }) => show(context, &remote, &name).await,
-        Command::Try(Named { name }) => send_trial(context, &remote, &name).await,
-        Command::Remove(Named { name }) => remove(context, &remote, &name).await,
+        Command::Set(args) => set(&remote, args).await,
+        Command::List => list(&remote).await,
+        Command::Show(Named { name }) => show(&remote, &name).await,
+        Command::Try(Named { name }) => send_trial(&remote, &name).await,
+        Command::Remove(Named { name }) => remove(&remote, &name).await,
     }
 }
 
-async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
+async fn set(remote: &Remote, args: Set) -> Outcome {
     let Set { name, series, needs, above, below, silent, lasting, calm, webhooks, mqtt } = args;
     let input = SetInput {
         name: name.clone(),
@@ -111,21 +111,21 @@ async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
         webhooks,
         mqtt,
     };
-    let alarm = set_with_program(context, remote, &input).await?;
+    let alarm = set_with_program(remote, &input).await?;
     if let Some(series) = &series {
-        note_stale(context, remote, series).await;
+        note_stale(remote, series).await;
     }
-    context.out.show(&alarm, || {
+    remote.out.show(&alarm, || {
         format!("{name}: comes when {}; told by {}", printable(&alarm.rule), receivers(&alarm))
     })
 }
 
 /// An alarm on an imported file or a dead sensor would look like a watch. The alarm is set, so a failed read is no error.
-async fn note_stale(context: &Context, remote: &Remote, series: &str) {
+async fn note_stale(remote: &Remote, series: &str) {
     if let Ok(known) = readings::read(remote, Some(series)).await
         && let Some(last) = known.readings.iter().find(|it| it.series == series && it.stale)
     {
-        context.out.note(&format!(
+        remote.out.note(&format!(
             "{series} has had no value since {}; --above and --below judge only fresh values",
             output::time(last.time_us)
         ));
@@ -133,11 +133,7 @@ async fn note_stale(context: &Context, remote: &Remote, series: &str) {
 }
 
 /// The node checks the rule first, so nobody waits for a build only to learn of a typo.
-async fn set_with_program(
-    context: &Context,
-    remote: &Remote,
-    input: &SetInput,
-) -> Result<Answer<AlarmShown>> {
+async fn set_with_program(remote: &Remote, input: &SetInput) -> Result<Answer<AlarmShown>> {
     let refusal = match remote.answer(ALARM_SET, input).await {
         Err(error) if error.kind == Kind::Conflict => error,
         set => return set,
@@ -146,15 +142,15 @@ async fn set_with_program(
     if hindrance.is_none_or(|hindrance| hindrance.command != INSTALL) {
         return Err(refusal);
     }
-    packages::install_if_missing(context, remote, "alarm").await.map_err(|error| {
+    packages::install_if_missing(remote, "alarm").await.map_err(|error| {
         Error::new(error.kind, format!("{}; that failed here: {}", refusal.message, error.message))
     })?;
     remote.answer(ALARM_SET, input).await
 }
 
-async fn list(context: &Context, remote: &Remote) -> Outcome {
+async fn list(remote: &Remote) -> Outcome {
     let list = remote.answer(ALARM_LIST, &Nothing {}).await?;
-    context.out.show(&list, || {
+    remote.out.show(&list, || {
         let row = |alarm: &AlarmShown| {
             vec![alarm.name.clone(), state(alarm), alarm.rule.clone(), receivers(alarm)]
         };
@@ -170,9 +166,9 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
     })
 }
 
-async fn show(context: &Context, remote: &Remote, name: &str) -> Outcome {
+async fn show(remote: &Remote, name: &str) -> Outcome {
     let details = remote.answer(ALARM_SHOW, &NameInput { name: name.into() }).await?;
-    context.out.show(&details, || {
+    remote.out.show(&details, || {
         let AlarmDetails { alarm, history, lost } = &*details;
         let calm = output::duration(alarm.calm_seconds);
         let over = if alarm.needs { "the need is gone" } else { "the series is back" };
@@ -189,18 +185,18 @@ async fn show(context: &Context, remote: &Remote, name: &str) -> Outcome {
     })
 }
 
-async fn send_trial(context: &Context, remote: &Remote, name: &str) -> Outcome {
+async fn send_trial(remote: &Remote, name: &str) -> Outcome {
     let trial = remote.answer(ALARM_TRY, &NameInput { name: name.into() }).await?;
-    context.out.show(&trial, || match &trial.deliveries[..] {
+    remote.out.show(&trial, || match &trial.deliveries[..] {
         [] => format!("{name}: has no receiver; `althing alarm set` takes --webhook and --mqtt"),
         all => all.iter().map(delivery).collect::<Vec<_>>().join("\n"),
     })?;
     verdict(trial.deliveries.iter().all(|it| it.state == DeliveryState::Sent))
 }
 
-async fn remove(context: &Context, remote: &Remote, name: &str) -> Outcome {
+async fn remove(remote: &Remote, name: &str) -> Outcome {
     let removed = remote.answer(ALARM_REMOVE, &NameInput { name: name.into() }).await?;
-    context.out.show(&removed, || match removed.owes {
+    remote.out.show(&removed, || match removed.owes {
         true => format!("{name}: removed; it stays in the list until its last notices are sent"),
         false => format!("{name}: removed"),
     })

@@ -98,7 +98,7 @@ impl When {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote =
         if args.replay { context.patient_remote().await? } else { context.remote().await? };
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     let key = match &args.by {
         Some(name) => Some(names.printed_key(&remote, name).await?),
         None => None,

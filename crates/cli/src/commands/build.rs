@@ -77,23 +77,21 @@ async fn script(context: &Context, project: &Project, out: PathBuf) -> Outcome {
 ///
 /// A shipped name comes first: a folder `receipts` likely holds pictures, and a build runs the code of a project.
 pub(super) async fn component(
-    context: &Context,
+    out: Output,
     collection: ShippedPackages,
     source: &Path,
 ) -> Result<PathBuf> {
     let ShippedPackages { kind, folder, names: shipped, open } = collection;
     if let Some(name) = shipped.iter().find(|name| source.as_os_str() == **name) {
         if Project::open(source).is_ok() {
-            context
-                .out
-                .note(&format!("{name} is the shipped {kind}; for your project, write ./{name}"));
+            out.note(&format!("{name} is the shipped {kind}; for your project, write ./{name}"));
         }
         let tools = tools()?.locked();
         let dir = tools.dir().join(FOLDER);
         if let Some(component) = bundle::unpack(folder, name, &dir)? {
             return Ok(component);
         }
-        context.out.note(&format!("{name}: building; the first build takes some minutes"));
+        out.note(&format!("{name}: building; the first build takes some minutes"));
         let project = open(name, &dir)?;
         return Ok(build_into(&project, tools, dir.join("built")).await?.component);
     }

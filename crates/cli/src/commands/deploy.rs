@@ -120,8 +120,8 @@ impl Deployed {
 pub(crate) async fn deploy(context: &Context, args: Deploy) -> Outcome {
     let package = args.files.package()?;
     let remote = context.remote().await?;
-    let own = find(context, &remote, &package, args.files.how.dry_run).await?;
-    let mut deployed = bring(context, &remote, &package, own.as_ref(), args.files.how).await?;
+    let own = find(&remote, &package, args.files.how.dry_run).await?;
+    let mut deployed = bring(&remote, &package, own.as_ref(), args.files.how).await?;
     if own.is_some_and(|own| own.disabled.is_some()) {
         let program = &package.program;
         deployed.note = Some(format!("it is disabled; run: althing enable {program}"));
@@ -147,7 +147,7 @@ pub(crate) async fn deploy(context: &Context, args: Deploy) -> Outcome {
 pub(crate) async fn upgrade(context: &Context, args: Upgrade) -> Outcome {
     let package = args.files.package()?;
     let remote = context.remote().await?;
-    let Some(own) = find(context, &remote, &package, args.files.how.dry_run).await? else {
+    let Some(own) = find(&remote, &package, args.files.how.dry_run).await? else {
         return Err(Error::not_found(format!(
             "program {}: not in this realm, so there is nothing to upgrade; `althing deploy` adds \
              it",
@@ -155,7 +155,7 @@ pub(crate) async fn upgrade(context: &Context, args: Upgrade) -> Outcome {
         ))
         .into());
     };
-    let upgraded = bring(context, &remote, &package, Some(&own), args.files.how).await?;
+    let upgraded = bring(&remote, &package, Some(&own), args.files.how).await?;
     let mut document = json!(upgraded);
     document["from"] = own.active.as_ref().map(version_json).into();
     context.out.show(&document, || {
@@ -199,26 +199,17 @@ pub(super) fn named(version: &str, image: &str) -> String {
 }
 
 /// Brings a package to run. What the realm has already is not sent again.
-pub(crate) async fn deploy_package(
-    context: &Context,
-    remote: &Remote,
-    package: &Package,
-) -> Result<Deployed> {
-    let own = find(context, remote, package, false).await?;
-    bring(context, remote, package, own.as_ref(), How::default()).await
+pub(crate) async fn deploy_package(remote: &Remote, package: &Package) -> Result<Deployed> {
+    let own = find(remote, package, false).await?;
+    bring(remote, package, own.as_ref(), How::default()).await
 }
 
 /// Sends the component, and then looks up the program as the realm has it. A node that lost the component
 /// of a program may answer nothing until it has it again, so the component comes first.
-async fn find(
-    context: &Context,
-    remote: &Remote,
-    package: &Package,
-    dry_run: bool,
-) -> Result<Option<Program>> {
+async fn find(remote: &Remote, package: &Package, dry_run: bool) -> Result<Option<Program>> {
     let uploaded = match dry_run {
         true => Ok(()),
-        false => upload(context, remote, package).await,
+        false => upload(remote, package).await,
     };
     let programs = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let program = package.program.as_str();
@@ -233,7 +224,6 @@ async fn find(
 }
 
 async fn bring(
-    context: &Context,
     remote: &Remote,
     package: &Package,
     own: Option<&Program>,
@@ -256,7 +246,7 @@ async fn bring(
     if how.dry_run {
         return Ok(deployed(State::Checked));
     }
-    prepare(context, remote, &hash).await?;
+    prepare(remote, &hash).await?;
     stage(remote, package, own.and_then(|own| own.staged.as_ref())).await?;
     let input = ActivateInput { program: program.into(), image: hash.clone() };
     let Done { index } = remote.send(PROGRAM_ACTIVATE, &input).await?;
@@ -268,7 +258,7 @@ async fn bring(
         )
     });
     let activation = match althing_sandbox::report(&package.image).kind {
-        Some(Kind::Actor) => follow(context, remote, (program, &hash, index), !how.no_wait).await?,
+        Some(Kind::Actor) => follow(remote, (program, &hash, index), !how.no_wait).await?,
         _ => Activation::Contract { index },
     };
     let state = if activation.goes_on() { State::Upgrading } else { State::Activated };
@@ -295,8 +285,8 @@ fn is_of(info: &Image, package: &Package) -> bool {
     info.image == package.hash.to_string() && info.manifest == package.manifest
 }
 
-pub(super) async fn upload(context: &Context, remote: &Remote, package: &Package) -> Result<()> {
-    let bar = context.out.bar("{msg} {bar:30} {bytes}/{total_bytes} {bytes_per_sec}");
+pub(super) async fn upload(remote: &Remote, package: &Package) -> Result<()> {
+    let bar = remote.out.bar("{msg} {bar:30} {bytes}/{total_bytes} {bytes_per_sec}");
     bar.set_length(package.image.len() as u64);
     bar.set_message(format!("uploading {}", package.program));
     remote.client.upload(&package.image, |sent| bar.set_position(sent)).await.map(drop)

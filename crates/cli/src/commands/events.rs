@@ -60,7 +60,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Subscribe(args) => {
             let remote = context.remote().await?;
             tokio::select! {
-                ended = subscribe(context, &remote, &args) => ended,
+                ended = subscribe(&remote, &args) => ended,
                 Ok(()) = tokio::signal::ctrl_c() => Ok(()),
             }
         }
@@ -68,16 +68,16 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 /// The cursor is here, so the subscription goes on across restarts and elections.
-async fn subscribe(context: &Context, remote: &Remote, args: &Subscribe) -> Outcome {
+async fn subscribe(remote: &Remote, args: &Subscribe) -> Outcome {
     let mut input = SubscribeInput { topic: args.topic.clone(), ..SubscribeInput::default() };
     let start = remote.send(EVENTS_SUBSCRIBE, &input).await?;
     let (mut after, wait_ms) =
         (args.after.unwrap_or(start.next), if args.no_wait { 0 } else { WAIT_MS });
     if args.after.is_none() {
-        print(context, &start)?;
+        print(remote.out, &start)?;
     }
     if !args.no_wait {
-        context.out.note(&format!("waiting for events after entry {after}"));
+        remote.out.note(&format!("waiting for events after entry {after}"));
     }
     loop {
         (input.after, input.wait_ms) = (Some(after), wait_ms);
@@ -91,7 +91,7 @@ async fn subscribe(context: &Context, remote: &Remote, args: &Subscribe) -> Outc
             }
             page => page?,
         };
-        print(context, &page)?;
+        print(remote.out, &page)?;
         after = page.next;
         if args.no_wait && after >= start.next {
             return Ok(());
@@ -99,7 +99,7 @@ async fn subscribe(context: &Context, remote: &Remote, args: &Subscribe) -> Outc
     }
 }
 
-fn print(context: &Context, page: &EventPage) -> Outcome {
+fn print(out: Output, page: &EventPage) -> Outcome {
     if page.gap {
         // A program gets no notes, and must learn of this too.
         tracing::warn!("the log has lost entries before {}; events may be missing", page.next + 1);
@@ -107,6 +107,6 @@ fn print(context: &Context, page: &EventPage) -> Outcome {
     page.events.iter().try_for_each(|event| {
         let Published { topic, payload, publisher, index, time_us } = event;
         let line = || format!("{index}  {}  {topic}  {payload}  {publisher}", time(*time_us));
-        context.out.item(event, || printable(&line()).into_owned())
+        out.item(event, || printable(&line()).into_owned())
     })
 }

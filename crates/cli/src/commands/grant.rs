@@ -57,7 +57,7 @@ pub(crate) struct Grants {}
 pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     let (program, method) = split(&args.method)?;
     let remote = context.remote().await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     let subject = subject(&names, &args.subject)?;
     let prefix = new_prefix(&remote, args.prefix.as_deref()).await?;
     let misspelt = doubts::of_methods(&remote, program, method).await;
@@ -192,7 +192,7 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
         let grant = grant.ok_or_else(|| {
             Error::not_found(format!("grant {}: not there; `althing grants` lists them", args.id))
         })?;
-        let names = Names::of(context, &remote).await;
+        let names = Names::of(&remote).await;
         let table = listed(std::slice::from_ref(grant), &names)?;
         return context.out.show(&json!(grant), || table);
     }
@@ -260,7 +260,7 @@ pub(super) async fn left(
 pub(crate) async fn grants(context: &Context, _: Grants) -> Outcome {
     let remote = context.remote().await?;
     let output = remote.answer(GRANT_LIST, &Nothing {}).await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     let table = listed(&output.grants, &names)?;
     context.out.show(&output, || table)
 }

@@ -48,7 +48,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     let data = context.data()?;
     let founder = match &args.founder {
         Some(name) => context.public_key(name)?,
-        None => founder(context)?,
+        None => founder()?,
     };
     let (name, settings) = (args.name.clone(), args.settings.pairs());
     let options = InitOptions { dir: data, name, founder, settings };
@@ -76,7 +76,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
 /// Makes the realm for the first `up`. On a terminal, the realm gets a recovery key.
 pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Settings) -> Outcome {
     let (dir, name, settings) = (data.to_owned(), name.to_owned(), settings.pairs());
-    let options = InitOptions { dir, name, founder: founder(context)?, settings };
+    let options = InitOptions { dir, name, founder: founder()?, settings };
     let paper = Paper::for_terminal(context)?;
     althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(Paper::public).as_ref())?;
     let Some(paper) = paper else {
@@ -88,8 +88,8 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
 }
 
 /// The user's founder key, made when there is none.
-pub(crate) fn founder(context: &Context) -> Result<PublicKey> {
-    let keys = context.keystore()?;
+pub(crate) fn founder() -> Result<PublicKey> {
+    let keys = Context::keystore()?;
     match keys.create(FOUNDER) {
         Ok(key) => Ok(key.public()),
         Err(e) if e.kind == Kind::Conflict => keys.show(FOUNDER),

@@ -71,7 +71,7 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     let remote = context.remote().await?;
     let role = match args.role {
         Role::Member(role) => role,
-        Role::Observer => return token::invite_observer(context, &remote, args.ttl).await,
+        Role::Observer => return token::invite_observer(&remote, args.ttl).await,
     };
     let expires_us = values::from_now_us(&remote, args.ttl.unwrap_or(TTL))
         .await?

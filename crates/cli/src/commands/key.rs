@@ -53,10 +53,10 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         context.out.show(&json!({ "name": name, "key": key.to_string() }), || key.to_string())
     };
     match command {
-        Command::New { name } => show(&name, context.keystore()?.create(&name)?.public()),
-        Command::Show { name } => show(&name, context.keystore()?.show(&name)?),
+        Command::New { name } => show(&name, Context::keystore()?.create(&name)?.public()),
+        Command::Show { name } => show(&name, Context::keystore()?.show(&name)?),
         Command::Import { name, words } => {
-            let keys = context.keystore()?;
+            let keys = Context::keystore()?;
             // A bad name is refused before a person types 24 words.
             keys.path(&name)?;
             let key = words::read(words.as_deref())?;
@@ -67,7 +67,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Rotate(args) => rotate::run(context, &args).await,
         Command::Revoke(args) => revoke::run(context, &args).await,
         Command::List => {
-            let list = context.keystore()?.list()?;
+            let list = Context::keystore()?.list()?;
             let documents: Vec<_> = list.iter().map(document).collect();
             context.out.show(&json!({ "keys": documents }), || {
                 let rows = list.iter().map(|info| {

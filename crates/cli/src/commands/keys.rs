@@ -40,7 +40,7 @@ pub(crate) enum Command {
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
     let (index, done) = match command {
-        Command::Export { file } => return export(context, &remote, &file).await,
+        Command::Export { file } => return export(&remote, &file).await,
         Command::Rotate => (rotate(&remote).await?, "rotated"),
         Command::Import { file } => {
             let input = ImportInput { export: read(&file)?, sign: false };
@@ -95,13 +95,13 @@ pub(super) async fn rotate_after_removal(remote: &Remote) -> (bool, Option<Strin
     }
 }
 
-async fn export(context: &Context, remote: &Remote, file: &Path) -> Outcome {
+async fn export(remote: &Remote, file: &Path) -> Outcome {
     if file == "-" {
         return Err(Error::invalid("keys: are never printed; name a file for them").into());
     }
     let export = remote.send(KEYS_EXPORT, &Nothing {}).await?;
     write_secret(file, &format!("{:#}\n", json!(export)))?;
-    context.out.show(&json!({ "file": file.to_string_lossy(), "keys": export.keys.len() }), || {
+    remote.out.show(&json!({ "file": file.to_string_lossy(), "keys": export.keys.len() }), || {
         format!(
             "{}: has {} in the clear. Keep the file safe, and away from this machine.",
             file.display(),

@@ -28,7 +28,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             break page.now_us;
         }
     };
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     let row = |lease: &ShownLease| {
         vec![
             lease.name.clone(),

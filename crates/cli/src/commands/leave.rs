@@ -74,7 +74,7 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
         let question =
             format!("Leave realm {realm} as member {id}, {role}, for good? Then {then}.");
         confirm(args.yes, &question)?;
-        hand_over(context, &remote, None).await?;
+        hand_over(&remote, None).await?;
     }
     let Left { index } = remote.send(NODE_LEAVE, &Nothing {}).await?;
     let document = json!({ "member": id, "index": index });

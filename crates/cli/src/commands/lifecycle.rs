@@ -123,7 +123,7 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let name = args.program.as_str();
     let mut activation = None;
     if !args.dry_run {
-        match prepare(context, &remote, &target.image).await {
+        match prepare(&remote, &target.image).await {
             Err(error) if error.kind == Kind::Unavailable => return Err(error.into()),
             // A rollback needs neither the grant to prepare, nor the image on this node.
             _ => {}
@@ -131,9 +131,7 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
         let input = RollbackInput { program: name.into(), image: Some(target.image.clone()) };
         let Done { index } = remote.send(PROGRAM_ROLLBACK, &input).await?;
         activation = Some(match target.kind.as_str() {
-            "actor" => {
-                follow(context, &remote, (name, &target.image, index), !args.no_wait).await?
-            }
+            "actor" => follow(&remote, (name, &target.image, index), !args.no_wait).await?,
             _ => Activation::Contract { index },
         });
     }
@@ -257,19 +255,14 @@ async fn remove_program(context: &Context, args: RemoveProgram) -> Outcome {
     if may {
         confirm(args.yes, &format!("Delete {what}?"))?;
     }
-    let (keys, grants) = remove_all(context, &remote, name, &counted).await?;
+    let (keys, grants) = remove_all(&remote, name, &counted).await?;
     let document = json!({ "program": name, "keys": keys, "grants": grants });
     context.out.show(&document, || format!("{name}: deleted, with {} keys", output::number(keys)))
 }
 
 /// An instruction deletes some of the keys. When this ends early, removing again goes on.
-async fn remove_all(
-    context: &Context,
-    remote: &Remote,
-    program: &str,
-    shown: &Shown,
-) -> Result<(u64, u64)> {
-    let bar = context.out.bar("{msg} {bar:30} {human_pos} keys");
+async fn remove_all(remote: &Remote, program: &str, shown: &Shown) -> Result<(u64, u64)> {
+    let bar = remote.out.bar("{msg} {bar:30} {human_pos} keys");
     bar.set_length(shown.keys.unwrap_or(0));
     bar.set_message(format!("removing {program}"));
     let (mut keys, mut grants) = (0, 0);

@@ -54,8 +54,8 @@ async fn tail(context: &Context, lines: u64, from: Option<u64>, follow: bool) ->
     let status = remote.send(REALM_STATUS, &Nothing {}).await?;
     let (last, first) = (status.index, status.first_kept);
     let from = from.unwrap_or_else(|| (last + 1).saturating_sub(lines)).max(first);
-    let names = Names::of(context, &remote).await;
-    let next = print(context, &remote, &names, from, last).await?;
+    let names = Names::of(&remote).await;
+    let next = print(&remote, &names, from, last).await?;
     if !follow {
         return Ok(());
     }
@@ -65,24 +65,18 @@ async fn tail(context: &Context, lines: u64, from: Option<u64>, follow: bool) ->
     let mut next = next;
     while let Some(entries) = news.next().await {
         let last = entries.into_iter().next_back().transpose()?.map_or(0, |entry| entry.index);
-        next = print(context, &remote, &names, next, last).await?;
+        next = print(&remote, &names, next, last).await?;
     }
     Ok(())
 }
 
 /// Prints the entries from `next` to `last`, and gives the index after them.
-async fn print(
-    context: &Context,
-    remote: &Remote,
-    names: &Names,
-    mut next: u64,
-    last: u64,
-) -> Result<u64, Stop> {
+async fn print(remote: &Remote, names: &Names, mut next: u64, last: u64) -> Result<u64, Stop> {
     while next <= last {
         let limit = (last - next + 1).min(PAGE_ENTRIES as u64);
         let entries = entries(remote, next, limit).await?;
         for entry in &entries {
-            context.out.item(entry, || line(entry, names))?;
+            remote.out.item(entry, || line(entry, names))?;
         }
         match entries.last() {
             Some(entry) => next = entry.index + 1,
@@ -107,7 +101,7 @@ async fn show(context: &Context, index: u64) -> Outcome {
             "entry {index}: not in the log yet; `althing status` names the last"
         ))
     })?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     context.out.show(&entry, || page(&entry, &names))
 }
 

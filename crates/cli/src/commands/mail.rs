@@ -131,14 +131,14 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             let (source, account) = (mailbox.source()?, mailbox.account);
             let (poll_s, lease_s) = (every.map(seconds), lease.map(seconds));
             let input = ConnectInput { account, source, poll_s, lease_s, sign: false };
-            connect(context, &remote, &input).await
+            connect(&remote, &input).await
         }
-        Command::Fetch { mailbox, wait } => fetch(context, &remote, &mailbox, wait).await,
+        Command::Fetch { mailbox, wait } => fetch(&remote, &mailbox, wait).await,
         Command::Disconnect { account } => {
             let before = find(&remote, &account).await?;
             let input = DisconnectInput { account: account.clone(), sign: false };
             let index = remote.transact(MAIL_DISCONNECT, &input).await?;
-            close_folder(context, &remote, before).await?;
+            close_folder(&remote, before).await?;
             let done =
                 format!("account {account}: disconnected; its messages and its credential stay");
             context.out.show(&json!({ "index": index }), || done)
@@ -146,18 +146,18 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
 }
 
-async fn connect(context: &Context, remote: &Remote, input: &ConnectInput) -> Outcome {
+async fn connect(remote: &Remote, input: &ConnectInput) -> Outcome {
     let (name, before) = (&input.account, find(remote, &input.account).await?);
-    let index = set(context, remote, input).await?;
-    close_folder(context, remote, before).await?;
+    let index = set(remote, input).await?;
+    close_folder(remote, before).await?;
     let begun = Instant::now();
     while let Some(account) = find(remote, name).await? {
         if account.state != State::Connecting || begun.elapsed() > CONNECT_WAIT {
             return match account.trouble {
-                None => context.out.show(&json!(account), || in_words(&[account])),
+                None => remote.out.show(&json!(account), || in_words(&[account])),
                 Some(trouble) => {
                     let note = format!("the account {name} is kept, and the nodes try again");
-                    context.out.note(&note);
+                    remote.out.note(&note);
                     let kind = if account.may_pass { Kind::Unavailable } else { Kind::Conflict };
                     Err(Error::new(kind, format!("account {name}: {trouble}")).into())
                 }
@@ -165,15 +165,10 @@ async fn connect(context: &Context, remote: &Remote, input: &ConnectInput) -> Ou
         }
         tokio::time::sleep(LOOK).await;
     }
-    context.out.show(&json!({ "index": index }), || format!("account {name}: set"))
+    remote.out.show(&json!({ "index": index }), || format!("account {name}: set"))
 }
 
-async fn fetch(
-    context: &Context,
-    remote: &Remote,
-    mailbox: &Mailbox,
-    wait: Option<Duration>,
-) -> Outcome {
+async fn fetch(remote: &Remote, mailbox: &Mailbox, wait: Option<Duration>) -> Outcome {
     let (account, source, wait_s) =
         (mailbox.account.clone(), mailbox.source()?, wait.map_or(0, seconds));
     let mut input = FetchInput { account, source, limit: None, wait_s };
@@ -187,7 +182,7 @@ async fn fetch(
         }
         input.wait_s = 0;
     }
-    context.out.show(&json!(all), || {
+    remote.out.show(&json!(all), || {
         let [stored, known, too_large] =
             [all.stored.len() as u64, all.known, all.too_large].map(number);
         format!(
@@ -220,7 +215,7 @@ fn writer(path: &str) -> Grant {
 
 /// Stores the account, and lets the nodes write at `path`. If the caller may not grant, the account's state names
 /// the command.
-async fn set(context: &Context, remote: &Remote, input: &ConnectInput) -> Result<Option<u64>> {
+async fn set(remote: &Remote, input: &ConnectInput) -> Result<Option<u64>> {
     let path = &input.source.path;
     // The grant comes first, because a node begins to fetch at once.
     let is_new =
@@ -228,7 +223,7 @@ async fn set(context: &Context, remote: &Remote, input: &ConnectInput) -> Result
     let set = remote.transact(MAIL_CONNECT, input).await;
     match &set {
         Ok(_) if is_new => {
-            context.out.note(&format!("role:{NODE_ROLE} may now read and write below {path}"))
+            remote.out.note(&format!("role:{NODE_ROLE} may now read and write below {path}"))
         }
         Err(_) if is_new => _ = revoke(remote, path).await,
         _ => {}
@@ -244,14 +239,14 @@ async fn revoke(remote: &Remote, path: &str) -> Result<()> {
 }
 
 /// Revokes the grant of a `former` account, unless an account still writes there.
-async fn close_folder(context: &Context, remote: &Remote, former: Option<Account>) -> Result<()> {
+async fn close_folder(remote: &Remote, former: Option<Account>) -> Result<()> {
     let Some(Account { path, is_followed: true, .. }) = former else { return Ok(()) };
     let is_used = |all: Vec<Account>| all.iter().any(|it| it.is_followed && it.path == path);
     if !accounts(remote).await?.is_none_or(is_used)
         && let Err(error) = revoke(remote, &path).await
     {
         let note = format!("role:{NODE_ROLE} may still write below {path}: {}", error.message);
-        context.out.note(&note);
+        remote.out.note(&note);
     }
     Ok(())
 }

@@ -81,7 +81,7 @@ pub(super) async fn list(remote: &Remote, removed: bool) -> Result<Answer<Member
 pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
     let remote = context.remote().await?;
     let output = list(&remote, args.removed).await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     context.out.show(&output, || {
         let mut parts = vec![listed(&output.members, &names)];
         let invites = &output.invites;
@@ -210,17 +210,12 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
 
     if voters > 0 {
         confirm(args.yes, &format!("Remove {}? Then {}.", named(member), consequence(voters)))?;
-        hand_over(context, &remote, Some(id)).await?;
+        hand_over(&remote, Some(id)).await?;
     }
-    end_membership(context, &remote, member, args.grants).await
+    end_membership(&remote, member, args.grants).await
 }
 
-async fn end_membership(
-    context: &Context,
-    remote: &Remote,
-    member: &MemberShown,
-    with_grants: bool,
-) -> Outcome {
+async fn end_membership(remote: &Remote, member: &MemberShown, with_grants: bool) -> Outcome {
     let id = member.id;
     let output = remote.send(MEMBER_REMOVE, &RemoveInput { id }).await?;
     // Callers on that machine sign with a key of their own.
@@ -232,7 +227,7 @@ async fn end_membership(
     let document = json!({
         "id": id, "index": index, "note": left, "keys_rotated": rotated, "keys_note": rotation,
     });
-    context.out.show(&document, || {
+    remote.out.show(&document, || {
         let done = format!("member {id}: removed, by entry {index}");
         [Some(done), left, rotation].into_iter().flatten().collect::<Vec<_>>().join("\n")
     })

@@ -53,12 +53,11 @@ impl Activation {
 
 /// Follows the upgrade to `image` that began in entry `begun`. With `wait`, waits for its end.
 pub(super) async fn follow(
-    context: &Context,
     remote: &Remote,
     (program, image, begun): (&str, &str, u64),
     wait: bool,
 ) -> Result<Activation> {
-    let bar = context.out.bar("{msg} {bar:30} migrated {human_pos} of {human_len}");
+    let bar = remote.out.bar("{msg} {bar:30} migrated {human_pos} of {human_len}");
     let bar = bar.with_message(format!("upgrading the actors of {program}"));
     loop {
         let told = upgrades(remote, program).await?;

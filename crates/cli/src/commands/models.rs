@@ -63,7 +63,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             let origin = from.map_or(Ok(Origin::Hub), |from| Origin::parse(model, &from))?;
             context.out.say(format!("{}, by {}", model.title, model.makers))?;
             context.out.say(format!("licence: {LICENCE}, {LICENCE_URL}"))?;
-            (name, install(context, &remote, model, &origin).await?, "installed")
+            (name, install(&remote, model, &origin).await?, "installed")
         }
         Command::Remove { name } if !has(&name) => (name, None, "not installed"),
         Command::Remove { name } => {
@@ -101,16 +101,11 @@ async fn provide_program(context: &Context, remote: &Remote) -> Result<()> {
     Ok(())
 }
 
-async fn install(
-    context: &Context,
-    remote: &Remote,
-    model: &Model,
-    origin: &Origin,
-) -> Result<Option<u64>> {
+async fn install(remote: &Remote, model: &Model, origin: &Origin) -> Result<Option<u64>> {
     let mut fetched = Vec::new();
     for file in &model.files {
-        context.out.note(&format!("getting {} ({})", origin.place(model, file), size(file.size)));
-        let bar = context.out.bar("{wide_bar} {bytes} of {total_bytes}");
+        remote.out.note(&format!("getting {} ({})", origin.place(model, file), size(file.size)));
+        let bar = remote.out.bar("{wide_bar} {bytes} of {total_bytes}");
         bar.set_length(file.size);
         fetched.push((model.path(file), origin.fetch(model, file, |bytes| bar.inc(bytes)).await?));
     }

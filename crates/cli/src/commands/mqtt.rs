@@ -122,8 +122,8 @@ fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
     let (changed, done) = match args.command {
-        None => return show(context, &remote, remote.answer(MQTT_SHOW, &Nothing {}).await?).await,
-        Some(Command::Set(args)) => return set(context, &remote, args).await,
+        None => return show(&remote, remote.answer(MQTT_SHOW, &Nothing {}).await?).await,
+        Some(Command::Set(args)) => return set(&remote, args).await,
         Some(Command::Publish { topic, payload, retain }) => {
             let done = format!("topic {}: the broker has the message", printable(&topic));
             let sent = remote.send(MQTT_PUBLISH, &PublishInput { topic, payload, retain }).await?;
@@ -147,7 +147,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             let input = AddInput { name, topic, field, unit, interval_s, map, sign: false };
             (remote.transact(MQTT_ADD, &input).await, done)
         }
-        Some(Command::Add(args)) => return add_announced(context, &remote, args).await,
+        Some(Command::Add(args)) => return add_announced(&remote, args).await,
         Some(Command::Remove { name }) => {
             let done = format!("input {name}: removed");
             (remote.transact(MQTT_REMOVE, &RemoveInput { name, sign: false }).await, done)
@@ -157,24 +157,24 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 /// Adds the discovered device or entity that `args` names.
-async fn add_announced(context: &Context, remote: &Remote, args: Add) -> Outcome {
+async fn add_announced(remote: &Remote, args: Add) -> Outcome {
     let (wanted, mut index) = (args.name.as_str(), None);
     let mut entities = remote.send(MQTT_DISCOVER, &Nothing {}).await?.entities;
     entities.retain(|name, _| name == wanted || name.split('/').next() == Some(wanted));
     for (name, entity) in entities {
         let Some(Input { topic, field, unit, interval_s, mut map }) = entity.input else {
-            context.out.note(&format!("{name} is left out: {}", or_blank(entity.reason)));
+            remote.out.note(&format!("{name} is left out: {}", or_blank(entity.reason)));
             continue;
         };
         map.extend(args.map.clone());
         let interval_s = Some(args.every.map_or(interval_s, seconds));
         let input = AddInput { name, topic, field, unit, interval_s, map, sign: false };
         index = Some(remote.transact(MQTT_ADD, &input).await?);
-        context.out.say(format!("input {}: added", input.name))?;
+        remote.out.say(format!("input {}: added", input.name))?;
     }
     let fault = "announces nothing to record; see `althing mqtt discover`, or name a topic";
     let index = index.ok_or_else(|| Error::not_found(format!("device {wanted}: {fault}")))?;
-    context.out.show(&json!({ "index": index }), String::new)
+    remote.out.show(&json!({ "index": index }), String::new)
 }
 
 fn entity_row((name, Entity { input, reason, command_topic }): (&String, &Entity)) -> Vec<String> {
@@ -182,7 +182,7 @@ fn entity_row((name, Entity { input, reason, command_topic }): (&String, &Entity
     vec![name.clone(), unit, topic, or_blank(command_topic.as_ref()), or_blank(reason.as_ref())]
 }
 
-async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
+async fn set(remote: &Remote, args: Set) -> Outcome {
     let Set { address, user, credential, ca, topic, discovery, lease } = args;
     let ca = ca.map(|file| Source::File(file).read_text(2 * CERTIFICATES_BYTES_MAX)).transpose()?;
     let lease_s = lease.map(seconds);
@@ -190,8 +190,8 @@ async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
     let index = remote.transact(MQTT_SET, &input).await?;
     // The broker is set in any case, also for a caller who may not see its state.
     match settled(remote).await {
-        Ok(status) => show(context, remote, status).await,
-        Err(_) => context.out.show(&json!({ "index": index }), || "broker: set".to_owned()),
+        Ok(status) => show(remote, status).await,
+        Err(_) => remote.out.show(&json!({ "index": index }), || "broker: set".to_owned()),
     }
 }
 
@@ -206,13 +206,13 @@ async fn settled(remote: &Remote) -> Result<Answer<Status>> {
     }
 }
 
-async fn show(context: &Context, remote: &Remote, status: Answer<Status>) -> Outcome {
+async fn show(remote: &Remote, status: Answer<Status>) -> Outcome {
     let house = remote.send_if_offered(HOUSE_SHOW).await?;
     let holder = status.member.map(|id| {
         let mut machines = house.into_iter().flat_map(|house| house.machines);
         machines.find(|one| one.id == id).map_or_else(|| format!("member {id}"), |one| one.name)
     });
-    context.out.show(&status, || in_words(&status, holder))
+    remote.out.show(&status, || in_words(&status, holder))
 }
 
 fn in_words(status: &Status, holder: Option<String>) -> String {

@@ -13,8 +13,8 @@ pub(super) struct Names(Vec<Named>);
 
 impl Names {
     /// All names that can be found. Names are a help: without some of them a command still works.
-    pub(super) async fn of(context: &Context, remote: &Remote) -> Self {
-        let mut names = keystore(context);
+    pub(super) async fn of(remote: &Remote) -> Self {
+        let mut names = keystore();
         // A node of an older version does not know the operation, and a caller may lack the grant.
         if let Ok(told) = remote.send(NAME_LIST, &Nothing {}).await {
             names.extend(told.names);
@@ -99,8 +99,8 @@ impl Names {
     }
 }
 
-fn keystore(context: &Context) -> Vec<Named> {
-    let listed = context.keystore().and_then(|keys| keys.list()).unwrap_or_default();
+fn keystore() -> Vec<Named> {
+    let listed = Context::keystore().and_then(|keys| keys.list()).unwrap_or_default();
     let named = listed.into_iter().filter_map(|info| {
         Some(Named { key: info.public.ok()?.to_string(), name: info.name, is: "key".into() })
     });

@@ -91,8 +91,8 @@ struct Install {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     match args.command {
-        None | Some(Command::List) => list(context, &context.remote().await?).await,
-        Some(Command::Install(args)) => install(context, &context.remote().await?, args).await,
+        None | Some(Command::List) => list(&context.remote().await?).await,
+        Some(Command::Install(args)) => install(&context.remote().await?, args).await,
         Some(Command::Build(args)) => build(context, args).await,
         Some(Command::Bundle { binary, from, image }) => {
             let names = bundle::names()?;
@@ -104,7 +104,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
 }
 
-async fn list(context: &Context, remote: &Remote) -> Outcome {
+async fn list(remote: &Remote) -> Outcome {
     let active = active(remote).await?;
     let packages = shipped::all()?;
     let document = packages.iter().map(|package| {
@@ -117,7 +117,7 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
     let transforms = names(&shipped::transforms()?);
     let document =
         json!({ "packages": document, "transforms": transforms, "tasks": shipped::TASKS });
-    context.out.show(&document, || {
+    remote.out.show(&document, || {
         let row = |package: &Shipped| {
             let state = match active.get(package.name) {
                 Some(version) => format!("{version}, installed"),
@@ -137,17 +137,17 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
     })
 }
 
-async fn install(context: &Context, remote: &Remote, args: Install) -> Outcome {
+async fn install(remote: &Remote, args: Install) -> Outcome {
     let active = active(remote).await?;
     let (mut installed, mut left) = (Vec::new(), Vec::new());
     for package in chosen(shipped::all()?, &args.names, args.all)? {
         let name = package.name;
         if let Some(version) = active.get(name).filter(|_| !args.replace) {
-            context.out.say(stays(name, version))?;
+            remote.out.say(stays(name, version))?;
             left.push(name);
             continue;
         }
-        let done = bring(context, remote, &package).await;
+        let done = bring(remote, &package).await;
         let done =
             if args.all { super::semantics::unless_too_new(name, done)? } else { Some(done?) };
         let Some(done) = done else {
@@ -155,9 +155,9 @@ async fn install(context: &Context, remote: &Remote, args: Install) -> Outcome {
             continue;
         };
         installed.push(done);
-        context.out.say(format!("{name}: installed"))?;
+        remote.out.say(format!("{name}: installed"))?;
     }
-    context.out.show(&json!({ "installed": installed, "left": left }), String::new)
+    remote.out.show(&json!({ "installed": installed, "left": left }), String::new)
 }
 
 async fn build(context: &Context, args: Build) -> Outcome {
@@ -212,7 +212,7 @@ fn stays(name: &str, version: &str) -> String {
 
 /// Deploys the samples whose names no program of the realm has. The node serves meanwhile, so a sample
 /// that cannot be built is told and left out.
-pub(super) async fn install_missing(context: &Context, remote: &Remote) -> Outcome {
+pub(super) async fn install_missing(remote: &Remote) -> Outcome {
     let active = active(remote).await?;
     let missing: Vec<_> =
         shipped::all()?.into_iter().filter(|package| !active.contains_key(package.name)).collect();
@@ -220,37 +220,33 @@ pub(super) async fn install_missing(context: &Context, remote: &Remote) -> Outco
         return Ok(());
     }
     let count = missing.len();
-    context.out.say(format!("\nBuilding {count} sample programs; the node serves meanwhile."))?;
+    remote.out.say(format!("\nBuilding {count} sample programs; the node serves meanwhile."))?;
     for (at, package) in missing.iter().enumerate() {
         let name = package.name;
-        match bring(context, remote, package).await {
-            Ok(_) => context.out.say(format!("  {}/{count} {name} runs", at + 1))?,
+        match bring(remote, package).await {
+            Ok(_) => remote.out.say(format!("  {}/{count} {name} runs", at + 1))?,
             Err(error) => {
                 let again = format!("`althing packages install {name}` tries again");
                 eprintln!("  {}/{count} {name} is left out: {}; {again}", at + 1, error.message);
             }
         }
     }
-    context.out.say("The samples are built. `althing programs` lists them.")
+    remote.out.say("The samples are built. `althing programs` lists them.")
 }
 
 /// Deploys the sample `name`, unless a program of the realm has this name.
-pub(super) async fn install_if_missing(
-    context: &Context,
-    remote: &Remote,
-    name: &str,
-) -> Result<()> {
+pub(super) async fn install_if_missing(remote: &Remote, name: &str) -> Result<()> {
     let active = active(remote).await?;
     for package in chosen(shipped::all()?, &[name.to_owned()], false)? {
         if !active.contains_key(name) {
-            bring(context, remote, &package).await?;
+            bring(remote, &package).await?;
         }
     }
     Ok(())
 }
 
 /// Deploys a sample. Without a bundle, builds the sample in the directory of the user's tools.
-async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<Deployed> {
+async fn bring(remote: &Remote, package: &Shipped) -> Result<Deployed> {
     let tools = tools()?.locked();
     let dir = tools.dir().join(FOLDER);
     let component = match bundle::unpack("guests", package.name, &dir)? {
@@ -262,7 +258,7 @@ async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<
         }
     };
     let package = Package::unsigned(&component, None, None)?;
-    deploy_package(context, remote, &package).await
+    deploy_package(remote, &package).await
 }
 
 /// The programs of the realm that run something, with the versions that they run.

@@ -57,7 +57,7 @@ pub(crate) struct Test {
 }
 
 pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outcome {
-    let file = build::component(context, ShippedPackages::PLACEMENT, &test.file).await?;
+    let file = build::component(context.out, ShippedPackages::PLACEMENT, &test.file).await?;
     let image = inspect::image(&file)?;
     if althing_sandbox::report(&image).kind != Some(Kind::Placement) {
         return Err(Error::invalid(format!(
@@ -70,8 +70,8 @@ pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outc
     let (program, hash) = (ProgramId::new("trial")?, Hash::of(&image));
     let package = Package { program, manifest: Manifest::default(), image, hash, signature: None };
     let remote = context.patient_remote().await?;
-    upload(context, &remote, &package).await?;
-    prepare(context, &remote, &hash.to_string()).await?;
+    upload(&remote, &package).await?;
+    prepare(&remote, &hash.to_string()).await?;
     let all = forecasts(&remote, &package, &test).await?;
     let shown = context.out.show(&all, || match all.capsules.is_empty() {
         true => format!("no capsule lies below {}", printable(&folder(&test.prefix))),

@@ -18,9 +18,9 @@ const NOTE_EVERY: Duration = Duration::from_secs(5);
 const STILL_MINUTES_MAX: u64 = 10;
 
 /// Has an uploaded image compiled, and waits until it can be activated: what comes after is quick.
-pub(super) async fn prepare(context: &Context, remote: &Remote, image: &str) -> Result<()> {
+pub(super) async fn prepare(remote: &Remote, image: &str) -> Result<()> {
     let input = ImageInput { image: image.into() };
-    let bar = context.out.bar("compiling, {elapsed}: {msg}");
+    let bar = remote.out.bar("compiling, {elapsed}: {msg}");
     let (mut progress, mut noted) = (Progress::default(), Instant::now());
     loop {
         let mut status = remote.send(IMAGE_PREPARE, &input).await?;
@@ -34,7 +34,7 @@ pub(super) async fn prepare(context: &Context, remote: &Remote, image: &str) -> 
         }
         let words = progress.note(image, status.members, Instant::now())?;
         if bar.is_hidden() && noted.elapsed() >= NOTE_EVERY {
-            context.out.note(&format!("compiling: {words}"));
+            remote.out.note(&format!("compiling: {words}"));
             noted = Instant::now();
         }
         bar.set_message(words);

@@ -89,7 +89,7 @@ pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
             output.json["actors"] = told.json;
             actors = Some(told.output.upgrade);
         }
-        let names = Names::of(context, &remote).await;
+        let names = Names::of(&remote).await;
         return context.out.show(&output, || shown(&output, actors.as_ref(), &names));
     }
     let output = remote.answer(PROGRAM_LIST, &Nothing {}).await?;
@@ -205,7 +205,7 @@ fn managers(program: &Program, names: &Names) -> Vec<(&'static str, String)> {
 
 pub(crate) async fn rules(context: &Context, args: Rules) -> Outcome {
     let remote = context.remote().await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     let key = |name: &String| names.key(name).map(|key| key.to_string());
     let owner = args.owner.as_ref().map(key).transpose()?;
     let role = args.role.or(args.no_role.then(String::new));

@@ -86,12 +86,12 @@ fn days(text: &str) -> std::result::Result<Days, String> {
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote();
     match command {
-        Command::List(args) => list(context, &remote.await?, args).await,
-        Command::Get(args) => get(context, &remote.await?, args).await,
-        Command::Watch(args) => watch(context, &remote.await?, args).await,
-        Command::Export(args) => export::run(context, &remote.await?, args).await,
+        Command::List(args) => list(&remote.await?, args).await,
+        Command::Get(args) => get(&remote.await?, args).await,
+        Command::Watch(args) => watch(&remote.await?, args).await,
+        Command::Export(args) => export::run(&remote.await?, args).await,
         Command::Import(args) => import::run(context, args).await,
-        Command::Keep(args) => keep(context, &remote.await?, args).await,
+        Command::Keep(args) => keep(&remote.await?, args).await,
     }
 }
 
@@ -99,9 +99,9 @@ pub(super) async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Answer
     remote.answer(READINGS_LIST, &ListInput { prefix: prefix.map(Into::into) }).await
 }
 
-async fn list(context: &Context, remote: &Remote, args: List) -> Outcome {
+async fn list(remote: &Remote, args: List) -> Outcome {
     let output = read(remote, args.prefix.as_deref()).await?;
-    context.out.show(&output, || {
+    remote.out.show(&output, || {
         let row = |reading: &Reading| {
             let time = output::time(reading.time_us);
             vec![reading.series.clone(), value(reading), time, notes(reading)]
@@ -111,7 +111,7 @@ async fn list(context: &Context, remote: &Remote, args: List) -> Outcome {
     })
 }
 
-async fn get(context: &Context, remote: &Remote, args: Get) -> Outcome {
+async fn get(remote: &Remote, args: Get) -> Outcome {
     let output = read(remote, Some(&args.series)).await?;
     let found = output.readings.iter().find(|reading| reading.series == args.series);
     let reading = found.ok_or_else(|| {
@@ -120,10 +120,10 @@ async fn get(context: &Context, remote: &Remote, args: Get) -> Outcome {
             output::printable(&args.series)
         ))
     })?;
-    context.out.show(&json!(reading), || line(reading))
+    remote.out.show(&json!(reading), || line(reading))
 }
 
-async fn watch(context: &Context, remote: &Remote, args: Watch) -> Outcome {
+async fn watch(remote: &Remote, args: Watch) -> Outcome {
     let mut seen: BTreeMap<String, (u64, bool)> = BTreeMap::new();
     loop {
         let output = read(remote, args.prefix.as_deref()).await?;
@@ -131,7 +131,7 @@ async fn watch(context: &Context, remote: &Remote, args: Watch) -> Outcome {
             let state = (reading.time_us, reading.stale);
             let series = &reading.series;
             if seen.insert(series.clone(), state) != Some(state) {
-                context.out.item(&json!(reading), || format!("{series}  {}", line(reading)))?;
+                remote.out.item(&json!(reading), || format!("{series}  {}", line(reading)))?;
             }
         }
         tokio::time::sleep(WATCH_PAUSE).await;
@@ -171,7 +171,7 @@ fn notes(reading: &Reading) -> String {
 #[derive(Deserialize)]
 struct Chosen(#[serde(deserialize_with = "known_fields")] readings::Keep);
 
-async fn keep(context: &Context, remote: &Remote, args: Keep) -> Outcome {
+async fn keep(remote: &Remote, args: Keep) -> Outcome {
     let Answer { output: Chosen(before), mut json } =
         remote.answer(Op::new(READINGS_KEEP_QUERY.name()), &Nothing {}).await?;
     let keep = readings::Keep {
@@ -186,7 +186,7 @@ async fn keep(context: &Context, remote: &Remote, args: Keep) -> Outcome {
         }
         remote.call(READINGS_KEEP.name(), json.clone()).await?;
     }
-    context.out.show(&json, || {
+    remote.out.show(&json, || {
         let days = |days: Option<u32>| match days {
             Some(days) => output::counted(days.into(), "day"),
             None => "for ever".to_owned(),

@@ -53,7 +53,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 async fn change(context: &Context, member: &Member, adds: bool) -> Outcome {
     let (op, verb) = if adds { (ROLE_ADD, "has") } else { (ROLE_REMOVE, "no longer has") };
     let remote = context.remote().await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     let public = names.key(&member.key)?;
     let (key, mut notes) = (public.to_string(), Vec::new());
     if adds {
@@ -81,7 +81,7 @@ async fn change(context: &Context, member: &Member, adds: bool) -> Outcome {
 async fn list(context: &Context) -> Outcome {
     let remote = context.remote().await?;
     let output = remote.answer(ROLE_LIST, &Nothing {}).await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     context.out.show(&output, || {
         let row = |member: &admin::Member| vec![member.role.clone(), names.or_key(&member.key)];
         table(&["ROLE", "KEY"], output.members.iter().map(row), "no roles")

@@ -70,7 +70,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             let sidecars = all(&remote, &path).await?;
             context.out.show(&json!({ "sidecars": sidecars }), || listed(&sidecars))
         }
-        Command::Get { named, writer } => get(context, &remote, &named, writer).await,
+        Command::Get { named, writer } => get(&remote, &named, writer).await,
         Command::Put { named, value } => put(context, &remote, &named, value).await,
     }
 }
@@ -106,7 +106,7 @@ async fn find(remote: &Remote, named: &Named, writer: Option<String>) -> Result<
 }
 
 /// With `--json`, each piece is a line.
-async fn get(context: &Context, remote: &Remote, named: &Named, writer: Option<String>) -> Outcome {
+async fn get(remote: &Remote, named: &Named, writer: Option<String>) -> Outcome {
     let Sidecar { name, writer, .. } = find(remote, named, writer).await?;
     let (mut next, mut hash) = (Some(0), None);
     while let Some(offset) = next {
@@ -120,10 +120,10 @@ async fn get(context: &Context, remote: &Remote, named: &Named, writer: Option<S
             .into());
         }
         let bytes = decode_base64("data", &piece.data_base64)?;
-        match (context.out.json(), stdout().is_terminal()) {
-            (true, _) => context.out.item(&piece, String::new)?,
-            (false, true) => context.out.say(for_terminal(&bytes, piece.next.is_none())?)?,
-            (false, false) => context.out.bytes(&bytes)?,
+        match (remote.out.json(), stdout().is_terminal()) {
+            (true, _) => remote.out.item(&piece, String::new)?,
+            (false, true) => remote.out.say(for_terminal(&bytes, piece.next.is_none())?)?,
+            (false, false) => remote.out.bytes(&bytes)?,
         }
         next = piece.next;
     }

@@ -70,7 +70,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
                 for scenario in &scenarios {
                     eprintln!("playing {}", here(&scenario.path));
                     let deploy = async |node: &Endpoint, wanted: Deployment<'_>| {
-                        deploy(context, node, &package, wanted).await
+                        deploy(context.out, node, &package, wanted).await
                     };
                     reports.push(
                         althing_scenario::run(scenario, &package.program, &out(&project), deploy)
@@ -94,20 +94,20 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 async fn deploy(
-    context: &Context,
+    out: Output,
     node: &Endpoint,
     built: &Package,
     wanted: Deployment<'_>,
 ) -> Result<()> {
-    let remote = Remote::connect(node).await?;
+    let remote = Remote::connect(node, out).await?;
     if let Deployment::Earlier(file) = wanted {
         let earlier = Package::read(file, None, Some(built.program.as_str()), None)?;
-        return deploy_package(context, &remote, &earlier).await.map(drop);
+        return deploy_package(&remote, &earlier).await.map(drop);
     }
-    let done = deploy_package(context, &remote, built).await?;
+    let done = deploy_package(&remote, built).await?;
     // An upgrade needs other bytes than those that run.
     if matches!(wanted, Deployment::Upgrade) && done.state == State::Unchanged {
-        deploy_package(context, &remote, &built.remarked()).await?;
+        deploy_package(&remote, &built.remarked()).await?;
     }
     Ok(())
 }

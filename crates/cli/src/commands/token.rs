@@ -122,12 +122,12 @@ async fn new(context: &Context, args: New) -> Outcome {
         .into());
     }
     if args.s3 {
-        return s3::new(context, &remote, &args).await;
+        return s3::new(&remote, &args).await;
     }
     let is_plain = args.grant.is_empty() && args.role.is_none() && !args.qr;
     let issued = match issue::issue(&remote, &args, issue::Names::Nodes).await {
         Err(error) if error.kind == Kind::Denied && is_plain => {
-            return new_here(context, &remote, &args, &error).await;
+            return new_here(&remote, &args, &error).await;
         }
         issued => issued?,
     };
@@ -156,11 +156,7 @@ async fn new(context: &Context, args: New) -> Outcome {
 }
 
 /// Makes a token for a machine that reads along, and prints the command that uses it.
-pub(super) async fn invite_observer(
-    context: &Context,
-    remote: &Remote,
-    ttl: Option<Duration>,
-) -> Outcome {
+pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> Outcome {
     let list = remote.send(TOKEN_LIST, &Nothing {}).await?;
     let taken: Vec<String> = list.tokens.iter().map(|token| token.name.clone()).collect();
     let names =
@@ -179,7 +175,7 @@ pub(super) async fn invite_observer(
     let token = issued.token.text();
     let document =
         json!({ "token": *token, "role": "observer", "name": args.name, "key": issued.key });
-    context.out.show(&document, || {
+    remote.out.show(&document, || {
         format!(
             "althing observe {}\n\nWho has it can read the whole log, so keep it secret. To end it: althing token \
              revoke {}",
@@ -189,7 +185,7 @@ pub(super) async fn invite_observer(
 }
 
 /// Makes a token that only this node takes, for a caller that may manage the node, and not the realm.
-async fn new_here(context: &Context, remote: &Remote, args: &New, why: &Error) -> Outcome {
+async fn new_here(remote: &Remote, args: &New, why: &Error) -> Outcome {
     let Answer { output: made, json: mut output } =
         remote.answer(TOKEN_CREATE, &TokenInput { name: args.name.clone() }).await?;
     if let Err(error) = put_aside(args, &made.token, &mut output) {
@@ -197,7 +193,7 @@ async fn new_here(context: &Context, remote: &Remote, args: &New, why: &Error) -
         return Err(error.into());
     }
     output["notes"] = json!([format!("only this node takes it: {}", why.message)]);
-    context.out.show(&output, || {
+    remote.out.show(&output, || {
         format!("{}\nonly this node takes it: {}", told(args, &made.key, &made.token), why.message)
     })
 }

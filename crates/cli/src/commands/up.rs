@@ -202,10 +202,10 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
     let url = endpoint.url.clone();
     let mut deployed = Vec::new();
     if let Some(dir) = packages {
-        let remote = Remote::connect(&endpoint).await?;
+        let remote = Remote::connect(&endpoint, context.out).await?;
         for package in Package::read_all(dir)? {
             let name = package.program.to_string();
-            let done = deploy::deploy_package(context, &remote, &package).await;
+            let done = deploy::deploy_package(&remote, &package).await;
             deployed.extend(unless_too_new(&name, done)?.map(|_| name));
         }
     }
@@ -285,8 +285,8 @@ fn tell_grants(context: &Context, node: &Node) -> Outcome {
 
 async fn samples(context: &Context, data: &Path) -> Outcome {
     let endpoint = Endpoint::discover(data)?;
-    let remote = Remote::connect(&endpoint).await?;
-    packages::install_missing(context, &remote).await
+    let remote = Remote::connect(&endpoint, context.out).await?;
+    packages::install_missing(&remote).await
 }
 
 /// What a user types to reach this node.

@@ -36,7 +36,7 @@ pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let kept = then.state.as_ref();
     let given = match kept {
         Some(_) => None,
-        None => Some(computed(context, &remote, &args, then.replay_from).await?),
+        None => Some(computed(&remote, &args, then.replay_from).await?),
     };
     if args.dry_run {
         let now = find(&remote, &args.actor, None).await?;
@@ -61,13 +61,8 @@ pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
 
 /// The state of a step that is not kept: what the history gives when it runs again, from the last state
 /// before it that is kept.
-async fn computed(
-    context: &Context,
-    remote: &Remote,
-    args: &Rollback,
-    from: Option<u64>,
-) -> Result<Value> {
-    let replayed = run(context, remote, &args.actor, (from, Some(args.to)), None).await?;
+async fn computed(remote: &Remote, args: &Rollback, from: Option<u64>) -> Result<Value> {
+    let replayed = run(remote, &args.actor, (from, Some(args.to)), None).await?;
     if let Some(difference) = &replayed.first_difference {
         return Err(Error::new(Kind::Conflict, differs(&args.actor, difference)));
     }

@@ -104,13 +104,12 @@ fn row(step: &ShownStep) -> Vec<String> {
 /// Replays the steps from one to another, page by page: each page begins with the state that the one
 /// before ended with. `state` is the one before the first step, where the realm does not keep it.
 pub(super) async fn run(
-    context: &Context,
     remote: &Remote,
     actor: &str,
     (from, to): (Option<u64>, Option<u64>),
     state: Option<Value>,
 ) -> Result<Replayed> {
-    let bar = context.out.bar("{msg} {bar:30} {human_pos}/{human_len} steps");
+    let bar = remote.out.bar("{msg} {bar:30} {human_pos}/{human_len} steps");
     bar.set_message(format!("replaying {actor}"));
     let mut input = ReplayInput { actor: actor.into(), from, to, state };
     let mut steps = 0;
@@ -131,13 +130,13 @@ pub(super) async fn run(
 pub(super) async fn replay(context: &Context, args: Replay) -> Outcome {
     let remote = context.remote().await?;
     let steps = (args.from, args.to);
-    let replayed = match run(context, &remote, &args.actor, steps, None).await {
+    let replayed = match run(&remote, &args.actor, steps, None).await {
         Err(error) if error.kind == Kind::NotFound => {
             let Some(from) = computed_from(&remote, &args).await else { return Err(error.into()) };
             let before = (Some(from), args.from.map(|from| from - 1));
-            let first = run(context, &remote, &args.actor, before, None).await?;
+            let first = run(&remote, &args.actor, before, None).await?;
             match first.first_difference {
-                None => run(context, &remote, &args.actor, steps, Some(first.state)).await?,
+                None => run(&remote, &args.actor, steps, Some(first.state)).await?,
                 Some(_) => first,
             }
         }

@@ -66,7 +66,7 @@ async fn run(
                 check_are_free(&remote, &to, &jobs).await?;
             }
             // Scripts move folders without a terminal, and a move back undoes this one. So nothing is asked.
-            if is_move && let Ok(users) = left_behind(context, &remote, from, &to).await {
+            if is_move && let Ok(users) = left_behind(&remote, from, &to).await {
                 for user in users {
                     context.out.note(&format!("does not follow the folder: {}", user.trim_start()));
                 }

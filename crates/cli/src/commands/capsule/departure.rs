@@ -16,12 +16,8 @@ const STANDSTILL_WAIT: Duration = Duration::from_secs(60);
 
 /// Waits until the data of `member`, or of the node itself, has moved. If the move cannot end, refuses only if a
 /// capsule would be lost. A member that does not answer hands nothing over.
-pub(crate) async fn hand_over(
-    context: &Context,
-    remote: &Remote,
-    member: Option<u64>,
-) -> Result<()> {
-    let meter = Meter::new(context);
+pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<()> {
+    let meter = Meter::new(remote.out);
     let (mut last, mut since) = (None, Instant::now());
     loop {
         let Drained { dependent, health } =
@@ -35,7 +31,7 @@ pub(crate) async fn hand_over(
             };
         let is_away = |id| health.members.iter().any(|it| it.member == id && is_away(it.state));
         if member.is_some_and(is_away) {
-            warn_of_loss(context, &health);
+            warn_of_loss(remote.out, &health);
             return Ok(());
         }
         let work = [health.moving, health.to_check, health.to_decide, health.left_bytes];
@@ -67,9 +63,9 @@ fn obstacle(health: &Health) -> Option<String> {
         .find_map(|it| Some(format!("member {}: {}", it.member, it.obstacle.as_ref()?)))
 }
 
-fn warn_of_loss(context: &Context, health: &Health) {
+fn warn_of_loss(out: Output, health: &Health) {
     if health.lost.count > 0 {
-        context.out.note(&format!(
+        out.note(&format!(
             "the members that answer cannot give {}; `althing capsule health` names them. Keep the disk of the \
              removed member: docs/repair.md says how its files bring them back",
             counted(health.lost.count, "capsule")

@@ -10,7 +10,7 @@ use althing_capsules::{
 pub(super) async fn run(context: &Context, path: &str) -> Outcome {
     let remote = context.patient_remote().await?;
     let explained = remote.send(CAPSULE_EXPLAIN, &ExplainInput { path: path.into() }).await?;
-    let machines = Machines::of(context, &remote).await;
+    let machines = Machines::of(&remote).await;
     let shown = context.out.show(&explained, || {
         let mut parts = vec![fields(&overview(&explained, &machines))];
         let facts = explained.decided.as_ref().and_then(|run| run.facts.as_ref());

@@ -35,9 +35,8 @@ pub(crate) struct Args {
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let remote = context.remote().await?;
-    let health =
-        if args.wait { wait(context, &remote, args.within).await? } else { ask(&remote).await? };
-    let machines = Machines::of(context, &remote).await;
+    let health = if args.wait { wait(&remote, args.within).await? } else { ask(&remote).await? };
+    let machines = Machines::of(&remote).await;
     context.out.show(&health, || text(&health, &machines))?;
     verdict(health.state != State::Lost && (!args.wait || health.is_settled))
 }
@@ -46,8 +45,8 @@ async fn ask(remote: &Remote) -> Result<Health> {
     remote.send(CAPSULE_HEALTH, &Nothing {}).await
 }
 
-async fn wait(context: &Context, remote: &Remote, within: Option<Duration>) -> Result<Health> {
-    let (meter, began) = (Meter::new(context), Instant::now());
+async fn wait(remote: &Remote, within: Option<Duration>) -> Result<Health> {
+    let (meter, began) = (Meter::new(remote.out), Instant::now());
     let (mut answered, mut not_lost) = (began, began);
     loop {
         let is_late = within.is_some_and(|within| began.elapsed() >= within);
@@ -74,8 +73,8 @@ async fn wait(context: &Context, remote: &Remote, within: Option<Duration>) -> R
 pub(super) struct Meter(ProgressBar);
 
 impl Meter {
-    pub(super) fn new(context: &Context) -> Self {
-        Self(context.out.bar("{spinner} {msg}"))
+    pub(super) fn new(out: Output) -> Self {
+        Self(out.bar("{spinner} {msg}"))
     }
 
     pub(super) fn show(&self, health: &Health) {

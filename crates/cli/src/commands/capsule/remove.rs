@@ -44,7 +44,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     };
     // The count also refuses a caller that is no owner, before anything is removed.
     let has_versions = args.for_good && trash::count(&remote, &versions).await?.capsules > 0;
-    match remove(context, &remote, &path, args).await {
+    match remove(&remote, &path, args).await {
         Err(Stop::Failed(error))
             if error.kind == Kind::NotFound && has_versions && !args.dry_run =>
         {
@@ -81,11 +81,11 @@ async fn fate(remote: &Remote, path: &str) -> String {
     }
 }
 
-async fn remove(context: &Context, remote: &Remote, path: &str, args: &Args) -> Outcome {
+async fn remove(remote: &Remote, path: &str, args: &Args) -> Outcome {
     if !args.recursive {
         let index = remove_one(remote, path).await?;
         let document = json!({ "capsules": 1, "index": index });
-        return context.out.show(&document, || format!("removed {}", printable(path)));
+        return remote.out.show(&document, || format!("removed {}", printable(path)));
     }
     let mut items = starting_with(remote, path).await?;
     items.retain(|item| is_prefix(path.as_bytes(), item.path.as_bytes()));
@@ -94,13 +94,13 @@ async fn remove(context: &Context, remote: &Remote, path: &str, args: &Args) -> 
     }
     let count = counted(items.len() as u64, "capsule");
     if args.dry_run {
-        items.iter().try_for_each(|item| context.out.say(printable(&item.path)))?;
+        items.iter().try_for_each(|item| remote.out.say(printable(&item.path)))?;
         let document = json!({ "dry_run": true, "capsules": items.len() });
-        return context.out.show(&document, || format!("would remove {count}"));
+        return remote.out.show(&document, || format!("would remove {count}"));
     }
     let how = if args.for_good { " for good" } else { "" };
     confirm(args.yes, &format!("Remove {count} under {path:?}{how}?"))?;
-    let batch = Batch::new(context.out, Some(items.iter().map(|item| item.size).sum()));
+    let batch = Batch::new(remote.out, Some(items.iter().map(|item| item.size).sum()));
     let all = batch.run("removed", items, async |item, _| {
         let input = RemoveInput { path: item.path, ..RemoveInput::default() };
         let index = remote.transact(CAPSULE_REMOVE, &input).await?;

@@ -60,7 +60,7 @@ pub(crate) enum Command {
 pub(super) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
     let (document, done) = match command {
-        Command::List { path } => return list(context, &remote, &path).await,
+        Command::List { path } => return list(&remote, &path).await,
         Command::Take { folder, name } => {
             let name = name.unwrap_or_else(|| {
                 humantime::format_rfc3339_seconds(SystemTime::now()).to_string()
@@ -92,9 +92,9 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
     context.out.show(&document, || printable(&done).into_owned())
 }
 
-async fn list(context: &Context, remote: &Remote, path: &str) -> Outcome {
+async fn list(remote: &Remote, path: &str) -> Outcome {
     let all = remote.send(FOLDER_SNAPSHOTS, &SnapshotListInput { path: path.into() }).await?;
-    context.out.show(&all, || {
+    remote.out.show(&all, || {
         let row = |it: &FolderSnapshot| vec![it.folder.clone(), it.name.clone(), time(it.time_us)];
         let line = |SnapshotSchedule { folder, every_seconds, keep }: &SnapshotSchedule| {
             let every = output::duration(*every_seconds);

@@ -15,7 +15,7 @@ use std::{collections::BTreeMap, collections::BTreeSet, time::Duration};
 
 pub(super) async fn status(context: &Context) -> Outcome {
     let remote = context.remote().await?;
-    let survey = Survey::of(context, &remote, CAPSULE_STATUS, &Nothing {}).await?;
+    let survey = Survey::of(&remote, CAPSULE_STATUS, &Nothing {}).await?;
     if let Some(Report { paths, bytes, trash_versions, trash_bytes, .. }) = survey.answered().next()
     {
         context.out.say(format!("{}, {}", counted(*paths, "capsule"), size(*bytes)))?;
@@ -71,7 +71,7 @@ fn needs(report: &Report) -> Vec<String> {
 
 pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
     let (remote, input) = (context.patient_remote().await?, VerifyInput { prefix: path.into() });
-    let survey = Survey::of(context, &remote, CAPSULE_VERIFY, &input).await?;
+    let survey = Survey::of(&remote, CAPSULE_VERIFY, &input).await?;
     let row = |checked: &Checked| {
         vec![
             number(checked.chunks),
@@ -97,7 +97,7 @@ pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
 
 pub(super) async fn collect(context: &Context) -> Outcome {
     let remote = context.patient_remote().await?;
-    let survey = Survey::of(context, &remote, CAPSULE_GC, &Nothing {}).await?;
+    let survey = Survey::of(&remote, CAPSULE_GC, &Nothing {}).await?;
     let cell = |bytes, chunks| format!("{} in {}", size(bytes), counted(chunks, "chunk"));
     let row = |done: &Collected| {
         vec![cell(done.freed_bytes, done.freed_chunks), cell(done.kept_bytes, done.kept_chunks)]
@@ -117,8 +117,8 @@ pub(super) async fn collect(context: &Context) -> Outcome {
 pub(super) struct Machines(BTreeMap<u64, String>);
 
 impl Machines {
-    pub(super) async fn of(context: &Context, remote: &Remote) -> Self {
-        let names = Names::of(context, remote).await;
+    pub(super) async fn of(remote: &Remote) -> Self {
+        let names = Names::of(remote).await;
         let list = members::list(remote, false).await;
         let members = list.into_iter().flat_map(|list| list.output.members);
         Self(members.filter_map(|member| Some((member.id, names.find(&member.key)?))).collect())
@@ -137,15 +137,14 @@ struct Survey<T> {
 
 impl<T: Serialize + DeserializeOwned> Survey<T> {
     async fn of<I: Serialize + JsonSchema>(
-        context: &Context,
         remote: &Remote,
         op: Op<I, Answers<T>>,
         input: &I,
     ) -> Result<Self> {
-        let spinner = context.out.bar("{spinner} waiting for the machines");
+        let spinner = remote.out.bar("{spinner} waiting for the machines");
         spinner.enable_steady_tick(Duration::from_millis(200));
         let answers = remote.send(op, input).await?;
-        Ok(Self { answers, machines: Machines::of(context, remote).await })
+        Ok(Self { answers, machines: Machines::of(remote).await })
     }
 
     fn answered(&self) -> impl Iterator<Item = &T> {

@@ -16,15 +16,10 @@ use althing_protocol::{
 use std::collections::BTreeSet;
 
 /// A line for each grant that reaches files in the folder `from`, and not in `to`. Both end with a slash.
-pub(crate) async fn left_behind(
-    context: &Context,
-    remote: &Remote,
-    from: &str,
-    to: &str,
-) -> Result<Vec<String>> {
+pub(crate) async fn left_behind(remote: &Remote, from: &str, to: &str) -> Result<Vec<String>> {
     let Grants { grants } = remote.send(GRANT_LIST, &Nothing {}).await?;
     let Roles { members } = remote.send(ROLE_LIST, &Nothing {}).await?;
-    let (names, mut lines) = (Names::of(context, remote).await, BTreeSet::new());
+    let (names, mut lines) = (Names::of(remote).await, BTreeSet::new());
     for grant in grants.iter().filter(|grant| grant.method != OPENED) {
         let path = match prefix(grant).strip_prefix(from) {
             Some(inside) => format!("{to}{inside}"),

@@ -81,13 +81,13 @@ impl Choices {
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     if args.dry_run {
-        let package = args.files.package(context, &args.source).await?;
+        let package = args.files.package(context.out, &args.source).await?;
         args.choices.check(&package.manifest)?;
         return describe(context, &package);
     }
     let remote = connect(context).await?;
-    let package = args.files.package(context, &args.source).await?;
-    conclude(context, &bring(context, &remote, &package, &args.choices).await?)
+    let package = args.files.package(context.out, &args.source).await?;
+    conclude(context, &bring(&remote, &package, &args.choices).await?)
 }
 
 fn describe(context: &Context, package: &Package) -> Outcome {
@@ -113,7 +113,6 @@ fn describe(context: &Context, package: &Package) -> Outcome {
 
 /// Stages `package`. If the owner agrees, the package runs.
 pub(super) async fn bring(
-    context: &Context,
     remote: &Remote,
     package: &Package,
     choices: &Choices,
@@ -121,12 +120,12 @@ pub(super) async fn bring(
     let Package { manifest, image, signature, .. } = package;
     choices.check(manifest)?;
     let upload = upload(&remote.client, FOLDER, image.clone()).await?;
-    context.out.note(&format!("{}: the node compiles {}", manifest.name, size(image.len() as u64)));
+    remote.out.note(&format!("{}: the node compiles {}", manifest.name, size(image.len() as u64)));
     let signature =
         signature.clone().map(|it| Signature { publisher: it.publisher, signature: it.signature });
     let input = StageInput { manifest: manifest.clone(), upload, signature };
     let staged = remote.send(EXTENSION_STAGE, &input).await?;
-    let decided = decide(context, remote, staged, choices).await;
+    let decided = decide(remote, staged, choices).await;
     // A version that failed must not go on asking for its owner. After a conflict, another version may be staged.
     if decided
         .as_ref()
@@ -134,14 +133,13 @@ pub(super) async fn bring(
         && let Err(error) =
             remote.send(EXTENSION_DISCARD, &NameInput { name: input.manifest.name }).await
     {
-        context.out.note(&format!("the version stays staged: {}", error.message));
+        remote.out.note(&format!("the version stays staged: {}", error.message));
     }
     decided
 }
 
 /// Asks about the staged version. If the owner agrees, the version runs.
 pub(super) async fn decide(
-    context: &Context,
     remote: &Remote,
     extension: Extension,
     choices: &Choices,
@@ -149,9 +147,9 @@ pub(super) async fn decide(
     let Some(staged) = &extension.staged else { return Ok(extension) };
     let settings = choices.settings();
     let Some(grants) = choices.answers.to_version(&extension, staged)? else {
-        extension.waits_for.iter().for_each(|sentence| context.out.note(sentence));
+        extension.waits_for.iter().for_each(|sentence| remote.out.note(sentence));
         if !settings.is_empty() {
-            context.out.note("the settings are not changed; give them again with your answer");
+            remote.out.note("the settings are not changed; give them again with your answer");
         }
         return Ok(extension);
     };
@@ -163,7 +161,7 @@ pub(super) async fn decide(
         && let Ok(Models { models, .. }) = remote.send(MODELS_LIST, &ListModelsInput {}).await
         && !models.iter().any(|model| model.name == althing_ocr::model::OCR.name && model.installed)
     {
-        context
+        remote
             .out
             .note("the model that reads pictures is missing; run: althing models install ocr");
     }

@@ -68,20 +68,20 @@ pub(super) async fn logs(context: &Context, args: &LogsArgs) -> Outcome {
     if lines.is_empty() {
         context.out.note("no lines on this member");
     }
-    print(context, &lines[lines.len().saturating_sub(args.lines)..])?;
+    print(remote.out, &lines[lines.len().saturating_sub(args.lines)..])?;
     if !args.follow {
         return Ok(());
     }
     tokio::select! {
-        ended = tail.follow(context) => ended,
+        ended = tail.follow() => ended,
         Ok(()) = tokio::signal::ctrl_c() => Ok(()),
     }
 }
 
-fn print(context: &Context, lines: &[LogLine]) -> Outcome {
+fn print(out: Output, lines: &[LogLine]) -> Outcome {
     lines.iter().try_for_each(|line| {
         let LogLine { time_us, level, text } = line;
-        context.out.item(line, || format!("{}  {level:5}  {}", time(*time_us), printable(text)))
+        out.item(line, || format!("{}  {level:5}  {}", time(*time_us), printable(text)))
     })
 }
 
@@ -108,14 +108,14 @@ impl<'a> Tail<'a> {
     }
 
     /// Prints new lines, also across elections and restarts.
-    pub(super) async fn follow(&mut self, context: &Context) -> Outcome {
+    pub(super) async fn follow(&mut self) -> Outcome {
         loop {
             tokio::time::sleep(ASK_EVERY).await;
             match self.news().await {
                 Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {
                     tracing::warn!("{error}; trying again");
                 }
-                lines => print(context, &lines?)?,
+                lines => print(self.remote.out, &lines?)?,
             }
         }
     }

@@ -55,12 +55,12 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let Args { source, choices, .. } = args;
     let remote = connect(context).await?;
     if args.watch {
-        return watch(context, &remote, &project(source)?, choices).await;
+        return watch(&remote, &project(source)?, choices).await;
     }
     let is_name = |word: &&str| args.manifest.is_none() && ProgramId::new(*word).is_ok();
     let Some(name) = source.to_str().filter(is_name) else {
-        let package = package(context, &remote, source, args.manifest.clone()).await?;
-        return conclude(context, &bring(context, &remote, &package, choices).await?);
+        let package = package(&remote, source, args.manifest.clone()).await?;
+        return conclude(context, &bring(&remote, &package, choices).await?);
     };
     if choices.answers != Answers::default() {
         let remedy = format!("use `althing extension grant {name}`");
@@ -89,13 +89,8 @@ fn project(source: &Path) -> Result<Project> {
 }
 
 /// A reload never adds an extension, also not after a typing error in the manifest's name.
-async fn package(
-    context: &Context,
-    remote: &Remote,
-    source: &Path,
-    manifest: Option<PathBuf>,
-) -> Result<Package> {
-    let package = Files::with_manifest(manifest).package(context, source).await?;
+async fn package(remote: &Remote, source: &Path, manifest: Option<PathBuf>) -> Result<Package> {
+    let package = Files::with_manifest(manifest).package(remote.out, source).await?;
     check_is_installed(remote, &package.manifest.name).await.map(|()| package)
 }
 
@@ -107,12 +102,7 @@ async fn check_is_installed(remote: &Remote, name: &str) -> Result<()> {
     })
 }
 
-async fn watch(
-    context: &Context,
-    remote: &Remote,
-    project: &Project,
-    choices: &Choices,
-) -> Outcome {
+async fn watch(remote: &Remote, project: &Project, choices: &Choices) -> Outcome {
     check_is_installed(remote, project.name()).await?;
     let mut tail = Tail::new(remote, project.name());
     tail.news().await?;
@@ -120,36 +110,31 @@ async fn watch(
     choices.answers = choices.answers.unattended();
     let mut signals = Signals::new()?;
     tokio::select! {
-        ended = rebuild(context, remote, project, &choices) => ended,
-        ended = tail.follow(context) => ended,
+        ended = rebuild(remote, project, &choices) => ended,
+        ended = tail.follow() => ended,
         () = signals.any() => Ok(()),
     }
 }
 
 /// Reloads now, and after each change. A failure is only printed.
-async fn rebuild(
-    context: &Context,
-    remote: &Remote,
-    project: &Project,
-    choices: &Choices,
-) -> Outcome {
+async fn rebuild(remote: &Remote, project: &Project, choices: &Choices) -> Outcome {
     let (dir, mut sent) = (project.dir(), None);
     let mut watch = Watch::start(dir, Some(build::out(project)))?;
-    context.out.say(format!("watching {}; Ctrl-C stops", dir.display()))?;
+    remote.out.say(format!("watching {}; Ctrl-C stops", dir.display()))?;
     loop {
-        let reloaded = match (package(context, remote, dir, None).await, sent.take()) {
+        let reloaded = match (package(remote, dir, None).await, sent.take()) {
             (Ok(new), Some(old)) if new == old => {
                 find(remote, project.name()).await.map(|it| (it, new))
             }
-            (Ok(new), _) => bring(context, remote, &new, choices).await.map(|it| (it, new)),
+            (Ok(new), _) => bring(remote, &new, choices).await.map(|it| (it, new)),
             (Err(error), _) => Err(error),
         };
         match reloaded {
             Ok((extension, package)) => {
                 sent = Some(package);
-                context.out.item(&extension, || status(&extension))?;
+                remote.out.item(&extension, || status(&extension))?;
             }
-            Err(error) => context.out.item(&exit::document(&error), || {
+            Err(error) => remote.out.item(&exit::document(&error), || {
                 format!("not reloaded: {}", printable_lines(&error.message))
             })?,
         }

@@ -26,8 +26,8 @@ impl Files {
     }
 
     /// The package that `source` names. Sources are built first.
-    pub(super) async fn package(&self, context: &Context, source: &Path) -> Result<Package> {
-        let file = component(context, ShippedPackages::EXTENSIONS, source).await?;
+    pub(super) async fn package(&self, out: Output, source: &Path) -> Result<Package> {
+        let file = component(out, ShippedPackages::EXTENSIONS, source).await?;
         let mut package = Package::unsigned(&file, self.manifest.as_deref(), self.name.as_deref())?;
         package.signature = signature::find(&file, self.signature.as_deref(), package.claim())?;
         Ok(package)

@@ -56,7 +56,7 @@ pub(crate) struct Uninstall {
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     // A node that is down should not cost a build first.
     let remote = context.remote().await?;
-    let file = component(context, ShippedPackages::TASKS, &args.source).await?;
+    let file = component(context.out, ShippedPackages::TASKS, &args.source).await?;
     let Package { name, bytes, metadata } =
         blocking(move || Package::read(&file, args.name)).await?;
     let path = package_path(name.as_str());

@@ -85,7 +85,7 @@ pub(super) async fn overview(remote: &Remote) -> Result<Answer<JobsOverview>> {
 pub(super) async fn workers(context: &Context) -> Outcome {
     let remote = context.remote().await?;
     let overview = overview(&remote).await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     let row = |worker: &ShownWorker| {
         let busy = format!("{} of {}", worker.running.len(), worker.slots);
         let types = worker.types.iter().map(String::as_str);

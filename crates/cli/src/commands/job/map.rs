@@ -77,7 +77,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     // In the check, the folder stands for the one input of each job.
     work.inputs.push(args.over.clone());
     let remote = context.remote().await?;
-    args.work.check(out, &remote, &mut work).await?;
+    args.work.check(&remote, &mut work).await?;
     let code = Code::of(out, &remote, &work.job_type).await?;
     let mapping = Mapping::new(work, code, &args.over, &args.to, args.group)?;
     let follower = Follower::new(&remote, Bar::new(out));

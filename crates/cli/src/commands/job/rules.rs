@@ -65,13 +65,13 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         unlimit,
         ..ConfigureInput::default()
     };
-    configure(context.out, &context.remote().await?, input, described).await
+    configure(&context.remote().await?, input, described).await
 }
 
 pub(super) async fn pause(context: &Context, Selected { selector }: Selected) -> Outcome {
     let pause = vec![selector.unwrap_or_else(|| "*".to_owned())];
     let input = ConfigureInput { pause, ..ConfigureInput::default() };
-    configure(context.out, &context.remote().await?, input, pauses).await
+    configure(&context.remote().await?, input, pauses).await
 }
 
 pub(super) async fn resume(context: &Context, Selected { selector }: Selected) -> Outcome {
@@ -81,21 +81,20 @@ pub(super) async fn resume(context: &Context, Selected { selector }: Selected) -
         None => list::overview(&remote).await?.output.rules.paused,
     };
     let input = ConfigureInput { resume, ..ConfigureInput::default() };
-    configure(context.out, &remote, input, pauses).await
+    configure(&remote, input, pauses).await
 }
 
 async fn configure(
-    out: Output,
     remote: &Remote,
     input: ConfigureInput,
     words: fn(&JobRules) -> String,
 ) -> Outcome {
     let rules = remote.answer(JOBS_CONFIGURE, &input).await?;
-    out.show(&rules, || words(&rules))?;
+    remote.out.show(&rules, || words(&rules))?;
     // The rules have changed, so a failed read must not fail the command.
     for JobType { name, .. } in catalogue::ask(remote).await.iter().flat_map(|all| &all.types) {
         if input.pause.contains(name) || input.limit.contains_key(name) {
-            out.note(&format!(
+            remote.out.note(&format!(
                 "{name} selects a label; for the jobs of that type, write type={name}"
             ));
         }

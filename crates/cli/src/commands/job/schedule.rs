@@ -63,7 +63,7 @@ pub(crate) struct Set {
 pub(super) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
     match command {
-        Command::Set(args) => set(context, &remote, *args).await,
+        Command::Set(args) => set(&remote, *args).await,
         Command::List => {
             let all = all(&remote).await?;
             let titles = ["NAME", "CRON", "ZONE", "TYPE", "NEXT (UTC)", "LAST JOB", "NOTE"];
@@ -80,17 +80,17 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
+async fn set(remote: &Remote, args: Set) -> Outcome {
     let zone = args.zone.as_deref().map_or_else(Zone::of_machine, Zone::of_flag)?;
     if zone.is_irregular {
-        context.out.note(&format!(
+        remote.out.note(&format!(
             "this zone has changes of the clock that no POSIX rule can express; the schedule follows \
              {} only",
             zone.rule
         ));
     }
     let mut work = args.work.read(&args.files)?;
-    args.work.check(context.out, remote, &mut work).await?;
+    args.work.check(remote, &mut work).await?;
     let Set { name, cron, missed, overlap, .. } = args;
     let (zone, zone_name) = (Some(zone.rule), zone.name);
     let input = ScheduleInput { name, cron, zone, zone_name, missed, overlap, work };
@@ -99,9 +99,9 @@ async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
     // Only the query has the later firings, and the caller may lack its grant.
     let schedule = find(remote, &input.name).await.unwrap_or(set);
     if let Some(former) = former {
-        context.out.note(&replaced(&former, &schedule));
+        remote.out.note(&replaced(&former, &schedule));
     }
-    context.out.show(&schedule, || described(&schedule))
+    remote.out.show(&schedule, || described(&schedule))
 }
 
 fn replaced(former: &ShownSchedule, new: &ShownSchedule) -> String {

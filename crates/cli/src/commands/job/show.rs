@@ -13,7 +13,7 @@ pub(super) async fn ask(remote: &Remote, id: u64) -> Result<Answer<ShownJob>> {
 pub(super) async fn run(context: &Context, id: u64) -> Outcome {
     let remote = context.remote().await?;
     let job = ask(&remote, id).await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     context.out.show(&job, || described(&job, &names))
 }
 

@@ -85,7 +85,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         // A caller who may not see jobs learns that before a job exists.
         remote.send(JOBS_LIST, &ListInput { limit: Some(1), ..Default::default() }).await?;
     }
-    args.work.check(out, &remote, &mut input.work).await?;
+    args.work.check(&remote, &mut input.work).await?;
     note_missing_inputs(out, &remote, &input).await;
     let mut status = remote.answer(JOBS_DISPATCH, &input).await?;
     if args.wait {

@@ -65,12 +65,7 @@ impl Work {
     }
 
     /// Compares `work` with the catalogue. If `work` has no place, it gets the place of its type.
-    pub(super) async fn check(
-        &self,
-        out: Output,
-        remote: &Remote,
-        work: &mut JobWork,
-    ) -> Result<()> {
+    pub(super) async fn check(&self, remote: &Remote, work: &mut JobWork) -> Result<()> {
         let types = match catalogue::ask(remote).await {
             Ok(answer) => answer.output.types,
             // The grant for requests is enough to ask for a job.
@@ -83,11 +78,11 @@ impl Work {
         let named = Vec::from_iter(types.into_iter().filter(|one| one.name == work.job_type));
         let usual = named.iter().find_map(|one| one.place.clone());
         if let Some(place) = usual.filter(|_| work.places.is_empty()) {
-            out.note(&format!("results go to {place}; --to names another folder"));
+            remote.out.note(&format!("results go to {place}; --to names another folder"));
             work.places.push(place);
         }
         if named.iter().all(|one| catalogue::usage(one).is_none() && !work.inputs.is_empty()) {
-            note_no_place(out, work);
+            note_no_place(remote.out, work);
         }
         Ok(())
     }

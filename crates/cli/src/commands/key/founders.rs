@@ -18,9 +18,9 @@ pub(super) struct Founders {
 }
 
 impl Founders {
-    pub(super) async fn of(context: &Context, remote: &Remote, rights: &Rights) -> Result<Self> {
+    pub(super) async fn of(remote: &Remote, rights: &Rights) -> Result<Self> {
         let names = remote.send(NAME_LIST, &Nothing {}).await?.names;
-        let own = context.keystore()?.list()?.into_iter().filter_map(|info| info.public.ok());
+        let own = Context::keystore()?.list()?.into_iter().filter_map(|info| info.public.ok());
         let held = own.chain(rights.recovery_key()).filter(|key| rights.is_founder(key)).collect();
         let first = names.iter().find(|named| named.is == "founder" && named.name == "founder");
         let first = first.map(|named| named.key.parse()).transpose()?;

@@ -27,10 +27,10 @@ pub(crate) struct Args {
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let remote = context.remote().await?;
-    let names = Names::of(context, &remote).await;
+    let names = Names::of(&remote).await;
     let key = names.printed_key(&remote, &args.key).await?;
     let rights = Rights::of(&remote).await?;
-    let founders = Founders::of(context, &remote, &rights).await?;
+    let founders = Founders::of(&remote, &rights).await?;
     founders.refuse_keys_of_nodes(&args.key, &key)?;
     founders.keep_one(&rights, &args.key, &key)?;
 

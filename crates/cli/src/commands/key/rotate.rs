@@ -44,9 +44,9 @@ struct Old<'a> {
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let remote = context.remote().await?;
-    let names = Names::of(context, &remote).await;
-    let old = Old::find(context, &remote, &args.key, names.key(&args.key)?).await?;
-    let keys = context.keystore()?;
+    let names = Names::of(&remote).await;
+    let old = Old::find(&remote, &args.key, names.key(&args.key)?).await?;
+    let keys = Context::keystore()?;
     let (new, taken, former) = match &args.to {
         Some(to) => {
             let new = names.key(to)?;
@@ -79,12 +79,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 }
 
 impl<'a> Old<'a> {
-    async fn find(
-        context: &Context,
-        remote: &Remote,
-        name: &'a str,
-        key: PublicKey,
-    ) -> Result<Self> {
+    async fn find(remote: &Remote, name: &'a str, key: PublicKey) -> Result<Self> {
         let rights = Rights::of(remote).await?;
         if rights.recovery_key() == Some(key) {
             return Err(Error::invalid(format!(
@@ -92,7 +87,7 @@ impl<'a> Old<'a> {
                  --replace"
             )));
         }
-        let founders = Founders::of(context, remote, &rights).await?;
+        let founders = Founders::of(remote, &rights).await?;
         founders.refuse_keys_of_nodes(name, &key)?;
         let programs = rights::programs_of(remote, &key).await?;
         Ok(Self { name, key, rights, founders, programs })

@@ -21,7 +21,7 @@ impl LockFolder {
     /// None without `--key`, and if no folder can be used.
     pub(super) fn take(context: &Context) -> Option<Self> {
         let key = context.globals.key.as_deref()?;
-        let seats = context.keystore().ok()?.path(key).ok()?.with_extension("locks");
+        let seats = Context::keystore().ok()?.path(key).ok()?.with_extension("locks");
         (0..limits::SESSIONS_PER_AUTHOR_MAX).find_map(|number| {
             let path = seats.join(number.to_string());
             DirBuilder::new().recursive(true).mode(0o700).create(&path).ok()?;

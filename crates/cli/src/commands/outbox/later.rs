@@ -50,7 +50,7 @@ pub(crate) fn check(context: &Context) -> Result<()> {
 pub(crate) fn keep(context: &Context, operation: &str, input: &Value) -> Outcome {
     let outbox = context.outbox()?;
     let name = outbox.name();
-    let key = context.keystore()?.load(name)?;
+    let key = Context::keystore()?.load(name)?;
     let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
     let id = outbox.push(&key, &context.destination()?, &title(words), operation, input.clone())?;
     let document = json!({ "outbox": name, "command": id, "state": "waiting" });

@@ -59,7 +59,7 @@ pub(crate) enum Command {
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
-    let (rights, names) = (Rights::of(&remote).await?, Names::of(context, &remote).await);
+    let (rights, names) = (Rights::of(&remote).await?, Names::of(&remote).await);
     let now_us = lifetime::now_us(&remote).await;
     let (path, mut notes) = match command {
         Command::List => return list(context, &rights, &names, now_us),

@@ -47,10 +47,10 @@ fn moment(text: &str) -> std::result::Result<u64, String> {
     us.ok_or_else(|| "wants a time like 2026-09-21T14:00:00Z, or how long ago, like 7d".into())
 }
 
-pub(super) async fn run(context: &Context, remote: &Remote, args: Args) -> Outcome {
-    let is_csv = args.csv && !context.out.json();
+pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
+    let is_csv = args.csv && !remote.out.json();
     if is_csv {
-        context.out.bytes(csv::HEAD.as_bytes())?;
+        remote.out.bytes(csv::HEAD.as_bytes())?;
     }
     // One value less than there is room for: the first step may begin before the time.
     let every_us = args.every.map(|every| every.as_micros() as u64);
@@ -80,12 +80,12 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: Args) -> Outco
                 }
                 is_in_gap = page.times_us.is_empty();
                 is_empty &= is_in_gap;
-                print(context, &page, args.to, is_csv)?;
+                print(remote.out, &page, args.to, is_csv)?;
             }
             from_us = from_us.saturating_add(page_us);
         }
         if is_empty {
-            check_series(context, remote, &args, series).await?;
+            check_series(remote, &args, series).await?;
         }
     }
     Ok(())
@@ -109,11 +109,11 @@ async fn history(
 }
 
 /// Tells a series without values in this time from one that there never was.
-async fn check_series(context: &Context, remote: &Remote, args: &Args, series: &str) -> Outcome {
+async fn check_series(remote: &Remote, args: &Args, series: &str) -> Outcome {
     let known = read(remote, None).await?;
     if let Some(reading) = known.readings.iter().find(|reading| reading.series == series) {
         let [from, to, newest] = [args.from, args.to, reading.time_us].map(output::time);
-        context.out.note(&format!(
+        remote.out.note(&format!(
             "{series} has no values between --from {from} and --to {to}; its newest is of {newest}"
         ));
         return Ok(());
@@ -124,7 +124,7 @@ async fn check_series(context: &Context, remote: &Remote, args: &Args, series: &
 }
 
 /// Prints the values of a page before `until_us`.
-fn print(context: &Context, page: &HistoryOutput, until_us: u64, is_csv: bool) -> Result<(), Stop> {
+fn print(out: Output, page: &HistoryOutput, until_us: u64, is_csv: bool) -> Result<(), Stop> {
     let (series, unit) = (&page.series, &page.unit);
     let mut lines = String::new();
     for (at, &time_us) in page.times_us.iter().enumerate() {
@@ -144,11 +144,11 @@ fn print(context: &Context, page: &HistoryOutput, until_us: u64, is_csv: bool) -
         let item = json!({
             "series": series, "time_us": time_us, "mean": mean, "min": min, "max": max, "unit": unit,
         });
-        context.out.item(&item, || {
+        out.item(&item, || {
             let range = if min == max { String::new() } else { format!("  ({min} to {max})") };
             let unit = output::printable(unit);
             format!("{}  {series}  {mean} {unit}{range}", output::time(time_us))
         })?;
     }
-    if lines.is_empty() { Ok(()) } else { context.out.bytes(lines.as_bytes()) }
+    if lines.is_empty() { Ok(()) } else { out.bytes(lines.as_bytes()) }
 }

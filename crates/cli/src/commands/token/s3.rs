@@ -14,7 +14,7 @@ use althing_node::api::{
 use althing_operations::{api::KV_DELETE, sys::DeleteInput};
 
 /// Makes the token and shows its credentials. If a step fails, no token stays.
-pub(super) async fn new(context: &Context, remote: &Remote, args: &New) -> Outcome {
+pub(super) async fn new(remote: &Remote, args: &New) -> Outcome {
     let issued = issue::issue(remote, args, issue::Names::Nodes).await?;
     if let Err(error) = keep(remote, args, &issued).await {
         issue::end(remote, &issued.key).await?;
@@ -26,7 +26,7 @@ pub(super) async fn new(context: &Context, remote: &Remote, args: &New) -> Outco
         "name": args.name, "key": issued.key, "access_key": issued.key, "secret_key": secret,
         "file": file, "notes": issued.notes,
     });
-    context.out.show(&output, || {
+    remote.out.show(&output, || {
         let mut lines = vec![format!("access key {}", issued.key)];
         lines.extend(secret.map(|secret| format!("secret key {secret}")));
         lines.extend(file.iter().map(|file| format!("its credentials are in {file}")));

@@ -32,7 +32,7 @@ pub(super) struct Args {
     dataset: Option<String>,
 }
 
-pub(super) async fn run(context: &Context, remote: &Remote, args: &Args, yes: bool) -> Outcome {
+pub(super) async fn run(remote: &Remote, args: &Args, yes: bool) -> Outcome {
     let from = folder(&args.folder);
     if from.starts_with(ROOT) || from == "/" {
         return Err(Error::invalid(format!(
@@ -56,9 +56,9 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: &Args, yes: bo
         }
     }
     if !yes && !items.is_empty() {
-        ask_about_users(context, remote, &from, &to).await?;
+        ask_about_users(remote, &from, &to).await?;
     }
-    let batch = Batch::new(context.out, Some(items.iter().map(|item| item.size).sum()));
+    let batch = Batch::new(remote.out, Some(items.iter().map(|item| item.size).sum()));
     let all = batch.run("moved", items, async |item, _| {
         let index = take(remote, &item.path, &target(&item)).await;
         Ok(Done { bytes: item.size, index: index.map_err(|error| naming(&item.path, error))? })
@@ -66,8 +66,8 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: &Args, yes: bo
     all.await
 }
 
-async fn ask_about_users(context: &Context, remote: &Remote, from: &str, to: &str) -> Outcome {
-    let users = match left_behind(context, remote, from, to).await {
+async fn ask_about_users(remote: &Remote, from: &str, to: &str) -> Outcome {
+    let users = match left_behind(remote, from, to).await {
         Err(error) if error.kind == Kind::Denied => {
             vec!["  (unknown: you may not list the grants)".into()]
         }

@@ -114,12 +114,12 @@ fn refuse_snapshot(path: &str) -> Outcome {
 
 pub(crate) async fn run(context: &Context, Args { command, yes }: Args) -> Outcome {
     let remote = context.remote().await?;
-    setup::provide(context, &remote, yes).await?;
+    setup::provide(&remote, yes).await?;
     let for_files = match command {
         Command::Put(args) => capsule::Command::Put(args),
         Command::Get(args) => capsule::Command::Get(args),
         Command::List(args) if args.folder == ROOT && !args.recursive && !args.deleted => {
-            return volumes::list(context, &remote).await;
+            return volumes::list(&remote).await;
         }
         Command::List(args) => capsule::Command::List(args),
         Command::Move(args) => capsule::Command::Mv(args),
@@ -127,8 +127,8 @@ pub(crate) async fn run(context: &Context, Args { command, yes }: Args) -> Outco
             refuse_snapshot(&args.path)?;
             capsule::Command::Rm(args)
         }
-        Command::Adopt(args) => return adopt::run(context, &remote, &args, yes).await,
-        Command::Volumes(command) => return volumes::run(context, &remote, command, yes).await,
+        Command::Adopt(args) => return adopt::run(&remote, &args, yes).await,
+        Command::Volumes(command) => return volumes::run(&remote, command, yes).await,
     };
     capsule::run(context, for_files).await
 }

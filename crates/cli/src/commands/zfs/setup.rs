@@ -20,7 +20,7 @@ use althing_protocol::{SYS, capsules::MOUNTS};
 /// The number of the semantics that brings holds and mounts.
 const SEMANTICS_MIN: u32 = 2;
 
-pub(super) async fn provide(context: &Context, remote: &Remote, yes: bool) -> Outcome {
+pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
     let (mounted, program) = match look(remote).await {
         // This caller could not set anything up either.
         Err(error) if error.kind == Kind::Denied => return Ok(()),
@@ -46,7 +46,7 @@ pub(super) async fn provide(context: &Context, remote: &Remote, yes: bool) -> Ou
         &format!("Deploy the program {PROGRAM}, and let it keep the files below {ROOT}?"),
     )?;
     if !is_active {
-        packages::install_if_missing(context, remote, PROGRAM).await?;
+        packages::install_if_missing(remote, PROGRAM).await?;
     }
     let draft = grant::draft(&format!("program:{PROGRAM}"), SYS, "get");
     grant::add(remote, &Grant { prefix: Some(ROOT.trim_end_matches('/').into()), ..draft }).await?;
@@ -54,7 +54,7 @@ pub(super) async fn provide(context: &Context, remote: &Remote, yes: bool) -> Ou
     check_root_is_free(remote).await?;
     let (key, value) = (Some(format!("{MOUNTS}{PROGRAM}")), Some(PROGRAM.into()));
     remote.send(KV_PUT, &PutInput { key, value, ..PutInput::default() }).await?;
-    context.out.note(&format!("the program {PROGRAM} keeps the files below {ROOT} from now on"));
+    remote.out.note(&format!("the program {PROGRAM} keeps the files below {ROOT} from now on"));
     Ok(())
 }
 

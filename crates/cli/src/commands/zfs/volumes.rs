@@ -91,16 +91,11 @@ struct Freeing {
     freeing: bool,
 }
 
-pub(super) async fn run(
-    context: &Context,
-    remote: &Remote,
-    command: Command,
-    yes: bool,
-) -> Outcome {
+pub(super) async fn run(remote: &Remote, command: Command, yes: bool) -> Outcome {
     let made = |volume: Volume| {
         let Volume { name, files, bytes, .. } = &volume;
         let line = || format!("{}: {}, {}", printable(name), counted(*files, "file"), size(*bytes));
-        context.out.show(&volume, line)
+        remote.out.show(&volume, line)
     };
     match command {
         Command::Snapshot { snapshot: Snapshot { dataset, name, .. } } => {
@@ -111,26 +106,21 @@ pub(super) async fn run(
         ),
         Command::Rollback { snapshot: Snapshot { full, dataset, .. } } => {
             confirm(yes, &format!("Drop all changes of {dataset:?} since {full:?}?"))?;
-            free(context, remote, call(remote, "rollback", json!({ "snapshot": full })).await?)
-                .await?;
-            context.out.show(&json!({ "rolled_back": full }), || format!("rolled back to {full}"))
+            free(remote, call(remote, "rollback", json!({ "snapshot": full })).await?).await?;
+            remote.out.show(&json!({ "rolled_back": full }), || format!("rolled back to {full}"))
         }
-        Command::Diff { from, to } => {
-            diff(context, remote, &from.full, &to.unwrap_or(from.dataset)).await
-        }
-        Command::Destroy { name, recursive } => {
-            destroy(context, remote, name, recursive, yes).await
-        }
+        Command::Diff { from, to } => diff(remote, &from.full, &to.unwrap_or(from.dataset)).await,
+        Command::Destroy { name, recursive } => destroy(remote, name, recursive, yes).await,
     }
 }
 
-pub(super) async fn list(context: &Context, remote: &Remote) -> Outcome {
+pub(super) async fn list(remote: &Remote) -> Outcome {
     let mut volumes = Vec::new();
     for dataset in all::<Volume>(remote, "datasets", json!({})).await? {
         let snapshots = snapshots(remote, &dataset.name).await?;
         volumes.extend([dataset].into_iter().chain(snapshots));
     }
-    context.out.show(&json!({ "items": volumes }), || {
+    remote.out.show(&json!({ "items": volumes }), || {
         let row = |Volume { name, files, bytes, created_us, origin }: &Volume| {
             let origin = origin.clone().unwrap_or_default();
             vec![name.clone(), number(*files), size(*bytes), time(*created_us), origin]
@@ -148,9 +138,9 @@ async fn snapshots(remote: &Remote, dataset: &str) -> Result<Vec<Volume>> {
     Ok(snapshots)
 }
 
-async fn diff(context: &Context, remote: &Remote, from: &str, to: &str) -> Outcome {
+async fn diff(remote: &Remote, from: &str, to: &str) -> Outcome {
     let items: Vec<Difference> = all(remote, "diff", json!({ "from": from, "to": to })).await?;
-    context.out.show(&json!({ "items": items }), || {
+    remote.out.show(&json!({ "items": items }), || {
         let line = |Difference { name, change }: &Difference| {
             let sign = match change.as_str() {
                 "added" => '+',
@@ -164,13 +154,7 @@ async fn diff(context: &Context, remote: &Remote, from: &str, to: &str) -> Outco
     })
 }
 
-async fn destroy(
-    context: &Context,
-    remote: &Remote,
-    name: String,
-    recursive: bool,
-    yes: bool,
-) -> Outcome {
+async fn destroy(remote: &Remote, name: String, recursive: bool, yes: bool) -> Outcome {
     let snapshots = if recursive { snapshots(remote, &name).await? } else { Vec::new() };
     let also = match snapshots.len() {
         0 => String::new(),
@@ -179,17 +163,17 @@ async fn destroy(
     confirm(yes, &format!("Destroy {name:?}{also}?"))?;
     let names: Vec<_> = snapshots.iter().map(|snapshot| &snapshot.name).chain([&name]).collect();
     for name in &names {
-        free(context, remote, call(remote, "destroy", json!({ "name": name })).await?).await?;
+        free(remote, call(remote, "destroy", json!({ "name": name })).await?).await?;
     }
-    context.out.show(&json!({ "destroyed": names }), || format!("destroyed {name}{also}"))
+    remote.out.show(&json!({ "destroyed": names }), || format!("destroyed {name}{also}"))
 }
 
 /// Has the contract release the capsules that have lost their last name.
-async fn free(context: &Context, remote: &Remote, mut left: Freeing) -> Result<()> {
+async fn free(remote: &Remote, mut left: Freeing) -> Result<()> {
     while left.freeing {
         left = match call(remote, "free", json!({})).await {
             Err(error) if error.kind == Kind::Denied => {
-                context.out.note("without the grant zfs/free, later writes release the old files");
+                remote.out.note("without the grant zfs/free, later writes release the old files");
                 return Ok(());
             }
             left => left?,

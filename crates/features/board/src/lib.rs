@@ -9,8 +9,7 @@ pub mod simulated;
 mod tally;
 
 pub use linux::Linux;
-use machine::Machine;
-pub use machine::Memory;
+pub use machine::{Machine, Memory};
 use serde::{Deserialize, Serialize};
 pub use simulated::Simulated;
 use std::sync::Arc;
@@ -88,28 +87,49 @@ pub enum Fault {
     Broken(String),
 }
 
+fn absent<T>(what: &str) -> Result<T, Fault> {
+    Err(Fault::Absent(format!("this machine has no {what}: board.kind is \"machine\"")))
+}
+
 /// The hardware of a machine. Each call keeps its bus until it is done; calls to other buses go on.
+/// The defaults are those of a [`Machine`] without a board.
 pub trait Board: Send + Sync {
     /// The same board, with the bus `name` in place of the first bus of its kind.
     fn on_bus(&self, name: &str) -> Result<Arc<dyn Board>, Fault> {
         Err(Fault::Absent(format!("bus {name:?}: this board names no buses")))
     }
     /// Does all steps with the device at the 7-bit `address`. The bytes that were read, in a row.
-    fn i2c(&self, address: u8, steps: &[Step]) -> Result<Vec<u8>, Fault>;
+    fn i2c(&self, _address: u8, _steps: &[Step]) -> Result<Vec<u8>, Fault> {
+        absent("I²C bus")
+    }
     /// Sends `data`; as many bytes come in meanwhile.
-    fn spi(&self, data: &[u8]) -> Result<Vec<u8>, Fault>;
+    fn spi(&self, _data: &[u8]) -> Result<Vec<u8>, Fault> {
+        absent("SPI bus")
+    }
     /// What has arrived, at most `len_max` bytes.
-    fn uart_read(&self, len_max: usize) -> Result<Vec<u8>, Fault>;
+    fn uart_read(&self, _len_max: usize) -> Result<Vec<u8>, Fault> {
+        absent("serial line")
+    }
     /// Sends `data`. How many bytes of it were taken.
-    fn uart_write(&self, data: &[u8]) -> Result<usize, Fault>;
+    fn uart_write(&self, _data: &[u8]) -> Result<usize, Fault> {
+        absent("serial line")
+    }
     /// Sets the speed of the serial line.
-    fn uart_baud(&self, rate: u32) -> Result<(), Fault>;
+    fn uart_baud(&self, _rate: u32) -> Result<(), Fault> {
+        absent("serial line")
+    }
     /// Whether the line is high.
-    fn gpio_read(&self, pin: u8) -> Result<bool, Fault>;
+    fn gpio_read(&self, _pin: u8) -> Result<bool, Fault> {
+        absent("pins")
+    }
     /// Drives the line.
-    fn gpio_write(&self, pin: u8, high: bool) -> Result<(), Fault>;
+    fn gpio_write(&self, _pin: u8, _high: bool) -> Result<(), Fault> {
+        absent("pins")
+    }
     /// Holds the line low for `low_us`, lets go of it, and records its changes for `window_us`.
-    fn gpio_edges(&self, pin: u8, low_us: u32, window_us: u32) -> Result<Vec<Edge>, Fault>;
+    fn gpio_edges(&self, _pin: u8, _low_us: u32, _window_us: u32) -> Result<Vec<Edge>, Fault> {
+        absent("pins")
+    }
     /// Waits for a change of the line, at most for `within`. Whether a change came. From the first
     /// call on, a change between two calls counts for the second call.
     fn gpio_wait(&self, pin: u8, _slope: Slope, _within: Duration) -> Result<bool, Fault> {
@@ -120,30 +140,28 @@ pub trait Board: Send + Sync {
         Ok(None)
     }
     /// Switches the line `frequency_hz` times a second, high for `duty` (0 to 1) of the time.
-    fn gpio_pwm(&self, pin: u8, frequency_hz: u32, duty: f64) -> Result<(), Fault>;
+    fn gpio_pwm(&self, _pin: u8, _frequency_hz: u32, _duty: f64) -> Result<(), Fault> {
+        absent("pins")
+    }
     /// How many LEDs its row has.
-    fn led_count(&self) -> usize;
+    fn led_count(&self) -> usize {
+        0
+    }
     /// Shows `colours` on the row of LEDs, all at once.
-    fn show_leds(&self, colours: &[Colour]) -> Result<(), Fault>;
+    fn show_leds(&self, _colours: &[Colour]) -> Result<(), Fault> {
+        Ok(())
+    }
     /// Sounds for `duration_ms`, and returns at once.
-    fn beep(&self, frequency_hz: u32, duration_ms: u32) -> Result<(), Fault>;
+    fn beep(&self, _frequency_hz: u32, _duration_ms: u32) -> Result<(), Fault> {
+        absent("buzzer")
+    }
     /// Turns the fan at `speed`, 0 to 1.
-    fn fan(&self, speed: f64) -> Result<(), Fault>;
+    fn fan(&self, _speed: f64) -> Result<(), Fault> {
+        absent("fan")
+    }
     /// In degrees Celsius.
     fn cpu_temperature(&self) -> Result<f64, Fault> {
         Machine::here().cpu_temperature()
-    }
-    /// Processes that ran or waited to run, on average over the last minute.
-    fn load(&self) -> Result<f64, Fault> {
-        Machine::here().load()
-    }
-    /// The machine's memory.
-    fn memory(&self) -> Result<Memory, Fault> {
-        Machine::here().memory()
-    }
-    /// Seconds since the machine started.
-    fn uptime(&self) -> Result<u64, Fault> {
-        Machine::here().uptime()
     }
     /// Whether the temperature of the processor is made up.
     fn is_cpu_simulated(&self) -> bool {

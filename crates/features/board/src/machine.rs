@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::Fault;
+use crate::{Board, Fault};
 
 /// Zones and chips whose names begin so measure a processor: those of Arm boards, Intel and AMD.
 const PROCESSOR_SENSORS: [&str; 8] =
@@ -18,13 +18,17 @@ pub struct Memory {
     pub available_bytes: u64,
 }
 
-/// A machine whose system files lie below `root`.
-pub(crate) struct Machine {
+/// The computer itself. As a board, it lets plugins reach what the system says, and nothing else.
+pub struct Machine {
+    /// The system files lie below it.
     root: PathBuf,
 }
 
+impl Board for Machine {}
+
 impl Machine {
-    pub(crate) fn here() -> Machine {
+    /// This computer.
+    pub fn here() -> Machine {
         Machine { root: PathBuf::from("/") }
     }
 
@@ -39,11 +43,12 @@ impl Machine {
     }
 
     /// Processes that ran or waited to run, on average over the last minute.
-    pub(crate) fn load(&self) -> Result<f64, Fault> {
+    pub fn load(&self) -> Result<f64, Fault> {
         self.first_number("proc/loadavg")
     }
 
-    pub(crate) fn memory(&self) -> Result<Memory, Fault> {
+    /// The machine's memory.
+    pub fn memory(&self) -> Result<Memory, Fault> {
         let file = self.read("proc/meminfo")?;
         let bytes = |field: &str| {
             let line = file.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':'))?;
@@ -54,7 +59,8 @@ impl Machine {
         Ok(Memory { total_bytes, available_bytes })
     }
 
-    pub(crate) fn uptime(&self) -> Result<u64, Fault> {
+    /// Seconds since the machine started.
+    pub fn uptime(&self) -> Result<u64, Fault> {
         self.first_number("proc/uptime").map(|seconds| seconds as u64)
     }
 

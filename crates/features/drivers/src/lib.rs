@@ -26,7 +26,6 @@ mod instance_host;
 mod latest;
 mod lights;
 mod loader;
-mod machine;
 mod operations;
 mod page;
 mod permissions;
@@ -41,7 +40,6 @@ mod toml_file;
 mod world;
 
 pub use drivers::{Drivers, Options};
-pub use machine::Machine;
 pub use operations::{Device, Devices, FaultOutput, operations};
 pub use plan::first_enabled;
 pub use settings::{Address, Settings};

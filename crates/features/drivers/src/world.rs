@@ -4,7 +4,7 @@ use crate::{
     instance_host::{Answer, InstanceHost},
     permit::Access,
 };
-use althing_board as board;
+use althing_board::{self as board, Machine, Memory};
 use althing_plugins::{Engine, Level, State};
 use wasmtime::component::{HasSelf, Linker};
 
@@ -146,17 +146,19 @@ impl system::Host for Of {
     }
 
     fn load(&mut self) -> Answer<f64> {
-        InstanceHost::of(self, "system")?.may(&Access::System)?.load().map_err(fault)
+        InstanceHost::of(self, "system")?.may(&Access::System)?;
+        Machine::here().load().map_err(fault)
     }
 
     fn memory(&mut self) -> Answer<system::MemoryUse> {
-        let machine = InstanceHost::of(self, "system")?.may(&Access::System)?;
-        let board::Memory { total_bytes, available_bytes } = machine.memory().map_err(fault)?;
+        InstanceHost::of(self, "system")?.may(&Access::System)?;
+        let Memory { total_bytes, available_bytes } = Machine::here().memory().map_err(fault)?;
         Ok(system::MemoryUse { total_bytes, available_bytes })
     }
 
     fn uptime(&mut self) -> Answer<u64> {
-        InstanceHost::of(self, "system")?.may(&Access::System)?.uptime().map_err(fault)
+        InstanceHost::of(self, "system")?.may(&Access::System)?;
+        Machine::here().uptime().map_err(fault)
     }
 }
 

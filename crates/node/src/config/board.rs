@@ -1,7 +1,7 @@
 //! `[board]`: the hardware that plugins reach.
 
 use althing_board::linux::{self, Buses, LedChip, Strip, Wiring};
-use althing_board::{Linux, Simulated, check};
+use althing_board::{Linux, Machine, Simulated, check};
 use althing_protocol::{Error, Result, limits::within};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -138,7 +138,7 @@ impl Board {
     pub(crate) fn open(&self) -> Result<Option<Opened>> {
         Ok(Some(match self.kind {
             BoardKind::None => return Ok(None),
-            BoardKind::Machine => (Arc::new(althing_drivers::Machine), None),
+            BoardKind::Machine => (Arc::new(Machine::here()), None),
             BoardKind::Linux => (Arc::new(Linux::new(self.wiring()?)), None),
             BoardKind::Simulated => {
                 let simulated = Arc::new(Simulated::new());

@@ -39,8 +39,9 @@ mod shown;
 mod toml_file;
 mod world;
 
+pub use althing_board::simulated::Device;
 pub use drivers::{Drivers, Options};
-pub use operations::{Device, Devices, FaultOutput, operations};
+pub use operations::{Devices, FaultOutput, operations};
 pub use plan::first_enabled;
 pub use settings::{Address, Settings};
 pub use shown::{Denial, LineShown, PluginShown};

@@ -6,7 +6,7 @@ use crate::{
     latest::micros,
     shown::PluginShown,
 };
-use althing_board::simulated::DeviceFault;
+use althing_board::simulated::{Device, DeviceFault};
 use althing_operations::{Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
@@ -43,17 +43,6 @@ pub struct Devices {
     pub notices: Vec<String>,
 }
 
-/// A device of a simulated board.
-#[derive(Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Device {
-    /// Its name.
-    pub name: String,
-    /// The bus and the address.
-    pub bus: String,
-    /// The fault that it shows on command.
-    pub fault: Option<String>,
-}
-
 /// The operations on `drivers`. A machine without plugins has them too, and says that it has none.
 pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
     let shared = Arc::new(drivers.map(|drivers| Arc::clone(&drivers.shared)));
@@ -77,11 +66,6 @@ pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
 fn devices(shared: &Shared) -> Devices {
     let options = &shared.options;
     let simulated = options.simulated.as_ref();
-    let device = |device: althing_board::simulated::DeviceView| Device {
-        name: device.name.into(),
-        bus: device.bus,
-        fault: device.fault.map(|fault| fault.to_string()),
-    };
     // Copied: the cycle waits for this lock.
     let Told { cards, off: mut plugins, notices } = shared.told.lock().clone();
     plugins.extend(cards.into_iter().map(|(rank, card)| (rank, card.shown())));
@@ -90,7 +74,7 @@ fn devices(shared: &Shared) -> Devices {
         board: Some(options.board_kind.clone()),
         interval_us: micros(options.interval),
         plugins: plugins.into_values().collect(),
-        devices: simulated.into_iter().flat_map(|board| board.devices()).map(device).collect(),
+        devices: simulated.map(|board| board.devices()).unwrap_or_default(),
         leds: shared.lights.shown(),
         screen: simulated.is_some_and(|board| board.has_screen()),
         permission_file: Some(options.permission_file.display().to_string()),

@@ -58,10 +58,6 @@ impl Model for Aht20 {
         answer.resize(len, 0xFF);
         answer
     }
-
-    fn power_on(&mut self, _now: Duration) {
-        *self = Aht20::default();
-    }
 }
 
 /// The remainder of the bits after a division by x⁸ + x⁵ + x⁴ + 1.

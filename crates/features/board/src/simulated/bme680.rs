@@ -40,6 +40,9 @@ const SAMPLE_US: u32 = 1900;
 const SWITCH_US: u32 = 477;
 const WAKE_US: u32 = 1000;
 
+/// T1 to T3, and P1 to P10.
+const TEMPERATURE: [i32; 3] = [26041, 26469, 3];
+const PRESSURE: [i32; 10] = [36673, -10515, 88, 7310, -129, 30, 46, -3177, -2379, 30];
 /// H1 to H7.
 const HUMIDITY: [i32; 7] = [676, 1029, 0, 45, 20, 120, -100];
 
@@ -188,39 +191,21 @@ impl Chip for Bme680 {
 
 /// The chip stores some values in one byte that have two in the BMP280. They count in larger steps.
 fn trim() -> Trim {
-    Trim {
-        t: [26041.0, 26469.0, 3.0 * 16.0],
-        p: [
-            36673.0,
-            -10515.0,
-            88.0 * 32.0,
-            7310.0,
-            -129.0,
-            30.0 / 4.0,
-            46.0 * 128.0,
-            -3177.0,
-            -2379.0,
-            30.0,
-        ],
-    }
+    let [t1, t2, t3] = TEMPERATURE.map(f64::from);
+    let [p1, p2, p3, p4, p5, p6, p7, p8, p9, p10] = PRESSURE.map(f64::from);
+    let p = [p1, p2, p3 * 32.0, p4, p5, p6 / 4.0, p7 * 128.0, p8, p9, p10];
+    Trim { t: [t1, t2, t3 * 16.0], p }
 }
 
 fn factory() -> Factory {
     let [h1, h2, h3, h4, h5, h6, h7] = HUMIDITY;
-    let temperature = Factory::new().word(0xE9, 26041).word(0x8A, 26469).byte(0x8C, 3);
-    let pressure = temperature
-        .word(0x8E, 36673)
-        .word(0x90, -10515)
-        .byte(0x92, 88)
-        .word(0x94, 7310)
-        .word(0x96, -129)
-        .bytes(0x98, &[46, 30])
-        .word(0x9C, -3177)
-        .word(0x9E, -2379)
-        .byte(0xA0, 30);
+    let ([t1, t2, t3], [p1, p2, p3, p4, p5, p6, p7, p8, p9, p10]) = (TEMPERATURE, PRESSURE);
+    let words = Factory::new().words(0xE9, &[t1]).words(0x8A, &[t2]).words(0x8E, &[p1, p2]);
+    let words = words.words(0x94, &[p4, p5]).words(0x9C, &[p8, p9]);
+    let air = words.byte(0x8C, t3).byte(0x92, p3).bytes(0x98, &[p7, p6]).byte(0xA0, p10);
     // H1 and H2 have twelve bits each and lie in three registers.
     let shared = (h2 & 0xF) << 4 | h1 & 0xF;
-    plate::factory(pressure.bytes(0xE1, &[h2 >> 4, shared, h1 >> 4, h3, h4, h5, h6, h7]))
+    plate::factory(air.bytes(0xE1, &[h2 >> 4, shared, h1 >> 4, h3, h4, h5, h6, h7]))
 }
 
 /// The relative humidity behind a raw value, in percent.

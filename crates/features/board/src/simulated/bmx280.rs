@@ -210,13 +210,11 @@ impl Chip for Bmx280 {
 }
 
 fn factory(words: &Words) -> Factory {
-    let air = words.air.iter().zip((0x88..).step_by(2));
-    let factory =
-        air.fold(Factory::new(), |factory, (value, address)| factory.word(address, *value));
+    let factory = Factory::new().words(0x88, &words.air);
     let Some([h1, h2, h3, h4, h5, h6]) = words.humidity else { return factory };
     // H4 and H5 have twelve bits each and lie in three registers.
     let shared = h4 & 0xF | (h5 & 0xF) << 4;
-    factory.byte(0xA1, h1).word(0xE1, h2).bytes(0xE3, &[h3, h4 >> 4, shared, h5 >> 4, h6])
+    factory.byte(0xA1, h1).words(0xE1, &[h2]).bytes(0xE3, &[h3, h4 >> 4, shared, h5 >> 4, h6])
 }
 
 /// The relative humidity behind a raw value, in percent.

@@ -71,7 +71,6 @@ impl<C: Chip> Model for OnBus<C> {
 
     fn power_on(&mut self, now: Duration) {
         self.chip.reset(now);
-        self.next = 0;
     }
 }
 
@@ -194,9 +193,9 @@ impl Factory {
         values.iter().zip(first..).fold(self, |factory, (value, at)| factory.byte(at, *value))
     }
 
-    /// Two bytes, the low one first.
-    pub(super) fn word(self, address: u8, value: i32) -> Factory {
-        self.byte(address, value).byte(address + 1, value >> 8)
+    /// Two registers for each value, the low byte first.
+    pub(super) fn words(self, first: u8, values: &[i32]) -> Factory {
+        self.bytes(first, &Vec::from_iter(values.iter().flat_map(|value| [*value, value >> 8])))
     }
 
     pub(super) fn get(&self, address: u8) -> u8 {

@@ -13,21 +13,10 @@ pub trait Clock: Send + Sync {
     fn sleep(&self, duration: Duration);
 }
 
-/// The time of this machine.
-pub(super) struct SystemClock {
-    start: Instant,
-}
-
-impl SystemClock {
-    /// A clock whose steady time begins now.
-    pub(super) fn new() -> SystemClock {
-        SystemClock { start: Instant::now() }
-    }
-}
-
-impl Clock for SystemClock {
+/// The time of this machine. The steady time counts from this instant.
+impl Clock for Instant {
     fn steady(&self) -> Duration {
-        self.start.elapsed()
+        self.elapsed()
     }
     fn date(&self) -> Duration {
         SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
@@ -43,7 +32,7 @@ mod tests {
 
     #[test]
     fn sleep_really_waits() {
-        let clock = SystemClock::new();
+        let clock = Instant::now();
         clock.sleep(Duration::from_millis(5));
         assert!(clock.steady() >= Duration::from_millis(5));
     }

@@ -31,14 +31,15 @@ mod ssd1306;
 mod tests;
 
 use parking_lot::{Mutex, MutexGuard};
-use std::sync::Arc;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{sync::Arc, time::Instant};
 
 pub use clock::Clock;
 pub use fault::DeviceFault;
 
 use crate::{Colour, Fault};
 use climate::Climate;
-use clock::SystemClock;
 use parts::{DHT22_PIN, PARTS, Part, State};
 
 const LED_COUNT: usize = 8;
@@ -56,15 +57,15 @@ pub struct Simulated {
     gpio_turn: Arc<Mutex<()>>,
 }
 
-/// A device of the board, for people.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DeviceView {
-    /// As in `bme680`.
-    pub name: &'static str,
-    /// As in `i2c 0x77`.
+/// A device of a simulated board.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Device {
+    /// Its name.
+    pub name: String,
+    /// The bus and the address.
     pub bus: String,
-    /// What is wrong with it now.
-    pub fault: Option<DeviceFault>,
+    /// The fault that it shows on command.
+    pub fault: Option<String>,
 }
 
 /// A sound.
@@ -79,7 +80,7 @@ pub struct Beep {
 impl Simulated {
     /// A board with all devices, in a room whose day follows this machine's clock.
     pub fn new() -> Simulated {
-        Simulated::build(PARTS.iter().collect(), USUAL_SEED, Arc::new(SystemClock::new()))
+        Simulated::build(PARTS.iter().collect(), USUAL_SEED, Arc::new(Instant::now()))
     }
 
     /// A board with these devices only. Boards with one `seed` stand in one room.
@@ -101,14 +102,13 @@ impl Simulated {
     }
 
     /// The devices of this board.
-    pub fn devices(&self) -> Vec<DeviceView> {
-        let state = self.state();
-        let view = |device: &parts::Device| DeviceView {
-            name: device.part.name,
+    pub fn devices(&self) -> Vec<Device> {
+        let view = |device: &parts::Device| Device {
+            name: device.part.name.into(),
             bus: device.part.bus.to_string(),
-            fault: device.fault,
+            fault: device.fault.map(|fault| fault.to_string()),
         };
-        state.devices.iter().map(view).collect()
+        self.state().devices.iter().map(view).collect()
     }
 
     /// Makes a device fail. None mends it.
@@ -136,12 +136,12 @@ impl Simulated {
 
     /// Whether a display is plugged in.
     pub fn has_screen(&self) -> bool {
-        self.state().plugged().any(|model| model.has_screen())
+        self.state().display().is_some()
     }
 
     /// The picture on the small display, in PNG. None if no display is plugged in.
     pub fn screen_png(&self) -> Option<Vec<u8>> {
-        self.state().plugged().find_map(|model| model.screen())
+        self.state().display()?.screen()
     }
 
     /// From 0, off, to 1.

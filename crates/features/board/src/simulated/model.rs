@@ -20,12 +20,8 @@ pub(super) trait Model: Send {
     fn write(&mut self, data: &[u8], moment: &Moment);
     /// The host wants `len` bytes.
     fn read(&mut self, len: usize, moment: &Moment) -> Vec<u8>;
-    /// The device gets power again.
-    fn power_on(&mut self, now: Duration);
-    /// Whether the device is a display.
-    fn has_screen(&self) -> bool {
-        false
-    }
+    /// A new model gets its power at `now`, later than the board.
+    fn power_on(&mut self, _now: Duration) {}
     /// The picture that a display shows, in PNG.
     fn screen(&self) -> Option<Vec<u8>> {
         None

@@ -52,6 +52,7 @@ pub(super) struct Part {
 }
 
 pub(super) const DHT22_PIN: u8 = 4;
+const DISPLAY: Bus = Bus::I2c(0x3C);
 
 const WITHOUT_CHECKSUM: &[DeviceFault] = &[Unplugged, NoAnswer, Stuck, Noise];
 
@@ -66,9 +67,7 @@ pub(super) static PARTS: [Part; 9] = [
         Some(Box::new(OnBus::new(Bmx280::new(BME280))))
     }),
     part("aht20", Bus::I2c(0x38), &DeviceFault::ALL, || Some(Box::new(Aht20::default()))),
-    part("ssd1306", Bus::I2c(0x3C), &[Unplugged, NoAnswer, Stuck], || {
-        Some(Box::new(Ssd1306::new()))
-    }),
+    part("ssd1306", DISPLAY, &[Unplugged, NoAnswer, Stuck], || Some(Box::new(Ssd1306::new()))),
     part("dht22", Bus::Gpio(DHT22_PIN), &DeviceFault::ALL, || None),
     part("gps", Bus::Uart, &[Unplugged, NoAnswer, BadChecksum, Noise], || None),
     part("apa102", Bus::Spi, &[Unplugged], || None),
@@ -133,10 +132,10 @@ impl State {
         State { devices, gps: Gps::new(), ..State::default() }
     }
 
-    /// The models that have power.
-    pub(super) fn plugged(&self) -> impl Iterator<Item = &dyn Model> {
-        let plugged = self.devices.iter().filter(|device| device.fault != Some(Unplugged));
-        plugged.filter_map(|device| device.model.as_deref().map(|model| model as &dyn Model))
+    /// The display, if it has power.
+    pub(super) fn display(&self) -> Option<&dyn Model> {
+        let device = self.devices.iter().find(|device| device.part.bus == DISPLAY)?;
+        Some(device.model.as_ref().filter(|_| device.fault != Some(Unplugged))?.as_ref())
     }
 
     /// What is wrong at this place. A device that the board does not have is not plugged in.
@@ -170,6 +169,7 @@ impl State {
         if had_power == has_power {
             return Ok(());
         }
+        device.model = (device.part.model)();
         if let Some(model) = &mut device.model {
             model.power_on(now);
         }

@@ -60,7 +60,7 @@ pub(super) fn raw(ohms: f64) -> (u8, u32) {
 
 pub(super) fn factory(factory: Factory) -> Factory {
     let [g1, g2, g3] = HEATER;
-    let heater = factory.word(0xEB, g2).bytes(0xED, &[g1, g3]);
+    let heater = factory.words(0xEB, &[g2]).bytes(0xED, &[g1, g3]);
     heater.byte(0x00, HEATER_VALUE).byte(0x02, HEATER_RANGE << 4).byte(0x04, SWITCHING_ERROR << 4)
 }
 

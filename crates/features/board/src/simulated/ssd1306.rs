@@ -3,8 +3,6 @@
 //!
 //! Scrolling commands are taken, and nothing moves.
 
-use std::time::Duration;
-
 use super::model::{Model, Moment};
 
 const COLUMNS: usize = 128;
@@ -17,22 +15,24 @@ const IS_DATA: u8 = 1 << 6;
 const STATUS_OFF: u8 = 1 << 6;
 
 /// In which order data fill the memory.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, Default, PartialEq)]
 enum Order {
     /// Along a page, then the next page.
     Rows,
     /// Down the pages, then the next column.
     Columns,
     /// Along one page, over and over.
+    #[default]
     OnePage,
 }
 
 /// From and to, both included.
 type Window = (usize, usize);
 
+#[derive(Default)]
 pub(super) struct Ssd1306 {
     /// Eight rows a page. The lowest bit is the highest row.
-    memory: [[u8; COLUMNS]; PAGES],
+    memory: Vec<[u8; COLUMNS]>,
     column: usize,
     page: usize,
     columns: Window,
@@ -56,23 +56,12 @@ pub(super) struct Ssd1306 {
 impl Ssd1306 {
     pub(super) fn new() -> Ssd1306 {
         Ssd1306 {
-            memory: [[0; COLUMNS]; PAGES],
-            column: 0,
-            page: 0,
+            memory: vec![[0; COLUMNS]; PAGES],
             columns: (0, COLUMNS - 1),
             pages: (0, PAGES - 1),
-            order: Order::OnePage,
-            command: Vec::new(),
-            mirrored: false,
-            upside_down: false,
-            first_row: 0,
-            offset: 0,
             rows: ROWS,
             contrast: 0x7F,
-            inverse: false,
-            all_on: false,
-            is_on: false,
-            pump: false,
+            ..Ssd1306::default()
         }
     }
 
@@ -178,14 +167,6 @@ impl Model for Ssd1306 {
 
     fn read(&mut self, len: usize, _moment: &Moment) -> Vec<u8> {
         vec![if self.is_on { 0 } else { STATUS_OFF }; len]
-    }
-
-    fn power_on(&mut self, _now: Duration) {
-        *self = Ssd1306::new();
-    }
-
-    fn has_screen(&self) -> bool {
-        true
     }
 
     fn screen(&self) -> Option<Vec<u8>> {

@@ -59,7 +59,7 @@ fn every_device_is_at_its_place() {
         ("apa102", "spi"),
         ("ws2812", "leds"),
     ];
-    assert_eq!(devices, expected.map(|(name, bus)| (name, bus.to_owned())));
+    assert_eq!(devices, expected.map(|(name, bus)| (name.to_owned(), bus.to_owned())));
     assert_eq!(chip_id(&board, 0x77), Ok(vec![0x61]));
     assert_eq!(chip_id(&board, 0x76), Ok(vec![0x58]));
     assert_eq!(chip_id(&board, 0x75), Ok(vec![0x60]));

@@ -5,11 +5,9 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use super::pins::Pins;
+use super::{LEVEL_HZ, pins::Pins};
 use crate::Fault;
 
-/// A frequency for silence.
-const SILENT_HZ: u32 = 1000;
 /// If the buzzer cannot be silenced, the thread tries again after this time.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -54,7 +52,7 @@ impl Drop for Buzzer {
 }
 
 fn play(pins: &Pins, pin: u8, wanted: &Receiver<Sound>) {
-    let silence = || pins.drive(pin, SILENT_HZ, 0.0);
+    let silence = || pins.drive(pin, LEVEL_HZ, 0.0);
     // The last node may have been killed during a sound.
     silence().ok();
     let mut end: Option<Instant> = None;

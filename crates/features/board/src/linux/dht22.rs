@@ -19,14 +19,8 @@ const FIRST_MAX: Duration = Duration::from_millis(1900);
 /// An answer takes 25 ms. If the driver needs longer, pulses are missing again.
 const SECOND_MAX: Duration = Duration::from_millis(600);
 
-pub(super) struct Sensors {
-    /// The folder of all IIO devices.
-    iio: PathBuf,
-    ports: Ports<Sensor>,
-}
-
 #[derive(Default)]
-struct Sensor {
+pub(super) struct Sensor {
     /// When the last question began, and its fault. None if the question had an answer.
     failed: Option<(Instant, Fault)>,
 }
@@ -37,39 +31,33 @@ enum Answer {
     Garbled(Instant, Fault),
 }
 
-impl Sensors {
-    pub(super) fn new(iio: &Path) -> Sensors {
-        Sensors { iio: iio.into(), ports: Ports::default() }
-    }
-
-    /// The pause counts from the start of the first question, so the driver's own wait is a part of it. A
-    /// sensor that keeps failing gets one question a call, and does not slow every cycle down.
-    pub(super) fn read(&self, pin: u8) -> Result<Option<Climate>, Fault> {
-        let Some(folder) = self.find(pin) else { return Ok(None) };
-        let port = self.ports.at(&folder);
-        let ask = |within| port.run(within, move |folder, sensor| Ok(sensor.ask(folder, pin)));
-        match ask(FIRST_MAX)? {
-            Answer::Final(result) => result.map(Some),
-            Answer::Garbled(asked, fault) => {
-                thread::sleep(PAUSE.saturating_sub(asked.elapsed()));
-                match ask(SECOND_MAX) {
-                    Ok(Answer::Final(result)) => result.map(Some),
-                    _ => Err(fault),
-                }
+/// The pause counts from the start of the first question, so the driver's own wait is a part of it. A
+/// sensor that keeps failing gets one question a call, and does not slow every cycle down.
+pub(super) fn read(ports: &Ports<Sensor>, iio: &Path, pin: u8) -> Result<Option<Climate>, Fault> {
+    let Some(folder) = find(iio, pin) else { return Ok(None) };
+    let port = ports.at(&folder);
+    let ask = |within| port.run(within, move |folder, sensor| Ok(sensor.ask(folder, pin)));
+    match ask(FIRST_MAX)? {
+        Answer::Final(result) => result.map(Some),
+        Answer::Garbled(asked, fault) => {
+            thread::sleep(PAUSE.saturating_sub(asked.elapsed()));
+            match ask(SECOND_MAX) {
+                Ok(Answer::Final(result)) => result.map(Some),
+                _ => Err(fault),
             }
         }
     }
+}
 
-    /// The numbers of IIO devices change from boot to boot. The device tree knows the pin of each.
-    fn find(&self, pin: u8) -> Option<PathBuf> {
-        let mut folders = fs::read_dir(&self.iio).ok()?.flatten().map(|entry| entry.path());
-        folders.find(|folder| {
-            let property = |name| fs::read(folder.join("of_node").join(name)).unwrap_or_default();
-            // The cells of `gpios` are the chip, the line and flags.
-            property("compatible").split(|byte| *byte == 0).any(|name| name == b"dht11")
-                && property("gpios").get(4..8) == Some(&u32::from(pin).to_be_bytes())
-        })
-    }
+/// The numbers of IIO devices change from boot to boot. The device tree knows the pin of each.
+fn find(iio: &Path, pin: u8) -> Option<PathBuf> {
+    let mut folders = fs::read_dir(iio).ok()?.flatten().map(|entry| entry.path());
+    folders.find(|folder| {
+        let property = |name| fs::read(folder.join("of_node").join(name)).unwrap_or_default();
+        // The cells of `gpios` are the chip, the line and flags.
+        property("compatible").split(|byte| *byte == 0).any(|name| name == b"dht11")
+            && property("gpios").get(4..8) == Some(&u32::from(pin).to_be_bytes())
+    })
 }
 
 impl Sensor {

@@ -41,6 +41,8 @@ use port::Ports;
 
 /// Fans with four wires expect this frequency.
 const FAN_HZ: u32 = 25_000;
+/// Any frequency makes a steady level.
+const LEVEL_HZ: u32 = 1000;
 
 /// A board, as a plugin with one set of buses reaches it.
 pub struct Linux {
@@ -55,7 +57,7 @@ struct Shared {
     uart: Ports<uart::Line>,
     pins: Arc<Pins>,
     buzzer: Option<Buzzer>,
-    dht22: dht22::Sensors,
+    dht22: Ports<dht22::Sensor>,
 }
 
 impl Linux {
@@ -67,7 +69,7 @@ impl Linux {
             spi: Ports::default(),
             uart: Ports::default(),
             buzzer: wiring.buzzer.map(|pin| Buzzer::start(Arc::clone(&pins), pin)),
-            dht22: dht22::Sensors::new(&wiring.iio),
+            dht22: Ports::default(),
             pins,
             wiring,
         };
@@ -127,7 +129,7 @@ impl Board for Linux {
     }
 
     fn gpio_write(&self, pin: u8, high: bool) -> Result<(), Fault> {
-        self.shared.pins.write(pin, high)
+        self.shared.pins.drive(pin, LEVEL_HZ, high.into())
     }
 
     fn gpio_edges(&self, pin: u8, low_us: u32, window_us: u32) -> Result<Vec<Edge>, Fault> {
@@ -140,7 +142,7 @@ impl Board for Linux {
     }
 
     fn dht22(&self, pin: u8) -> Result<Option<Climate>, Fault> {
-        self.shared.dht22.read(pin)
+        dht22::read(&self.shared.dht22, &self.shared.wiring.iio, pin)
     }
 
     fn gpio_pwm(&self, pin: u8, frequency_hz: u32, duty: f64) -> Result<(), Fault> {

@@ -8,9 +8,6 @@ use super::pwm;
 use super::wiring::Wiring;
 use crate::Fault;
 
-/// Any frequency makes a steady level.
-const LEVEL_HZ: u32 = 1000;
-
 pub(super) struct Pins {
     chip: Chip,
     channels: BTreeMap<u8, Port<()>>,
@@ -29,10 +26,6 @@ impl Pins {
             return Err(Fault::Invalid(reason));
         }
         Ok(&self.chip)
-    }
-
-    pub(super) fn write(&self, pin: u8, high: bool) -> Result<(), Fault> {
-        self.drive(pin, LEVEL_HZ, high.into())
     }
 
     pub(super) fn pwm(&self, pin: u8, frequency_hz: u32, duty: f64) -> Result<(), Fault> {

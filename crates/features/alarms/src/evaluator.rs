@@ -77,9 +77,10 @@ pub(crate) fn is_beyond(reading: &Reading, condition: &Condition) -> bool {
 }
 
 /// Watches for one alarm.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct RuleEvaluator {
-    condition: Condition,
+    /// The condition at the last look.
+    condition: Option<Condition>,
     /// The time of the reading that lay there at the first look.
     found_us: Option<u64>,
     /// Whether a new value has come since. Until then, the start may explain a silence.
@@ -95,18 +96,6 @@ pub(crate) struct RuleEvaluator {
 }
 
 impl RuleEvaluator {
-    pub(crate) fn new(condition: Condition) -> Self {
-        Self {
-            condition,
-            found_us: None,
-            has_heard: false,
-            blank_ms: None,
-            seen: None,
-            troubled_ms: None,
-            relieved_ms: None,
-        }
-    }
-
     /// The message that the actor in `state` has to get now, if there is one.
     pub(crate) fn look(
         &mut self,
@@ -115,11 +104,10 @@ impl RuleEvaluator {
         now: Now,
     ) -> Option<Message> {
         let rule = state.rule.as_ref().filter(|_| !state.removed)?;
-        if rule.condition != self.condition {
-            *self = Self::new(rule.condition.clone());
+        if self.condition.as_ref() != Some(&rule.condition) {
+            *self = Self { condition: Some(rule.condition.clone()), ..Self::default() };
         }
-        let sight = self.trusted(Sight::of(reading, &self.condition), reading, now)?;
-        let (cause, value, reason) = match sight {
+        let (cause, value, reason) = match self.trusted(rule, reading, now)? {
             Sight::Within(value) => (None, Some(value), None),
             Sight::Beyond(cause, value) => (Some(cause), Some(value), None),
             Sight::Blank(reason) => (Some(Cause::Silent), None, reason),
@@ -136,7 +124,8 @@ impl RuleEvaluator {
     }
 
     /// None while the lack of a value says nothing about the series.
-    fn trusted(&mut self, sight: Sight, reading: Option<&Reading>, now: Now) -> Option<Sight> {
+    fn trusted(&mut self, rule: &Rule, reading: Option<&Reading>, now: Now) -> Option<Sight> {
+        let sight = Sight::of(reading, &rule.condition);
         let (time_us, interval_ms) =
             reading.map_or((0, 0), |it| (it.time_us, it.interval_us / 1_000));
         let is_new = *self.found_us.get_or_insert(time_us) != time_us;
@@ -148,7 +137,7 @@ impl RuleEvaluator {
             }
             Sight::Blank(_) => {
                 let has_started = self.has_heard || now.watched_ms >= START_MS + interval_ms;
-                self.condition.silent && has_started
+                rule.condition.silent && has_started
             }
             // Otherwise the alarm would never come, and nobody would know.
             Sight::Foreign(_) => true,

@@ -68,19 +68,15 @@ pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
             with(alarms, remove),
         )
         .example(freezer.clone()),
-        Operation::query(
-            api::ALARM_LIST,
+        Operation::needing(api::ALARM_LIST,
             "Lists the alarms on needs, and those on the series that the caller may see.",
-            GrantNeeded::new(SYS, SEE),
-            |_: &Nothing| Ok(Need::new(SYS, SEE)),
+            Need::new(SYS, SEE),
             with(alarms, list),
         )
         .example(json!({})),
-        Operation::query(
-            api::ALARM_SHOW,
+        Operation::needing(api::ALARM_SHOW,
             "Shows an alarm with its last notices. Also needs the grant to see its series.",
-            GrantNeeded::new(SYS, SEE),
-            |_: &NameInput| Ok(Need::new(SYS, SEE)),
+            Need::new(SYS, SEE),
             with(alarms, show),
         )
         .example(freezer),

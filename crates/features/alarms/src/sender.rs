@@ -72,21 +72,13 @@ struct NoticeSender {
     outbox: Outbox,
 }
 
-/// The oldest notice that a receiver is owed.
-struct Pending {
-    notice: Notice,
-    body: Value,
-    /// None if the alarm is removed.
-    rule: Option<Rule>,
-}
-
 impl NoticeSender {
     /// Ends when the receiver is owed nothing.
     async fn run(&self) -> Result<()> {
         let Self { alarms, name, to, .. } = self;
         let (mut failures, mut pauses) = (0, PAUSES);
         loop {
-            let Some(Pending { notice, body, rule }) = &self.next().await? else { return Ok(()) };
+            let Some((notice, body, rule)) = &self.next().await? else { return Ok(()) };
             let Err(error) = alarms.receivers.send(to, body).await else {
                 self.record(notice, Fate::Sent, None).await;
                 (failures, pauses) = (0, PAUSES);
@@ -115,7 +107,8 @@ impl NoticeSender {
         }
     }
 
-    async fn next(&self) -> Result<Option<Pending>> {
+    /// The oldest notice that the receiver is owed, its body, and the rule unless the alarm is removed.
+    async fn next(&self) -> Result<Option<(Notice, Value, Option<Rule>)>> {
         let Self { alarms, name, to, outbox } = self;
         // A deposed leader with an old state would send a beginning after the next leader sent the end.
         let read = Freshness::Linearizable;
@@ -123,16 +116,12 @@ impl NoticeSender {
             Outbox::Actor => alarms.actors.roster(read).await?.state(name).and_then(|state| {
                 let (firing, notice, _) = owed(state).find(|(_, _, owed)| owed.to == *to)?;
                 let rule = state.rule.clone().filter(|_| !state.removed);
-                Some(Pending {
-                    notice: notice.clone(),
-                    body: words::body(name, firing, notice),
-                    rule,
-                })
+                Some((notice.clone(), words::body(name, firing, notice), rule))
             }),
             Outbox::Key => alarms.needs.all(read).await?.get(name).and_then(|record| {
                 let (event, _) = record.owed().find(|(_, owed)| owed.to == *to)?;
                 let rule = (!record.removed).then(|| record.rule.clone());
-                Some(Pending { notice: event.notice.clone(), body: event.body(name), rule })
+                Some((event.notice.clone(), event.body(name), rule))
             }),
         })
     }

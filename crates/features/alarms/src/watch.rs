@@ -1,7 +1,6 @@
 //! While this node leads: tells the actors the changes of their series, sets their timers, and starts senders.
 
 use crate::actors::Roster;
-use crate::data::State;
 use crate::evaluator::{Now, RuleEvaluator, is_beyond};
 use crate::{Alarms, sender::NoticeSenders};
 use althing_protocol::{Error, Kind, Result};
@@ -65,12 +64,9 @@ impl WatchState {
             Now { watched_ms: self.began.elapsed().as_millis() as u64, log_ms: actors.now_ms()? };
         let mut news = Vec::new();
         for (name, state) in roster.states() {
-            let Some(rule) = &state.rule else { continue };
-            let new = || RuleEvaluator::new(rule.condition.clone());
-            let evaluator = self.evaluators.entry(name.clone()).or_insert_with(new);
-            news.extend(
-                evaluator.look(state, readings.get(name), now).map(|message| (name, message)),
-            );
+            let evaluator = self.evaluators.entry(name.clone()).or_default();
+            let message = evaluator.look(state, readings.get(name), now);
+            news.extend(message.map(|message| (name, message)));
         }
         if !news.is_empty() {
             // Without a majority the news would wait in the log, and arrive when it is no longer true.
@@ -86,13 +82,12 @@ impl WatchState {
     /// A new leader sets each timer again, because the last leader may have died before it did.
     async fn set_timers(&mut self, alarms: &Alarms, now: Now) -> Result<()> {
         let roster = alarms.actors.roster(Freshness::Local).await?;
-        let due_ms = |state: &Arc<State>| state.due_ms();
         self.timers.retain(|name, (set_due_ms, set_ms)| {
             let is_overdue = now.log_ms.saturating_sub((*set_due_ms).max(*set_ms)) > OVERDUE_MS;
-            roster.state(name).and_then(due_ms) == Some(*set_due_ms) && !is_overdue
+            roster.state(name).and_then(|state| state.due_ms()) == Some(*set_due_ms) && !is_overdue
         });
         for (name, state) in roster.states() {
-            if let Some(due_ms) = due_ms(state).filter(|_| !self.timers.contains_key(name)) {
+            if let Some(due_ms) = state.due_ms().filter(|_| !self.timers.contains_key(name)) {
                 unless_refused(alarms.actors.set_timer(name, due_ms).await)?;
                 self.timers.insert(name.clone(), (due_ms, now.log_ms));
             }

@@ -49,7 +49,7 @@ fn stale() -> Reading {
 
 impl Watch {
     fn new(rule: Rule) -> Self {
-        let evaluator = RuleEvaluator::new(rule.condition.clone());
+        let evaluator = RuleEvaluator::default();
         Self {
             evaluator,
             state: State { rule: Some(rule), ..State::default() },

@@ -114,7 +114,8 @@ impl CommandStore {
                 let (id, node) = (waiting.id, waiting.node.as_str());
                 tracing::warn!(id, node, reason, "a command is not done");
                 // A record without a time would be deleted before its sender could read it.
-                self.close(&waiting, sent_us.or(Some(now_us)), CommandState::Late, Some(reason))
+                let (sent_us, reason) = (sent_us.or(Some(now_us)), Some(reason));
+                self.close(&Record { sent_us, state: CommandState::Late, reason, ..waiting })
                     .await?;
             }
         }

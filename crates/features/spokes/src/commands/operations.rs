@@ -1,7 +1,7 @@
 //! Sends commands, and tells their results.
 
 use super::obey::{RECORD_AGE_US_MAX, RECORDS_MAX};
-use super::store::{self, Asked, CommandStore, Record, Waiting};
+use super::store::{self, Asked, CommandStore, Record};
 use super::{Command, CommandState, ROOT, missing_grants};
 use crate::{api, time_of_entry};
 use althing_operations::{Context, GrantNeeded, Need, Operation, text::on_one_line, with};
@@ -256,9 +256,9 @@ impl CommandStore {
         let (waiting, mut records) = read.await?;
         let reason = missing_grants(&self.realm, &self.secret.public())
             .map(|command| format!("the realm lacks the grant for commands; run once: {command}"));
-        for Waiting { node, id, asked } in waiting.into_iter().rev().take(LISTED_MAX) {
-            let (sent_us, reason) = (time_of_entry(&self.realm, id).await, reason.clone());
-            records.push(Record { node, id, asked, sent_us, state: CommandState::Waiting, reason });
+        for waiting in waiting.into_iter().rev().take(LISTED_MAX) {
+            let sent_us = time_of_entry(&self.realm, waiting.id).await;
+            records.push(Record { sent_us, reason: reason.clone(), ..waiting });
         }
         records.sort_by_key(|record| std::cmp::Reverse(record.id));
         Ok(records.into_iter().map(|record| shown(record, now_us)).collect())

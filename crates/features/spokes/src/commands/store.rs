@@ -44,21 +44,13 @@ impl Asked {
     }
 }
 
-/// A command that no machine has taken yet.
-#[derive(Clone, Debug)]
-pub(crate) struct Waiting {
-    pub(super) node: String,
-    pub(super) id: u64,
-    pub(super) asked: Asked,
-}
-
-/// The value of a record's key, as JSON.
+/// A command and its state. Once it waits no more, this is the value of its record's key, as JSON.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Record {
+pub(crate) struct Record {
     pub(super) node: String,
     pub(super) id: u64,
     pub(super) asked: Asked,
-    /// None if the log had lost the entry.
+    /// None if the log had lost the entry, or was not asked yet.
     pub(super) sent_us: Option<u64>,
     pub(super) state: CommandState,
     pub(super) reason: Option<String>,
@@ -81,7 +73,7 @@ pub(super) fn record_key(node: &str, id: u64) -> String {
 }
 
 /// The commands that wait for `node`, or for any machine, in the order in which they were sent.
-pub(super) fn waiting(view: &View, node: Option<&str>) -> Result<Vec<Waiting>> {
+pub(super) fn waiting(view: &View, node: Option<&str>) -> Result<Vec<Record>> {
     let prefix = format!("{ROOT}/{}", node.map(|node| format!("{node}/")).unwrap_or_default());
     // A dot comes before all digits and letters, so this start leaves the records out.
     let mut found = read(view, &prefix, Some(&format!("{prefix}0")), |at, stored| {
@@ -89,7 +81,8 @@ pub(super) fn waiting(view: &View, node: Option<&str>) -> Result<Vec<Waiting>> {
         let (node, device) = at.strip_prefix(ROOT)?.strip_prefix('/')?.split_once('/')?;
         // The grant was for the key, so the value must not name another device.
         let is_command = is_name(node) && device == asked.command.device() && asked.check().is_ok();
-        is_command.then(|| Waiting { node: node.to_owned(), id: stored.modify, asked })
+        let (node, id, state) = (node.to_owned(), stored.modify, CommandState::Waiting);
+        is_command.then_some(Record { node, id, asked, sent_us: None, state, reason: None })
     })?;
     found.sort_by_key(|waiting| waiting.id);
     Ok(found)
@@ -128,35 +121,26 @@ pub(crate) struct CommandStore {
 }
 
 impl CommandStore {
-    pub(crate) async fn waiting(&self, node: &str) -> Result<Vec<Waiting>> {
+    pub(crate) async fn waiting(&self, node: &str) -> Result<Vec<Record>> {
         let (view, node) = (self.realm.view(Freshness::Local).await?, node.to_owned());
         blocking(move || waiting(&view, Some(&node))).await
     }
 
     /// Takes a command. None if it is replaced, or if another node was quicker.
-    pub(crate) async fn take(&self, waiting: Waiting) -> Result<Option<Taken>> {
+    pub(crate) async fn take(&self, waiting: Record) -> Result<Option<Taken>> {
         let (begun, sent_us) = (Instant::now(), time_of_entry(&self.realm, waiting.id).await);
-        let Some(index) = self.close(&waiting, sent_us, CommandState::Taken, None).await? else {
-            return Ok(None);
-        };
+        let record = Record { sent_us, state: CommandState::Taken, ..waiting };
+        let Some(index) = self.close(&record).await? else { return Ok(None) };
         // The entry just written tells the log's time. This machine's clock may not be set yet.
         let now_us = self.realm.view(Freshness::AtLeast(index)).await?.applied().timestamp_us;
-        let left = Duration::from_micros(waiting.asked.until_us(sent_us).saturating_sub(now_us));
-        Ok(Some(Taken { id: waiting.id, command: waiting.asked.command, until: begun + left }))
+        let left = Duration::from_micros(record.asked.until_us(sent_us).saturating_sub(now_us));
+        Ok(Some(Taken { id: record.id, command: record.asked.command, until: begun + left }))
     }
 
     /// Puts a record in the place of a command. Gives the entry, unless the command waits no more.
-    pub(super) async fn close(
-        &self,
-        waiting: &Waiting,
-        sent_us: Option<u64>,
-        state: CommandState,
-        reason: Option<String>,
-    ) -> Result<Option<u64>> {
-        let Waiting { node, id, asked } = waiting.clone();
-        let key = key(&node, &asked.command.device());
-        let record = put(&Record { node, id, asked, sent_us, state, reason });
-        self.change(Some((&key, id)), vec![v1::Op::delete(key.as_str()), record]).await
+    pub(super) async fn close(&self, record: &Record) -> Result<Option<u64>> {
+        let key = key(&record.node, &record.asked.command.device());
+        self.change(Some((&key, record.id)), vec![v1::Op::delete(key.as_str()), put(record)]).await
     }
 
     /// Records the result of a command that was taken for `node`. A second report changes nothing.

@@ -2,12 +2,8 @@
 
 use crate::{Blobs, Result, error::At};
 use althing_protocol::{Error, Hash};
-use std::{
-    collections::BTreeSet,
-    fs,
-    sync::{Mutex, PoisonError, Weak},
-    time::Duration,
-};
+use parking_lot::Mutex;
+use std::{collections::BTreeSet, fs, sync::Weak, time::Duration};
 
 /// A part of the node that keeps blobs in the store.
 ///
@@ -28,7 +24,7 @@ impl Blobs {
     /// From now on, the store asks `owner` before each removal. An owner that was dropped cannot
     /// answer, so all blobs stay.
     pub fn add_owner(&self, name: &'static str, owner: Weak<dyn Owner>) {
-        self.owners.lock().unwrap_or_else(PoisonError::into_inner).push((name, owner));
+        self.owners.lock().push((name, owner));
     }
 
     /// Removes every blob that no owner holds and that was stored or touched at least `age` ago.
@@ -39,7 +35,7 @@ impl Blobs {
     pub fn remove_unheld(&self, age: Duration) -> Result<Vec<Hash>> {
         let held = self.held()?;
         let mut removed = Vec::new();
-        let _writing = self.writing();
+        let _writing = self.writing.lock();
         for (hash, _) in self.dir.list()?.into_iter().filter(|(hash, _)| !held.contains(hash)) {
             let path = self.dir.whole(&hash);
             let stored = fs::metadata(&path).and_then(|metadata| metadata.modified()).at(&path)?;
@@ -53,7 +49,7 @@ impl Blobs {
 
     /// Asks all owners. No lock is held meanwhile: an owner may be slow, and may use the store.
     fn held(&self) -> Result<BTreeSet<Hash>, Error> {
-        let owners = self.owners.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let owners = self.owners.lock().clone();
         let mut held = BTreeSet::new();
         for (name, owner) in owners {
             let silent = |why: &str| {

@@ -88,7 +88,7 @@ impl Blobs {
     ) -> Result<Received> {
         check_size(size)?;
         let end = check_chunk(hash, size, chunk)?;
-        let _writing = self.writing();
+        let _writing = self.writing.lock();
         // A client may send the blob because the one here is damaged.
         let is_here = match chunk.offset {
             0 => self.has_sound(hash)?,

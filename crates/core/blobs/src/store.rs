@@ -7,11 +7,11 @@ use crate::{
     owners::Owners,
 };
 use althing_protocol::{Error, Hash, if_exists, limits};
+use parking_lot::Mutex;
 use std::{
     fs::{self, File},
     io::{Read, Seek, SeekFrom, Write},
     path::Path,
-    sync::{Mutex, MutexGuard, PoisonError},
     time::SystemTime,
 };
 
@@ -21,7 +21,7 @@ pub struct Blobs {
     pub(crate) dir: Dir,
     pub(crate) owners: Owners,
     /// Held while a file of the store changes: uploads are rare and one at a time.
-    writing: Mutex<()>,
+    pub(crate) writing: Mutex<()>,
 }
 
 impl Blobs {
@@ -49,7 +49,7 @@ impl Blobs {
     pub fn put(&self, bytes: &[u8]) -> Result<Hash> {
         check_size(bytes.len() as u64)?;
         let hash = Hash::of(bytes);
-        let _writing = self.writing();
+        let _writing = self.writing.lock();
         if !self.has_sound(&hash)? {
             let partials = self.dir.partials();
             let mut file = tempfile::NamedTempFile::new_in(partials).at(partials)?;
@@ -70,7 +70,7 @@ impl Blobs {
             found => return Ok(found),
         }
         // Somebody else may have set it aside, and stored it anew, before this lock was free.
-        let _writing = self.writing();
+        let _writing = self.writing.lock();
         match self.read(hash)? {
             Some(bytes) if !sound(&bytes) => {}
             found => return Ok(found),
@@ -123,7 +123,7 @@ impl Blobs {
 
     /// Makes a blob as young as one stored now, if it is there: it is about to be used.
     pub fn touch(&self, hash: &Hash) -> Result<bool> {
-        let _writing = self.writing();
+        let _writing = self.writing.lock();
         let path = self.dir.whole(hash);
         let opened = if_exists(File::options().append(true).open(&path)).at(&path)?;
         let Some(file) = opened else { return Ok(false) };
@@ -136,11 +136,6 @@ impl Blobs {
         let parent = self.dir.make_parent(hash)?;
         fs::rename(path, self.dir.whole(hash)).at(path)?;
         sync(&parent)
-    }
-
-    pub(crate) fn writing(&self) -> MutexGuard<'_, ()> {
-        // Guards no data, so a panic of its holder left nothing half done in memory.
-        self.writing.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

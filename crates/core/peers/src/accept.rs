@@ -116,7 +116,7 @@ async fn receive(
         made = Some((link.clone(), undriven));
         link
     };
-    let verdict = shared.table().accept(&peer, source, boot, &*shared.handler, make);
+    let verdict = shared.table.lock().accept(&peer, source, boot, &*shared.handler, make);
     let said = answer(shared, &mut stream, verdict.clone()).await;
     drop(places);
     match (verdict, made) {
@@ -125,7 +125,7 @@ async fn receive(
         }
         (_, Some((link, _undriven))) => {
             link.cut("it went away before it was welcomed");
-            shared.table().lost(&link, Instant::now(), &*shared.handler);
+            shared.table.lock().lost(&link, Instant::now(), &*shared.handler);
         }
         (Verdict::Refused(error), None) => return Err(Refusal::Unwelcome(key, error)),
         (_, None) => {}

@@ -32,14 +32,14 @@ pub(crate) async fn dial(shared: Arc<Shared>, to: Peer, dial: Dial) {
         Some(Ok(Ok(None))) | None => unreachable(&to, "this node stops"),
     };
     tracing::debug!(peer = %to.key, address = to.address, %failure, "dialling failed");
-    shared.table().failed(&to.key, dial.id, Instant::now(), failure);
+    shared.table.lock().failed(&to.key, dial.id, Instant::now(), failure);
 }
 
 async fn connected(shared: &Arc<Shared>, to: &Peer, dial: Dial, stream: TlsStream, boot: u64) {
     let over = shared.stop.child_token();
     let pulse = stream.get_ref().0.pulse();
     let (link, undriven) = Link::new(to.clone(), boot, None, pulse, dial.traffic, over);
-    if shared.table().dialled(dial.id, &link) {
+    if shared.table.lock().dialled(dial.id, &link) {
         shared.drive(link, stream, undriven).await;
     }
 }
@@ -60,7 +60,7 @@ async fn greet(shared: &Shared, to: &Peer, id: u64) -> Result<Option<(TlsStream,
         ),
         None => unreachable(to, &format!("the machine at {} refused TLS: {e}", to.address)),
     })?;
-    if !shared.table().greet(&to.key, id) {
+    if !shared.table.lock().greet(&to.key, id) {
         return Ok(None);
     }
     let hello = Greeting { boot: shared.boot, verdict: Verdict::Welcome };

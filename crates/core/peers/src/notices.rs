@@ -1,8 +1,8 @@
 //! Rate limit for warnings that outsiders can cause.
 
+use parking_lot::Mutex;
 use std::{
     fmt::Arguments,
-    sync::{Mutex, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -17,7 +17,7 @@ pub(crate) struct Notices {
 
 impl Notices {
     pub(crate) fn say(&self, what: Arguments<'_>) {
-        let mut said = self.said.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut said = self.said.lock();
         if said.0.is_some_and(|at| at.elapsed() < INTERVAL) {
             said.1 += 1;
             return;

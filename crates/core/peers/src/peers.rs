@@ -149,12 +149,12 @@ impl Peers {
     /// Cuts the connection with a removed member, and forgets its key. The handler must already refuse the key, or the
     /// peer can connect again.
     pub fn drop_peer(&self, key: &PublicKey) {
-        self.shared.table().remove(key);
+        self.shared.table.lock().remove(key);
     }
 
     /// Statistics of every known peer, connected or not, in the order of keys.
     pub fn stats(&self) -> Vec<PeerStats> {
-        self.shared.table().stats()
+        self.shared.table.lock().stats()
     }
 
     /// Ends all connections, and waits for their tasks.

@@ -9,10 +9,8 @@ use crate::{
     tls::{Identity, TlsStream},
 };
 use althing_protocol::Error;
-use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Instant,
-};
+use parking_lot::Mutex;
+use std::{sync::Arc, time::Instant};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 pub(crate) struct Shared {
@@ -24,7 +22,8 @@ pub(crate) struct Shared {
     pub(crate) stop: CancellationToken,
     pub(crate) tasks: TaskTracker,
     pub(crate) notices: Notices,
-    table: Mutex<Table>,
+    /// No method of the table leaves it half-changed, so a panic under the lock spoils nothing.
+    pub(crate) table: Mutex<Table>,
 }
 
 impl Shared {
@@ -40,11 +39,6 @@ impl Shared {
         }
     }
 
-    /// No method of the table leaves it half-changed, so a panic under the lock spoils nothing.
-    pub(crate) fn table(&self) -> MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Runs `task` until it ends or the node stops.
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         self.tasks.spawn(self.stop.clone().run_until_cancelled_owned(task));
@@ -53,7 +47,7 @@ impl Shared {
     /// The connection with `to`, dialled if there is none. Fails at once if the backoff lasts past `deadline`.
     pub(crate) async fn link(self: &Arc<Self>, to: &Peer, deadline: Instant) -> Outcome {
         while !self.stop.is_cancelled() {
-            let next = self.table().next(to, Instant::now(), &self.stop);
+            let next = self.table.lock().next(to, Instant::now(), &self.stop);
             let mut outcomes = match next {
                 Next::Connected(link) => return Ok(link),
                 Next::Wait(outcomes) => outcomes,
@@ -106,7 +100,7 @@ impl Shared {
             false => limits::IDLE_MAX,
         };
         let lost = |reason: &str| {
-            self.table().lost(&link, Instant::now(), &*self.handler);
+            self.table.lock().lost(&link, Instant::now(), &*self.handler);
             log(&format!("disconnected: {reason}"));
         };
         link.drive(stream, undriven, growth, opened, idle_max, lost).await;

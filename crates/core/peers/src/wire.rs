@@ -1,10 +1,11 @@
 //! Batches the writes of a connection.
 
 use crate::tls::TlsStream;
+use parking_lot::Mutex;
 use std::{
     io,
     pin::Pin,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     task::{Context, Poll, ready},
 };
 use tokio::io::{AsyncRead as _, AsyncWrite as _, BufWriter, ReadBuf};
@@ -14,6 +15,8 @@ const WRITE_BYTES: usize = 32 << 10;
 
 /// The multiplexer's end of a connection. The multiplexer flushes after every piece of every stream. This type ignores
 /// those flushes, and [`Outlet::flush`] sends all ready pieces together.
+///
+/// One task has both handles, so nobody ever waits for the lock.
 #[derive(Clone)]
 pub(crate) struct Outlet(Arc<Mutex<BufWriter<TlsStream>>>);
 
@@ -24,12 +27,7 @@ impl Outlet {
 
     /// Sends the buffered bytes.
     pub(crate) fn flush(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut *self.wire()).poll_flush(cx)
-    }
-
-    /// One task has both handles, so nobody ever waits for the lock.
-    fn wire(&self) -> MutexGuard<'_, BufWriter<TlsStream>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        Pin::new(&mut *self.0.lock()).poll_flush(cx)
     }
 }
 
@@ -40,7 +38,7 @@ impl futures::AsyncRead for Outlet {
         bytes: &mut [u8],
     ) -> Poll<io::Result<usize>> {
         let mut buffer = ReadBuf::new(bytes);
-        ready!(Pin::new(&mut *self.wire()).poll_read(cx, &mut buffer))?;
+        ready!(Pin::new(&mut *self.0.lock()).poll_read(cx, &mut buffer))?;
         Poll::Ready(Ok(buffer.filled().len()))
     }
 }
@@ -51,7 +49,7 @@ impl futures::AsyncWrite for Outlet {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut *self.wire()).poll_write(cx, bytes)
+        Pin::new(&mut *self.0.lock()).poll_write(cx, bytes)
     }
 
     fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -59,6 +57,6 @@ impl futures::AsyncWrite for Outlet {
     }
 
     fn poll_close(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut *self.wire()).poll_shutdown(cx)
+        Pin::new(&mut *self.0.lock()).poll_shutdown(cx)
     }
 }

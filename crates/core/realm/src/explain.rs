@@ -8,7 +8,7 @@ use crate::{
     LogEntry, Realm,
     halt::internal,
     show::{ShownExplanation, show_explanation},
-    tasks::{lock, spawn_thread},
+    tasks::spawn_thread,
 };
 use althing_blobs::Blobs;
 use althing_machine::{Applied as Ran, EntryAt, Granted, Halt, Images, Machine, genesis_writes};
@@ -19,12 +19,13 @@ use althing_sandbox::{
     Allocation, Engine, EngineOptions, Image, LoadError, Reservation, limits::THREAD_STACK_BYTES,
 };
 use althing_state::{Applied, Flusher, Store, Tip, snapshot};
+use parking_lot::Mutex;
 use prost::Message;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     fs::{self, File},
     path::{Path, PathBuf},
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 use tokio::{runtime::Handle, sync::oneshot};
 
@@ -252,7 +253,7 @@ impl Replay {
     ) -> Result<LogEntry> {
         loop {
             // Only a shutdown ends the replay. A halted realm keeps its log, so the cause can be explained.
-            if realm.core.intake.arrivals.get().is_none() {
+            if realm.core.intake.arrivals.load().is_none() {
                 return Err(Error::unavailable("explain: the node is shutting down"));
             }
             let next = self.tip.applied().index + 1;
@@ -354,7 +355,7 @@ impl Images for OwnImages {
     }
 
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>>, Halt> {
-        let mut ready = lock(&self.ready);
+        let mut ready = self.ready.lock();
         if let Some(image) = ready.get(hash) {
             return Ok(Ok(Arc::clone(image)));
         }

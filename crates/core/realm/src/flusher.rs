@@ -1,14 +1,12 @@
 //! The flusher thread: makes frozen state durable, records checkpoints, and closes old views.
 
-use crate::{realm::Core, tasks::lock};
+use crate::realm::Core;
 use althing_protocol::limits;
 use althing_state::{Flushed, Flusher, Store, View};
+use parking_lot::{Condvar, Mutex, RwLock, RwLockReadGuard};
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::{
-        Condvar, Mutex, PoisonError, RwLock, RwLockReadGuard,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant},
 };
 
@@ -32,7 +30,7 @@ pub(crate) struct HeldView<'a> {
 
 impl Drop for HeldView<'_> {
     fn drop(&mut self) {
-        let mut signals = lock(&self.flusher.signals);
+        let mut signals = self.flusher.signals.lock();
         if let Some(count) = signals.held.get_mut(&self.view.generation()) {
             *count -= 1;
             signals.held.retain(|_, count| *count > 0);
@@ -53,7 +51,7 @@ pub(crate) struct FlusherHandle {
 impl FlusherHandle {
     /// Signals that frozen writes wait for a flush.
     pub(crate) fn wake(&self) {
-        lock(&self.signals).has_work = true;
+        self.signals.lock().has_work = true;
         self.changed.notify_all();
     }
 
@@ -62,30 +60,29 @@ impl FlusherHandle {
     /// # Errors
     /// Why flushing failed.
     pub(crate) fn wait_idle(&self) -> Result<(), String> {
-        let mut signals = lock(&self.signals);
-        while (signals.has_work || signals.is_busy) && signals.failed.is_none() {
-            signals = self.changed.wait(signals).unwrap_or_else(PoisonError::into_inner);
-        }
+        let mut signals = self.signals.lock();
+        self.changed
+            .wait_while(&mut signals, |it| (it.has_work || it.is_busy) && it.failed.is_none());
         signals.failed.clone().map_or(Ok(()), Err)
     }
 
     /// A view of the current state that does not expire while it is held.
     pub(crate) fn hold(&self, store: &Store) -> HeldView<'_> {
         let view = store.view();
-        *lock(&self.signals).held.entry(view.generation()).or_default() += 1;
+        *self.signals.lock().held.entry(view.generation()).or_default() += 1;
         HeldView { flusher: self, view, _saving: None }
     }
 
     /// As [`hold`](Self::hold), for a snapshot or a backup. The log is not cut meanwhile.
     pub(crate) fn hold_to_save(&self, store: &Store) -> HeldView<'_> {
-        let saving = self.saving.read().unwrap_or_else(PoisonError::into_inner);
+        let saving = self.saving.read();
         let mut held = self.hold(store);
         held._saving = Some(saving);
         held
     }
 
     pub(crate) fn is_saving(&self) -> bool {
-        self.saving.try_write().is_err()
+        self.saving.try_write().is_none()
     }
 
     pub(crate) fn wait_until_saved(&self) {
@@ -102,22 +99,20 @@ impl FlusherHandle {
     }
 
     fn oldest_held(&self) -> Option<u64> {
-        lock(&self.signals).held.first_key_value().map(|(generation, _)| *generation)
+        self.signals.lock().held.first_key_value().map(|(generation, _)| *generation)
     }
 
     /// Ends the thread once nothing is left to flush.
     pub(crate) fn close(&self) {
-        lock(&self.signals).is_closed = true;
+        self.signals.lock().is_closed = true;
         self.changed.notify_all();
     }
 
     fn next(&self) -> bool {
-        let mut signals = lock(&self.signals);
+        let mut signals = self.signals.lock();
         signals.is_busy = false;
         self.changed.notify_all();
-        while !signals.has_work && !signals.is_closed {
-            signals = self.changed.wait(signals).unwrap_or_else(PoisonError::into_inner);
-        }
+        self.changed.wait_while(&mut signals, |it| !it.has_work && !it.is_closed);
         let more = signals.has_work;
         (signals.has_work, signals.is_busy) = (false, more);
         more
@@ -129,7 +124,7 @@ impl FlusherHandle {
     }
 
     fn fail(&self, reason: String) {
-        lock(&self.signals).failed = Some(reason);
+        self.signals.lock().failed = Some(reason);
         self.changed.notify_all();
     }
 }

@@ -12,7 +12,7 @@ mod kept;
 pub(crate) use fetch::Lane;
 pub(crate) use kept::KeptImages;
 
-use crate::tasks::{lock, spawn_thread};
+use crate::tasks::spawn_thread;
 use althing_blobs::{Blobs, Owner};
 use althing_machine::{Halt, Images};
 use althing_protocol::{Error, Hash, Result};
@@ -20,11 +20,12 @@ use althing_sandbox::{Engine, Image, limits::THREAD_STACK_BYTES};
 use descriptions::Descriptions;
 use fetch::{Claims, Source};
 use image_cache::{Failure, ImageCache, Job};
+use parking_lot::{Condvar, Mutex};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeSet,
-    sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     thread::{self, ThreadId},
 };
 
@@ -95,7 +96,7 @@ impl NodeImages {
     /// # Errors
     /// When a thread cannot be spawned.
     pub(crate) fn start(self: &Arc<Self>, first: BTreeSet<Hash>) -> Result<()> {
-        let mut image_cache = self.image_cache();
+        let mut image_cache = self.image_cache.lock();
         image_cache.jobs.extend(first.iter().map(|hash| (*hash, Arc::default())));
         image_cache.queue.extend(&first);
         image_cache.first = first;
@@ -125,7 +126,7 @@ impl NodeImages {
 
     /// Names the image that apply waits for, if any.
     pub(crate) fn waits_for(&self) -> Option<String> {
-        let image_cache = self.image_cache();
+        let image_cache = self.image_cache.lock();
         let hash = image_cache.waits_for?;
         let verb = if image_cache.absent.contains(&hash) { "waits for" } else { "compiles" };
         Some(format!("it {verb} image {hash}"))
@@ -133,7 +134,7 @@ impl NodeImages {
 
     /// The image that apply waits for, if no node that answers has it.
     pub(crate) fn nowhere(&self) -> Option<Hash> {
-        let image_cache = self.image_cache();
+        let image_cache = self.image_cache.lock();
         image_cache.waits_for.filter(|_| image_cache.is_nowhere)
     }
 
@@ -144,24 +145,24 @@ impl NodeImages {
     /// Drops the compiled image from memory.
     #[cfg(test)]
     pub(crate) fn forget(&self, hash: &Hash) {
-        self.image_cache().ready.remove(hash);
+        self.image_cache.lock().ready.remove(hash);
     }
 
     /// Stops compiling after the current image, and ends all waits for images.
     pub(crate) fn close(&self) {
-        self.image_cache().is_closed = true;
+        self.image_cache.lock().is_closed = true;
         self.changed.notify_all();
     }
 
     /// Images in memory, and those that wait or are compiled.
     pub(crate) fn counts(&self) -> (usize, usize) {
-        let image_cache = self.image_cache();
+        let image_cache = self.image_cache.lock();
         (image_cache.ready.len(), image_cache.jobs.len())
     }
 
     /// Images that ran when the realm was opened and are not prepared yet.
     pub(crate) fn unprepared(&self) -> usize {
-        self.image_cache().first.len()
+        self.image_cache.lock().first.len()
     }
 
     /// Whether the bytes are here.
@@ -171,7 +172,7 @@ impl NodeImages {
 
     pub(crate) fn status(&self, hash: &Hash) -> ImageStatus {
         let at = |state| ImageStatus { state, ..ImageStatus::default() };
-        let image_cache = self.image_cache();
+        let image_cache = self.image_cache.lock();
         if image_cache.ready.contains_key(hash) {
             return at(ImageState::Ready);
         }
@@ -196,7 +197,7 @@ impl NodeImages {
     /// How far an image is that is not ready. New words mean progress, so repeated attempts keep the same words.
     pub(crate) fn progress(&self, hash: &Hash) -> String {
         let bytes = self.blobs.stat(hash).map_or(0, |blob| blob.received);
-        let image_cache = self.image_cache();
+        let image_cache = self.image_cache.lock();
         if let Some(Failure::Node(halt)) = image_cache.failures.get(hash) {
             return format!("tries again after a failure ({halt})");
         }
@@ -237,7 +238,7 @@ impl NodeImages {
         if self.find(hash).is_none() {
             self.check_present(hash)?;
         }
-        self.load(hash, false).map_err(|halt| match self.image_cache().is_closed {
+        self.load(hash, false).map_err(|halt| match self.image_cache.lock().is_closed {
             true => crate::halt::stopped("it is shutting down"),
             false => crate::halt::internal(halt),
         })?
@@ -254,7 +255,7 @@ impl NodeImages {
 
     /// The image, or its refusal, if it is known.
     fn find(&self, hash: &Hash) -> Option<Result<Arc<Image>>> {
-        let image_cache = self.image_cache();
+        let image_cache = self.image_cache.lock();
         if let Some(image) = image_cache.ready.get(hash) {
             return Some(Ok(Arc::clone(image)));
         }
@@ -271,30 +272,24 @@ impl NodeImages {
         }
         if let Some(image) = self.engine.cached(hash) {
             let loaded = Ok(Ok(Arc::new(image)));
-            self.image_cache().keep(hash, &loaded);
+            self.image_cache.lock().keep(hash, &loaded);
             return loaded;
         }
         let job = self.enqueue(hash, is_urgent).map_err(|error| Halt::new(error.message))?;
-        let mut image_cache = self.image_cache();
-        let loaded = loop {
-            if let Some(loaded) = job.outcome.get() {
-                break loaded.clone();
-            }
-            if image_cache.is_closed {
-                break Err(Halt::new(format!("image {hash}: the realm ends")));
-            }
-            image_cache = self.changed.wait(image_cache).unwrap_or_else(PoisonError::into_inner);
-        };
+        let mut image_cache = self.image_cache.lock();
+        self.changed
+            .wait_while(&mut image_cache, |it| job.outcome.get().is_none() && !it.is_closed);
         if is_urgent {
             (image_cache.waits_for, image_cache.is_nowhere) = (None, false);
         }
-        loaded
+        let loaded = job.outcome.get().cloned();
+        loaded.unwrap_or_else(|| Err(Halt::new(format!("image {hash}: the realm ends"))))
     }
 
     /// Finds or queues the job that compiles `hash`. An urgent job outlives a failed fetch: the fetching thread reads
     /// `waits_for` under the same lock before it ends a job.
     fn enqueue(&self, hash: &Hash, is_urgent: bool) -> Result<Arc<Job>> {
-        let mut image_cache = self.image_cache();
+        let mut image_cache = self.image_cache.lock();
         if is_urgent {
             image_cache.waits_for = Some(*hash);
             // If the image is absent, it changes its lane now.
@@ -327,18 +322,14 @@ impl NodeImages {
 
     /// Waits until `find` finds work in the cache. `None` when the realm ends.
     fn wait_for<T>(&self, find: impl Fn(&mut ImageCache) -> Option<T>) -> Option<T> {
-        let mut image_cache = self.image_cache();
+        let mut image_cache = self.image_cache.lock();
         while !image_cache.is_closed {
             if let Some(found) = find(&mut image_cache) {
                 return Some(found);
             }
-            image_cache = self.changed.wait(image_cache).unwrap_or_else(PoisonError::into_inner);
+            self.changed.wait(&mut image_cache);
         }
         None
-    }
-
-    fn image_cache(&self) -> MutexGuard<'_, ImageCache> {
-        lock(&self.image_cache)
     }
 }
 

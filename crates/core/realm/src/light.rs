@@ -3,9 +3,7 @@
 //! The results are in the chain of results, and the voters sign that chain. So a small machine without room for
 //! programs can still compare the results.
 
-use crate::{
-    FetchResults, LogEntry, changed_keys, halt::internal, supply::NodeContents, tasks::lock,
-};
+use crate::{FetchResults, LogEntry, changed_keys, halt::internal, supply::NodeContents};
 use althing_machine::{
     Applied, EntryAt, Halt,
     sys::{Pair, decode_pair, encode_pair},
@@ -13,10 +11,8 @@ use althing_machine::{
 use althing_protocol::{Batch, Error, Result, SYS, decode, v1, verify};
 use althing_state::{Key, Store, View, Writes};
 use bytes::Bytes;
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, OnceLock},
-};
+use parking_lot::Mutex;
+use std::{collections::BTreeMap, sync::OnceLock};
 
 /// Key of the store's local table: the prefixes of a light observer, with zeros between them.
 const LIGHT: &str = "light";
@@ -121,7 +117,7 @@ impl Light {
 
     /// Takes the results out of records, before the log has their entries.
     pub(crate) fn told(&self, records: &mut [v1::LogRecord]) {
-        let mut told = lock(&self.told);
+        let mut told = self.told.lock();
         for record in records {
             if let Some(v1::log_record::Body::Entry(_)) = record.body {
                 told.insert(record.index, std::mem::take(&mut record.result));
@@ -187,7 +183,7 @@ impl Light {
     }
 
     fn take(&self, index: u64) -> Option<Vec<u8>> {
-        let mut told = lock(&self.told);
+        let mut told = self.told.lock();
         // Apply never asks for an earlier result.
         while told.first_key_value().is_some_and(|(first, _)| *first < index) {
             told.pop_first();

@@ -5,10 +5,11 @@
 //! If it stood still instead, timers would not fire, and grants would not end, until the machine's clock
 //! had caught up.
 
-use crate::{Realm, halt::internal, intake::now_us, tasks::lock};
+use crate::{Realm, halt::internal, intake::now_us};
 use althing_protocol::{Error, Result};
 use althing_state::Store;
-use std::{sync::Mutex, time::Instant};
+use parking_lot::Mutex;
+use std::time::Instant;
 
 /// Entries are applied a little after their timestamp, so a lead up to this is ignored. In microseconds.
 const LAG_US_MAX: u64 = 5_000_000;
@@ -99,13 +100,13 @@ impl LogClock {
 
     /// The time now: the later of the machine's clock and the log's.
     pub(crate) fn now_us(&self) -> u64 {
-        let log_us = lock(&self.0).now_us();
+        let log_us = self.0.lock().now_us();
         log_us.max(now_us())
     }
 
     /// An entry of this time was applied.
     pub(crate) fn saw(&self, entry_us: u64) {
-        let mut anchor = lock(&self.0);
+        let mut anchor = self.0.lock();
         if entry_us > anchor.now_us() {
             *anchor = Anchor { us: entry_us, at: Instant::now() };
         }
@@ -113,7 +114,7 @@ impl LogClock {
 
     /// The lead over the machine's clock, in microseconds. 0 for a lead within `LAG_US_MAX`.
     pub(crate) fn ahead_us(&self) -> u64 {
-        let ahead = lock(&self.0).now_us().saturating_sub(now_us());
+        let ahead = self.0.lock().now_us().saturating_sub(now_us());
         if ahead > LAG_US_MAX { ahead } else { 0 }
     }
 }

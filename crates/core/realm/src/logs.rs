@@ -1,14 +1,11 @@
 //! The log lines of guests: in memory, bounded, on this node only, lost at a restart.
 
-use crate::tasks::lock;
 use althing_machine::LogLine;
 use althing_protocol::v1;
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{
-    collections::{BTreeMap, VecDeque},
-    sync::Mutex,
-};
+use std::collections::{BTreeMap, VecDeque};
 
 /// Lines kept per program.
 const LINES_MAX: usize = 1_000;
@@ -48,7 +45,7 @@ impl Logs {
         if lines.is_empty() {
             return;
         }
-        let mut rings = lock(&self.0);
+        let mut rings = self.0.lock();
         for line in lines {
             let LogLine { index, program, actor, level, text } = line;
             rings.entry(program).or_default().push(index, actor, level, text);
@@ -80,7 +77,7 @@ impl Logs {
         limit: usize,
         is_wanted: impl Fn(&LoggedLine) -> bool,
     ) -> Vec<LoggedLine> {
-        let rings = lock(&self.0);
+        let rings = self.0.lock();
         let lines = rings.get(program).into_iter().flat_map(|ring| &ring.lines);
         lines.filter(|line| line.number > after && is_wanted(line)).take(limit).cloned().collect()
     }

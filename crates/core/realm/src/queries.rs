@@ -1,15 +1,13 @@
 //! Runs the queries of guests on dedicated threads with enough stack for nested guests. The threads never outnumber the
 //! instances for queries, and have a low priority. So a write never waits for a query.
 
-use crate::{
-    halt::internal,
-    tasks::{lock, spawn_thread},
-};
+use crate::{halt::internal, tasks::spawn_thread};
 use althing_protocol::{Error, Result};
 use althing_sandbox::{Deadline, limits::THREAD_STACK_BYTES};
+use parking_lot::{Condvar, Mutex};
 use std::{
     collections::VecDeque,
-    sync::{Arc, Condvar, Mutex, PoisonError},
+    sync::Arc,
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
@@ -64,7 +62,7 @@ impl Queries {
 
     /// Refuses new and waiting queries. A running query goes on, up to its deadline.
     pub(crate) fn close(&self) {
-        let mut waiting = lock(&self.shared.waiting);
+        let mut waiting = self.shared.waiting.lock();
         waiting.is_closed = true;
         waiting.jobs.clear();
         drop(waiting);
@@ -72,7 +70,7 @@ impl Queries {
     }
 
     pub(crate) fn waiting(&self) -> usize {
-        lock(&self.shared.waiting).jobs.len()
+        self.shared.waiting.lock().jobs.len()
     }
 
     /// Runs `ask` on one of the threads, and waits for its answer. `ask` must keep to its deadline, which starts when
@@ -114,7 +112,7 @@ fn busy(why: &str) -> Error {
 
 impl Shared {
     fn push(&self, job: Job) -> Result<()> {
-        let mut waiting = lock(&self.waiting);
+        let mut waiting = self.waiting.lock();
         if waiting.is_closed {
             return Err(internal("query: the realm has ended"));
         }
@@ -130,16 +128,9 @@ impl Shared {
     fn work(&self) {
         yield_to_others();
         loop {
-            let mut waiting = lock(&self.waiting);
-            let (since, job) = loop {
-                if let Some(next) = waiting.jobs.pop_front() {
-                    break next;
-                }
-                if waiting.is_closed {
-                    return;
-                }
-                waiting = self.changed.wait(waiting).unwrap_or_else(PoisonError::into_inner);
-            };
+            let mut waiting = self.waiting.lock();
+            self.changed.wait_while(&mut waiting, |it| it.jobs.is_empty() && !it.is_closed);
+            let Some((since, job)) = waiting.jobs.pop_front() else { return };
             drop(waiting);
             let run = std::panic::AssertUnwindSafe(|| job(since.elapsed()));
             // After a panic, the caller sees its channel close.
@@ -182,7 +173,7 @@ mod tests {
                 let (begun, went) = (begun.clone(), Arc::clone(&went));
                 let block = move |_| {
                     begun.send(()).unwrap();
-                    let _ = went.lock().unwrap().recv();
+                    let _ = went.lock().recv();
                     Ok(())
                 };
                 if first.run(block).await.is_ok() {

@@ -16,7 +16,6 @@ use crate::{
     progress::ApplyProgress,
     replica::{LogReplica, RealmLog},
     start::Parts,
-    tasks::lock,
     uploads::Uploads,
     verifier::Verified,
 };
@@ -26,12 +25,13 @@ use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, FORMAT, RealmId, Result, SEMANTICS, SecretKey, realm_id, v1};
 use althing_state::Store;
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use prost::Message;
 use rand::Rng;
 use std::{
     fmt, fs,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError, RwLock},
+    sync::Arc,
     thread::JoinHandle,
     time::Duration,
 };
@@ -39,23 +39,6 @@ use tokio::time::timeout;
 
 /// How long a shutdown waits for this node's proposals to be decided.
 const DECIDE_WAIT: Duration = Duration::from_secs(5);
-
-/// Holds a sender until `close` drops it for good.
-pub(crate) struct Gate<T>(RwLock<Option<T>>);
-
-impl<T: Clone> Gate<T> {
-    pub(crate) fn new(inner: T) -> Self {
-        Self(RwLock::new(Some(inner)))
-    }
-
-    pub(crate) fn get(&self) -> Option<T> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    pub(crate) fn close(&self) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = None;
-    }
-}
 
 /// The state that intake, apply, flusher and readers share.
 pub(crate) struct Core {
@@ -247,7 +230,7 @@ impl Realm {
     /// # Errors
     /// When the last flush failed. No acknowledged write is lost, because the log has it.
     pub async fn shutdown(&self) -> Result<()> {
-        let running = lock(&self.running).take();
+        let running = self.running.lock().take();
         let Some(mut running) = running else { return Ok(()) };
         self.core.cluster.step_aside().await;
         for task in running.cluster {
@@ -255,12 +238,12 @@ impl Realm {
             // The task holds the core until it has ended.
             let _ = task.await;
         }
-        self.core.intake.arrivals.close();
+        self.core.intake.arrivals.store(None);
         self.core.execution.close();
         for query in running.queries {
             join(query).await?;
         }
-        self.core.intake.proposals.close();
+        self.core.intake.proposals.store(None);
         match timeout(DECIDE_WAIT, &mut running.proposer).await {
             Ok(ended) => ended.map_err(internal)?,
             // Too few voters answer. Waiting callers get `unavailable`: the outcome is unknown.
@@ -275,9 +258,9 @@ impl Realm {
         // The task holds the log and the store until it has ended.
         let _ = running.housekeeping.await;
         let log = self.log.shutdown().await;
-        self.replica.appended.close();
+        self.replica.appended.store(None);
         join(running.verifier).await?;
-        self.replica.work.close();
+        self.replica.work.store(None);
         join(running.apply).await?;
         self.core.flusher.close();
         join(running.flusher).await?;

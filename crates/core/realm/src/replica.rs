@@ -1,13 +1,10 @@
 //! How the log drives the realm.
 
-use crate::{
-    apply, cluster,
-    realm::{Core, Gate},
-    transfer, verifier,
-};
+use crate::{apply, cluster, realm::Core, transfer, verifier};
 use althing_log::{Committed, Halt, Log, Position, Replica, SnapshotFile};
 use althing_protocol::{Error, v1};
 use althing_state::Applied;
+use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
@@ -32,11 +29,12 @@ pub(crate) enum Work {
 pub(crate) struct LogReplica {
     pub(crate) core: Arc<Core>,
     pub(crate) applier: apply::Shared,
-    pub(crate) work: Gate<std::sync::mpsc::Sender<Work>>,
+    /// The way to the apply thread, until the realm shuts down.
+    pub(crate) work: ArcSwapOption<std::sync::mpsc::Sender<Work>>,
     /// Entries that may stage an image, when they come into the log.
     pub(crate) staged: mpsc::Sender<Bytes>,
     /// Entries of other leaders, when they come into the log.
-    pub(crate) appended: Gate<verifier::Appended>,
+    pub(crate) appended: ArcSwapOption<verifier::Appended>,
 }
 
 impl Replica for LogReplica {
@@ -60,7 +58,7 @@ impl Replica for LogReplica {
         }
         // The intake has already checked the entries that this node proposed.
         if !self.core.cluster.leads()
-            && let Some(appended) = self.appended.get()
+            && let Some(appended) = &*self.appended.load()
         {
             appended.check(index, bytes);
         }
@@ -97,7 +95,7 @@ impl LogReplica {
     ) -> Result<T, Halt> {
         let (done, answer) = oneshot::channel();
         let stopped = || Halt(self.core.stop.reason().unwrap_or("apply has ended").to_owned());
-        let work = self.work.get().ok_or_else(stopped)?;
+        let work = self.work.load_full().ok_or_else(stopped)?;
         work.send(what(done)).map_err(|_| stopped())?;
         answer.await.map_err(|_| stopped())?
     }

@@ -16,11 +16,11 @@ use crate::{
     log_clock::LogClock,
     progress::ApplyProgress,
     proposer::{self, Proposal},
-    realm::{Core, Gate, Realm, Running, state_path},
+    realm::{Core, Realm, Running, state_path},
     replica::{LogReplica, RealmLog},
     snapshot,
     supply::NodeContents,
-    tasks::{lock, spawn_thread},
+    tasks::spawn_thread,
     transfer::Outbox,
     verifier::{self, Verified},
 };
@@ -34,6 +34,7 @@ use althing_sandbox::{
     limits::{RESERVED_INSTANCES, THREAD_STACK_BYTES},
 };
 use althing_state::Store;
+use arc_swap::ArcSwapOption;
 use std::{collections::BTreeSet, path::Path, sync::Arc, thread::JoinHandle, time::Duration};
 use tokio::sync::mpsc;
 
@@ -140,9 +141,9 @@ impl Parts {
         let replica = Arc::new(LogReplica {
             core: Arc::clone(&core),
             applier,
-            work: Gate::new(work_in),
+            work: ArcSwapOption::from_pointee(work_in),
             staged: staged_in,
-            appended: Gate::new(appended),
+            appended: ArcSwapOption::from_pointee(appended),
         });
         cluster::meet(&core).await?;
         cluster::fetch_images(&core);
@@ -168,7 +169,7 @@ impl Parts {
         };
         let running =
             Running { apply, verifier, flusher, queries, proposer, housekeeping, cluster };
-        *lock(&realm.running) = Some(running);
+        *realm.running.lock() = Some(running);
         Ok(realm)
     }
 }

@@ -4,7 +4,7 @@ use crate::halt::internal;
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result};
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     thread::{self, JoinHandle},
     time::Duration,
 };
@@ -33,11 +33,6 @@ pub(crate) fn spawn_thread(
 ) -> Result<JoinHandle<()>> {
     let thread = thread::Builder::new().name(name.to_owned()).stack_size(stack_bytes);
     thread.spawn(run).map_err(|error| Error::unavailable(format!("thread {name}: {error}")))
-}
-
-/// A value under a lock is whole at all times, so a panic elsewhere leaves nothing half done.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Ticks at once, and then after each `period`. A late tick causes no burst.

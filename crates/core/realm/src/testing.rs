@@ -4,13 +4,11 @@
 pub(crate) mod three;
 
 use crate::{
-    Founding, Options, Realm, apply, flusher,
-    realm::{Core, Gate},
-    replica::LogReplica,
-    start::Parts,
+    Founding, Options, Realm, apply, flusher, realm::Core, replica::LogReplica, start::Parts,
 };
 use althing_log::{Body, Committed, Record, Replica};
 use althing_protocol::{Hash, JoinToken, PublicKey, SecretKey, sys, v1};
+use arc_swap::ArcSwapOption;
 use std::{
     fs,
     path::Path,
@@ -140,9 +138,9 @@ impl Follower {
         let replica = LogReplica {
             core: Arc::clone(&core),
             applier,
-            work: Gate::new(work_in),
+            work: ArcSwapOption::from_pointee(work_in),
             staged: tokio::sync::mpsc::channel(1).0,
-            appended: Gate::new(crate::verifier::channel().0),
+            appended: ArcSwapOption::from_pointee(crate::verifier::channel().0),
         };
         Self { core, replica, apply, flusher }
     }
@@ -154,7 +152,7 @@ impl Follower {
     /// Makes everything durable and ends, as a node does that is shut down.
     pub(crate) fn close(self) {
         let Self { core, replica, apply, flusher } = self;
-        replica.work.close();
+        replica.work.store(None);
         apply.join().unwrap();
         core.execution.images.close();
         core.flusher.close();

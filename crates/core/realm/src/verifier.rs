@@ -1,13 +1,14 @@
 //! Signatures are checked once on each node, in batches, off the apply thread: at the intake of the
 //! node that proposes, and on the others when an entry comes into their log.
 
-use crate::{realm::Core, tasks::lock};
+use crate::realm::Core;
 use althing_protocol::{Batch, Hash, decode, v1, verify_all};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, HashSet},
     sync::{
-        Arc, Mutex,
+        Arc,
         atomic::{AtomicU64, AtomicUsize, Ordering},
         mpsc::{Receiver, SyncSender, sync_channel},
     },
@@ -57,7 +58,7 @@ impl Verified {
 
     /// Records an envelope that the intake checked.
     pub(crate) fn add(&self, envelope: &v1::Envelope) {
-        let mut names = lock(&self.names);
+        let mut names = self.names.lock();
         let [newer, older] = &mut names.at_intake;
         if newer.len() >= AT_INTAKE_MAX / 2 {
             *older = std::mem::take(newer);
@@ -67,7 +68,7 @@ impl Verified {
 
     /// Records an envelope that was checked when it came into the log at `index`.
     fn add_appended(&self, index: u64, envelope: &v1::Envelope) {
-        let mut names = lock(&self.names);
+        let mut names = self.names.lock();
         if index > names.applied && names.appended.len() < APPENDED_MAX {
             names.appended.insert(index, name(envelope));
         }
@@ -76,7 +77,7 @@ impl Verified {
     /// Whether the envelope of entry `index`, which is applied now, was checked.
     pub(crate) fn take(&self, index: u64, envelope: &v1::Envelope) -> bool {
         let name = name(envelope);
-        let mut names = lock(&self.names);
+        let mut names = self.names.lock();
         names.applied = names.applied.max(index);
         let later = names.appended.split_off(&index.saturating_add(1));
         let appended = std::mem::replace(&mut names.appended, later);
@@ -94,7 +95,6 @@ fn name(envelope: &v1::Envelope) -> Hash {
 }
 
 /// Entries on their way to the thread that checks them.
-#[derive(Clone)]
 pub(crate) struct Appended {
     entries: SyncSender<(u64, Bytes)>,
     bytes: Arc<AtomicUsize>,
@@ -189,7 +189,7 @@ mod tests {
         let count = 2 * AT_INTAKE_MAX as u32;
         for n in 0..count {
             verified.add(&numbered(n));
-            let held: usize = lock(&verified.names).at_intake.iter().map(HashSet::len).sum();
+            let held: usize = verified.names.lock().at_intake.iter().map(HashSet::len).sum();
             assert!(held <= AT_INTAKE_MAX);
         }
         assert!(!verified.take(1, &numbered(0)), "it was lost long ago");
@@ -205,7 +205,7 @@ mod tests {
         }
         assert!(!verified.take(10, &envelope(2)));
         verified.add_appended(9, &envelope(1));
-        assert!(lock(&verified.names).appended.is_empty());
+        assert!(verified.names.lock().appended.is_empty());
     }
 
     #[test]

@@ -6,15 +6,16 @@
 mod merged_calls;
 mod session;
 
-use crate::{halt::internal, intake::reply, realm::Core, tasks::lock};
+use crate::{halt::internal, intake::reply, realm::Core};
 use althing_operations::task::spawn;
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey, limits, v1};
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use merged_calls::{Call, MergedCalls};
+use parking_lot::Mutex;
 use session::Signer;
 use std::{
     collections::{HashMap, VecDeque},
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::Instant,
 };
 use tokio::{
@@ -77,7 +78,7 @@ impl Authors {
     }
 
     fn author(&self, key: &SecretKey) -> Arc<Author> {
-        let mut authors = lock(&self.0);
+        let mut authors = self.0.lock();
         Arc::clone(authors.entry(key.public()).or_insert_with(|| {
             let in_flight = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
             Arc::new(Author { signer: Signer::default(), in_flight, queue: Mutex::default() })
@@ -88,13 +89,13 @@ impl Authors {
 impl Author {
     /// Says whether a task serves the queue already.
     fn push(&self, call: Call) -> bool {
-        let mut queue = lock(&self.queue);
+        let mut queue = self.queue.lock();
         queue.calls.push(call);
         std::mem::replace(&mut queue.is_served, true)
     }
 
     fn take_waiting(&self) -> Option<Vec<Call>> {
-        let mut queue = lock(&self.queue);
+        let mut queue = self.queue.lock();
         queue.is_served = !queue.calls.is_empty();
         queue.is_served.then(|| std::mem::take(&mut queue.calls))
     }
@@ -170,7 +171,7 @@ impl Author {
         if let Err(error @ Error { kind: Kind::Unavailable, .. }) = &result
             && !merged_calls.is_apart
         {
-            lock(&self.queue).unavailable = Some((sent, error.clone()));
+            self.queue.lock().unavailable = Some((sent, error.clone()));
         }
         merged_calls.answer(result)
     }
@@ -179,7 +180,7 @@ impl Author {
     /// gets that error. Otherwise, without a quorum, the waiting times of a long queue would add up.
     fn drop_hopeless(&self, calls: &mut Vec<Call>) {
         calls.retain(|call| !call.answer.is_closed());
-        if let Some((sent, error)) = &lock(&self.queue).unavailable {
+        if let Some((sent, error)) = &self.queue.lock().unavailable {
             for call in calls.extract_if(.., |call| call.came < *sent) {
                 reply(call.answer, Err(error.clone()));
             }

@@ -7,18 +7,15 @@
 //! has another clock, because entries get the leader's time.
 
 use super::{Cluster, clock, kind};
-use crate::{
-    intake::now_us,
-    realm::Core,
-    tasks::{every, lock},
-};
+use crate::{intake::now_us, realm::Core, tasks::every};
 use althing_protocol::{Error, Kind, Result, SEMANTICS, decode, v1};
 use bytes::Bytes;
 use futures::future::join_all;
+use parking_lot::Mutex;
 use prost::Message;
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -84,14 +81,14 @@ pub(crate) struct Pulse {
 impl Pulse {
     /// Answers that are fresh, by member.
     pub(crate) fn fresh(&self) -> BTreeMap<u64, Heard> {
-        let heard = lock(&self.heard);
+        let heard = self.heard.lock();
         let fresh = heard.iter().filter(|(_, heard)| heard.at.elapsed() <= FRESH);
         fresh.map(|(id, heard)| (*id, heard.clone())).collect()
     }
 
     /// The last answers, by member, however old.
     pub(crate) fn heard(&self) -> BTreeMap<u64, Heard> {
-        lock(&self.heard).clone()
+        self.heard.lock().clone()
     }
 
     /// For how long this node has asked the others, in milliseconds; none while another one does.
@@ -106,37 +103,37 @@ impl Pulse {
 
     /// Records a Raft call from member `id`. A leader sends them all the time.
     pub(super) fn speaks(&self, id: u64) {
-        lock(&self.spoke).insert(id, Instant::now());
+        self.spoke.lock().insert(id, Instant::now());
     }
 
     /// Whether a Raft call from member `id` arrived within the last `wait`.
     pub(super) fn spoke_within(&self, id: u64, wait: Duration) -> bool {
-        let spoke = lock(&self.spoke);
+        let spoke = self.spoke.lock();
         spoke.get(&id).is_some_and(|at| at.elapsed() <= wait)
     }
 
     /// Why others do not let this node in, if they do not.
     pub(crate) fn refusal(&self) -> Option<String> {
-        lock(&self.refusal).clone()
+        self.refusal.lock().clone()
     }
 
     pub(super) fn clock(&self) -> Option<String> {
-        lock(&self.clock).clone()
+        self.clock.lock().clone()
     }
 
     pub(super) fn clock_is(&self, verdict: Option<String>) {
-        *lock(&self.clock) = verdict;
+        *self.clock.lock() = verdict;
     }
 }
 
 /// Keeps in `since` the time at which `is_so` became true, and clears it when `is_so` is false.
 fn note_since(since: &Mutex<Option<Instant>>, is_so: bool) {
-    let mut since = lock(since);
+    let mut since = since.lock();
     *since = is_so.then(|| since.unwrap_or_else(Instant::now));
 }
 
 fn ms_since(since: &Mutex<Option<Instant>>) -> Option<u64> {
-    let since = *lock(since);
+    let since = *since.lock();
     since.map(|at| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX))
 }
 
@@ -183,7 +180,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             core.cluster.pulse.clock_is(verdict);
         } else {
             // A node that hears a leader is not refused.
-            *lock(&core.cluster.pulse.refusal) = None;
+            *core.cluster.pulse.refusal.lock() = None;
         }
         let unfit = core.why_cannot_lead();
         // Alone there is nobody to hand over to.
@@ -208,7 +205,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 async fn ask_all(cluster: &Cluster) {
     let asked = cluster.others().into_iter().map(|id| ask(cluster, id));
     let refusals = join_all(asked).await.into_iter().flatten();
-    *lock(&cluster.pulse.refusal) = refusals.last();
+    *cluster.pulse.refusal.lock() = refusals.last();
 }
 
 /// Polls member `id`. Returns its message if it refuses this node.
@@ -233,7 +230,7 @@ pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<i64> {
     let (theirs, ours) = (health.now_us, before_us.saturating_add(half_us));
     let offset_us = i64::try_from(i128::from(theirs) - i128::from(ours)).unwrap_or(i64::MAX);
     let heard = Heard { health, offset_us, at: Instant::now() };
-    lock(&cluster.pulse.heard).insert(id, heard);
+    cluster.pulse.heard.lock().insert(id, heard);
     Ok(offset_us)
 }
 

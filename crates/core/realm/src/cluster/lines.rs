@@ -5,16 +5,17 @@
 //! their addresses, because two survivors that have removed each other would never meet.
 
 use super::{health::Health, kind, peer, service::UNKNOWN};
-use crate::{Realm, intake::now_us, realm::Core, tasks::lock};
+use crate::{Realm, intake::now_us, realm::Core};
 use althing_machine::Recovery;
 use althing_peers::Peers;
 use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey, decode, v1};
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use futures::future::join_all;
+use parking_lot::{Mutex, MutexGuard};
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard},
+    sync::Arc,
     time::{Duration, Instant},
 };
 use tokio::{sync::Notify, time::timeout};
@@ -109,7 +110,7 @@ impl Lines {
     }
 
     fn others(&self) -> MutexGuard<'_, BTreeMap<Vec<u8>, (OtherHistory, Instant)>> {
-        let mut others = lock(&self.others);
+        let mut others = self.others.lock();
         others.retain(|_, (_, heard)| heard.elapsed() < KNOWN_FOR);
         others
     }

@@ -114,7 +114,7 @@ pub(crate) struct Cluster {
     pub(crate) me: u64,
     pub(crate) identity: Option<Identity>,
     /// Labels that features set while the node runs. None takes a label away.
-    changing: std::sync::Mutex<BTreeMap<String, Option<String>>>,
+    changing: parking_lot::Mutex<BTreeMap<String, Option<String>>>,
     pub(crate) links: Links,
     lines: lines::Lines,
     /// Signalled when an entry may have changed the members, or another member sent a newer list.
@@ -163,7 +163,7 @@ impl Cluster {
             lines,
             me,
             identity,
-            changing: std::sync::Mutex::default(),
+            changing: parking_lot::Mutex::default(),
             links: Links::new(realm, directory, outbox),
             members_changed: watch::Sender::new(()),
             heard_unknown_peer: AtomicBool::new(false),

@@ -5,15 +5,13 @@
 //! back: one entry from a clock far ahead would expire grants and invitations early.
 
 use super::{Cluster, clock::DIFFERENCE_US_MAX, forward::no_leader};
-use crate::{intake::now_us, log_clock::LogClock, progress::ApplyProgress, tasks::lock};
+use crate::{intake::now_us, log_clock::LogClock, progress::ApplyProgress};
 use althing_log::Leadership;
 use althing_protocol::{Error, Result};
 use futures::FutureExt;
+use parking_lot::Mutex;
 use std::{
-    sync::{
-        Mutex,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::atomic::{AtomicU64, Ordering},
     time::Instant,
 };
 use tokio::sync::Mutex as AsyncMutex;
@@ -52,19 +50,19 @@ impl Taken {
 
 impl LeaderReadiness {
     fn is_taken(&self, now: &Taken) -> bool {
-        let taken = lock(&self.taken);
+        let taken = self.taken.lock();
         taken.as_ref().is_some_and(|taken| taken.holds(now))
     }
 
     /// If the clock was set since the voters were asked, the time that it would show otherwise.
     fn time_before_jump_us(&self) -> Option<u64> {
-        let taken = (*lock(&self.taken))?;
+        let taken = (*self.taken.lock())?;
         let elapsed_us = || u64::try_from(taken.at.elapsed().as_micros()).unwrap_or(u64::MAX);
         (!taken.holds(&Taken::now(taken.term))).then(|| taken.wall_us.saturating_add(elapsed_us()))
     }
 
     fn take(&self, now: Taken) {
-        *lock(&self.taken) = Some(now);
+        *self.taken.lock() = Some(now);
     }
 }
 

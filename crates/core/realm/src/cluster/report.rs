@@ -1,10 +1,6 @@
 //! Publishes this node's address and labels in the state, so that the others can find it.
 
-use crate::{
-    Realm,
-    realm::Core,
-    tasks::{every, lock},
-};
+use crate::{Realm, realm::Core, tasks::every};
 use althing_protocol::{Result, limits::LABELS_MAX, sys, v1};
 use std::{sync::Arc, time::Duration};
 use tokio::time::timeout;
@@ -20,7 +16,7 @@ impl Realm {
     /// Sets a label that changes while the node runs. Each change costs an entry. If the node has too many labels,
     /// this one is left out.
     pub fn set_label(&self, name: &str, value: Option<String>) {
-        lock(&self.core.cluster.changing).insert(name.to_owned(), value);
+        self.core.cluster.changing.lock().insert(name.to_owned(), value);
     }
 
     /// Where others reach this node; empty when they cannot.
@@ -77,7 +73,7 @@ fn news(core: &Core) -> Result<Option<v1::MemberReport>> {
 
 /// Adds the labels that change to `labels`, which are in the order of their names.
 fn with_changing(core: &Core, mut labels: Vec<v1::Label>, stored: &[v1::Label]) -> Vec<v1::Label> {
-    let mut changing = lock(&core.cluster.changing).clone();
+    let mut changing = core.cluster.changing.lock().clone();
     for label in stored.iter().filter(|label| CHANGING.contains(&label.name.as_str())) {
         changing.entry(label.name.clone()).or_insert_with(|| Some(label.value.clone()));
     }

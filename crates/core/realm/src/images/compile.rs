@@ -27,9 +27,11 @@ impl NodeImages {
                 Some(Err(Halt::new(format!("image {hash}: the compiler panicked: a defect"))))
             });
             match loaded {
-                Some(loaded) => self.image_cache().end(&hash, loaded),
-                None if self.source.get().is_some() => self.image_cache().absent.push_back(hash),
-                None => self.image_cache().end(&hash, Err(missing(&hash, ""))),
+                Some(loaded) => self.image_cache.lock().end(&hash, loaded),
+                None if self.source.get().is_some() => {
+                    self.image_cache.lock().absent.push_back(hash)
+                }
+                None => self.image_cache.lock().end(&hash, Err(missing(&hash, ""))),
             }
             self.changed.notify_all();
         }

@@ -2,12 +2,9 @@
 //! hash.
 
 use super::NodeImages;
-use crate::tasks::lock;
 use althing_protocol::{Error, Hash, Result};
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex},
-};
+use parking_lot::Mutex;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Descriptions in memory, of 256 KiB at most.
 const KEPT_MAX: usize = 64;
@@ -22,7 +19,7 @@ impl NodeImages {
     /// `unavailable` while the image is on other nodes only.
     pub(crate) fn description(&self, hash: &Hash) -> Result<Option<Arc<str>>> {
         // The lock is held during the read, so only one component is in memory at a time.
-        let mut kept = lock(&self.descriptions);
+        let mut kept = self.descriptions.lock();
         if let Some(description) = kept.get(hash) {
             return Ok(description.clone());
         }

@@ -2,12 +2,12 @@
 //! waits for never queues behind another transfer.
 
 use super::{NodeImages, image_cache::ImageCache, missing};
-use crate::tasks::lock;
 use althing_protocol::{Error, Hash, Result};
+use parking_lot::Mutex;
 use std::{
     collections::HashMap,
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, Weak},
     time::Duration,
 };
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
@@ -45,7 +45,7 @@ impl Claims {
     }
 
     fn lock_of(&self, hash: &Hash) -> Arc<AsyncMutex<()>> {
-        let mut locks = lock(&self.0);
+        let mut locks = self.0.lock();
         locks.retain(|_, lock| lock.strong_count() > 0);
         let lock = locks.get(hash).and_then(Weak::upgrade).unwrap_or_default();
         locks.insert(*hash, Arc::downgrade(&lock));
@@ -59,7 +59,7 @@ impl NodeImages {
     pub(super) fn fetch_all(&self, lane: Lane) {
         while let Some(hash) = self.wait_for(|image_cache| lane.next(image_cache)) {
             let fetched = self.fetch(&hash, lane);
-            let mut image_cache = self.image_cache();
+            let mut image_cache = self.image_cache.lock();
             // The other lane may have been faster.
             let Some(at) = image_cache.absent.iter().position(|absent| *absent == hash) else {
                 continue;
@@ -71,7 +71,7 @@ impl NodeImages {
                 Err(error) if is_awaited => {
                     tracing::warn!(%hash, %error, "apply waits for an image");
                     image_cache.is_nowhere = true;
-                    drop(self.changed.wait_timeout(image_cache, ASK_AGAIN));
+                    self.changed.wait_for(&mut image_cache, ASK_AGAIN);
                     continue;
                 }
                 Err(error) => {

@@ -6,16 +6,13 @@
 //! may have loaded it. The table is saved before the state, and entries behind that state run again after a crash. So a
 //! crash forgets no image.
 
-use crate::tasks::lock;
 use althing_protocol::{Hash, Result, decode};
 use althing_state::{StateError, Store};
+use parking_lot::Mutex;
 use prost::Message;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{
-        Mutex,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::atomic::{AtomicU64, Ordering},
 };
 
 /// Key of the store's local table: a [`Table`].
@@ -87,7 +84,7 @@ impl KeptImages {
     /// Records that the running entry loads an image.
     pub(super) fn note(&self, hash: &Hash) {
         let need = Need::Since(self.entry.load(Ordering::Relaxed));
-        let mut needs = lock(&self.needs);
+        let mut needs = self.needs.lock();
         if !matches!(needs.of.insert(*hash, need), Some(Need::Since(_))) {
             needs.is_unsaved = true;
         }
@@ -96,7 +93,7 @@ impl KeptImages {
     /// Records that the programs need exactly `in_use` after entry `index`. Releases the images that only entries
     /// before `first_kept` need, because no node runs those again.
     pub(crate) fn look(&self, index: u64, in_use: &BTreeSet<Hash>, first_kept: u64) {
-        let mut needs = lock(&self.needs);
+        let mut needs = self.needs.lock();
         let before = needs.of.clone();
         for hash in in_use {
             match needs.of.get(hash) {
@@ -118,14 +115,14 @@ impl KeptImages {
     }
 
     pub(super) fn hashes(&self) -> BTreeSet<Hash> {
-        lock(&self.needs).of.keys().copied().collect()
+        self.needs.lock().of.keys().copied().collect()
     }
 
     /// Writes the table to disk if it has changed.
     pub(crate) fn save(&self, store: &Store) -> std::result::Result<(), StateError> {
-        let _one_at_a_time = lock(&self.saving);
+        let _one_at_a_time = self.saving.lock();
         let table = {
-            let mut needs = lock(&self.needs);
+            let mut needs = self.needs.lock();
             if !needs.is_unsaved {
                 return Ok(());
             }
@@ -133,7 +130,7 @@ impl KeptImages {
             Table { rows: needs.of.iter().map(row).collect() }
         };
         let saved = store.meta_put(KEPT, &table.encode_to_vec());
-        saved.inspect_err(|_| lock(&self.needs).is_unsaved = true)
+        saved.inspect_err(|_| self.needs.lock().is_unsaved = true)
     }
 }
 

@@ -117,7 +117,7 @@ async fn progress_tells_of_the_bytes_and_keeps_a_failure_during_the_next_attempt
     images.enqueue(&hash, true).unwrap();
     assert_eq!(images.waits_for(), Some(format!("it compiles image {hash}")));
     assert_eq!(images.progress(&hash), "has 12 bytes of it");
-    images.image_cache().end(&hash, Err(Halt::new("no memory")));
+    images.image_cache.lock().end(&hash, Err(Halt::new("no memory")));
     assert_eq!(images.prepare(&hash).unwrap().state, ImageState::Compiling);
     assert!(images.progress(&hash).contains("no memory"));
 }

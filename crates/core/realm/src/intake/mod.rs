@@ -213,7 +213,7 @@ impl Core {
         let (answer, outcomes) = oneshot::channel();
         let arrival =
             Arrival { envelope, batch, origin: origin.clone(), prepared, answer, permits };
-        let arrivals = self.intake.arrivals.get().ok_or_else(|| self.gone())?;
+        let arrivals = self.intake.arrivals.load_full().ok_or_else(|| self.gone())?;
         arrivals.send(arrival).await.map_err(|_| self.gone())?;
         drop(arrivals);
         outcomes.await.map_err(|_| self.gone())?

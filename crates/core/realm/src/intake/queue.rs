@@ -1,14 +1,9 @@
 //! The ways into the log on this node, and their bounds.
 
 use super::{Answer, Arrival};
-use crate::{
-    Options,
-    authors::Authors,
-    halt::internal,
-    proposer::Proposal,
-    realm::{Core, Gate},
-};
+use crate::{Options, authors::Authors, halt::internal, proposer::Proposal, realm::Core};
 use althing_protocol::{Error, Result, SecretKey, v1};
+use arc_swap::ArcSwapOption;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
@@ -26,8 +21,8 @@ pub(crate) struct Intake {
     envelopes_max: usize,
     authors: Authors,
     /// The way to the checks.
-    pub(crate) arrivals: Gate<mpsc::Sender<Arrival>>,
-    pub(crate) proposals: Gate<mpsc::Sender<Proposal>>,
+    pub(crate) arrivals: ArcSwapOption<mpsc::Sender<Arrival>>,
+    pub(crate) proposals: ArcSwapOption<mpsc::Sender<Proposal>>,
 }
 
 impl Intake {
@@ -42,8 +37,8 @@ impl Intake {
             bytes: Arc::new(Semaphore::new(options.queue_bytes_max)),
             envelopes_max: options.queue_envelopes_max,
             authors: Authors::default(),
-            arrivals: Gate::new(arrivals_in),
-            proposals: Gate::new(proposals_in),
+            arrivals: ArcSwapOption::from_pointee(arrivals_in),
+            proposals: ArcSwapOption::from_pointee(proposals_in),
         };
         (intake, arrivals, proposals)
     }
@@ -69,7 +64,7 @@ impl Intake {
     pub(crate) async fn propose(&self, entry: Vec<u8>, answer: Option<Answer>) -> Result<()> {
         let proposal = Proposal { entry, answer, _permits: None };
         let closed = || Error::unavailable("realm: is shutting down on this node");
-        let proposals = self.proposals.get().ok_or_else(closed)?;
+        let proposals = self.proposals.load_full().ok_or_else(closed)?;
         proposals.send(proposal).await.map_err(|_| closed())
     }
 }

@@ -133,8 +133,8 @@ async fn a_log_begins_behind_it() {
 async fn the_log_is_kept_behind_a_file_that_is_offered() {
     let dir = TempDir::new().unwrap();
     let (first, _) = parted(&dir).await;
-    let (core, work) = (Arc::clone(&first.core), Gate::new(no_work()));
-    let appended = Gate::new(verifier::channel().0);
+    let (core, work) = (Arc::clone(&first.core), ArcSwapOption::from_pointee(no_work()));
+    let appended = ArcSwapOption::from_pointee(verifier::channel().0);
     let replica = LogReplica {
         core,
         applier: Default::default(),

@@ -1,13 +1,11 @@
 //! How a thread waits for bytes of other nodes. Apply tries until the node stops. All other threads try once.
 
-use crate::{
-    halt::{internal, stopped},
-    tasks::lock,
-};
+use crate::halt::{internal, stopped};
 use althing_protocol::{Backoff, Error, Kind, Result};
+use parking_lot::Mutex;
 use std::{
     pin::pin,
-    sync::{Arc, Mutex, OnceLock},
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 use tokio::{
@@ -51,7 +49,7 @@ impl Waits {
 
     /// Why apply stands still, if it does.
     pub(crate) fn waits_for(&self) -> Option<String> {
-        lock(&self.awaited).clone()
+        self.awaited.lock().clone()
     }
 
     pub(crate) fn refusal(&self) -> Option<&Error> {
@@ -59,7 +57,7 @@ impl Waits {
     }
 
     fn say(&self, words: Option<String>) {
-        let mut awaited = lock(&self.awaited);
+        let mut awaited = self.awaited.lock();
         if let Some(why) = words.as_ref().filter(|_| *awaited != words) {
             tracing::warn!(why, "apply stands still");
         }

@@ -1,17 +1,18 @@
 //! The files of a node that sends its state.
 
 use super::{CHUNK_BYTES_MAX, Offer, at, outgoing_dir, receiver::discard_old};
-use crate::{blocking_with, realm::Core, tasks::lock};
+use crate::{blocking_with, realm::Core};
 use althing_log::{Position, SnapshotFile};
 use althing_protocol::{Error, Hash, Result};
 use althing_state::{View, snapshot};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use std::{
     fs::{self, File},
     io::{self, BufWriter},
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -60,25 +61,25 @@ impl Outbox {
 
     /// The file that the log wants to be sent.
     pub fn of(&self, file: &SnapshotFile) -> Option<Arc<Outgoing>> {
-        let files = lock(&self.files);
+        let files = self.files.lock();
         files.iter().find(|outgoing| Some(&outgoing.path) == file.path.as_ref()).cloned()
     }
 
     pub(crate) fn named(&self, file_hash: &Hash) -> Option<Arc<Outgoing>> {
-        lock(&self.files).iter().find(|outgoing| outgoing.offer.file_hash == *file_hash).cloned()
+        self.files.lock().iter().find(|outgoing| outgoing.offer.file_hash == *file_hash).cloned()
     }
 
     /// The position from which the log is needed; none while no file is offered.
     pub(crate) fn needed_from(&self) -> Option<Position> {
         self.sweep();
-        let files = lock(&self.files);
+        let files = self.files.lock();
         let offered = files.iter().filter(|file| file.is_offered());
         offered.map(|file| file.offer.position()).min_by_key(|position| position.index)
     }
 
     fn newest(&self) -> Option<Arc<Outgoing>> {
         self.sweep();
-        let files = lock(&self.files);
+        let files = self.files.lock();
         let offered = files.iter().filter(|file| file.is_offered());
         offered.max_by_key(|file| file.offer.applied.index).cloned()
     }
@@ -86,7 +87,7 @@ impl Outbox {
     /// A cut of the log may overtake a file while the file is made. The receiver of such a file would lack the
     /// next entry, and would get the same file again and again.
     fn withdraw_before(&self, first_kept: u64) {
-        let files = lock(&self.files);
+        let files = self.files.lock();
         files
             .iter()
             .filter(|file| file.offer.applied.index + 1 < first_kept)
@@ -95,11 +96,11 @@ impl Outbox {
 
     /// Drops files that nobody holds, and nobody has read from for long.
     fn sweep(&self) {
-        lock(&self.files).retain(|file| Arc::strong_count(file) > 1 || file.is_offered());
+        self.files.lock().retain(|file| Arc::strong_count(file) > 1 || file.is_offered());
     }
 
     fn make_room(&self) -> Result<()> {
-        if lock(&self.files).len() < FILES_MAX {
+        if self.files.lock().len() < FILES_MAX {
             return Ok(());
         }
         Err(Error::exhausted(format!(
@@ -134,7 +135,7 @@ pub(crate) async fn offer_state(core: &Arc<Core>) -> Result<Arc<Outgoing>> {
     let made = blocking_with(core, make).await?;
     let applied = &made.offer.applied;
     tracing::info!(index = applied.index, bytes = made.offer.bytes, "snapshot for other nodes");
-    lock(&outbox.files).push(Arc::clone(&made));
+    outbox.files.lock().push(Arc::clone(&made));
     Ok(made)
 }
 
@@ -184,16 +185,16 @@ impl Outgoing {
     }
 
     fn touch(&self) {
-        *lock(&self.until) = (Instant::now() + LINGER).min(self.made + OFFERED_MAX);
+        *self.until.lock() = (Instant::now() + LINGER).min(self.made + OFFERED_MAX);
     }
 
     fn is_offered(&self) -> bool {
-        Instant::now() < *lock(&self.until)
+        Instant::now() < *self.until.lock()
     }
 
     /// Ends the offer, as if nobody had read from the file for long.
     pub(super) fn age(&self) {
-        *lock(&self.until) = Instant::now();
+        *self.until.lock() = Instant::now();
     }
 }
 

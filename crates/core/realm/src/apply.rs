@@ -18,6 +18,7 @@ use althing_state::{Applied, Tip, snapshot};
 use bytes::Bytes;
 use prost::Message;
 use std::{
+    cell::Cell,
     fs::File,
     sync::{
         Arc, Mutex,
@@ -32,6 +33,11 @@ const IDLE_TICK: Duration = Duration::from_millis(500);
 /// A replayed batch of this size is followed by another. Publishing each batch would copy a part of the map of fresh
 /// writes every time, which is a third of the cost of a replay.
 const REPLAY_BATCH: usize = 32;
+
+thread_local! {
+/// Set on the apply thread. It must wait for a missing image or chunk, while queries and explanations fail.
+pub(crate) static IS_APPLY: Cell<bool> = const { Cell::new(false) };
+}
 
 /// The only applier, for as long as the apply thread runs.
 #[derive(Clone, Default)]
@@ -51,7 +57,7 @@ impl Shared {
 
 /// The apply thread. Runs until the log is gone; then hands the rest to the flusher.
 pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
-    core.execution.apply_is_here();
+    IS_APPLY.set(true);
     loop {
         let next = work.recv_timeout(IDLE_TICK);
         let Ok(mut held) = shared.0.lock() else {

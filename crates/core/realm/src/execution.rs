@@ -29,12 +29,6 @@ impl Execution {
         Self { images, logs: Logs::default(), contents, queries, replays: Semaphore::new(1).into() }
     }
 
-    /// Marks the calling thread as the apply thread, which waits where other threads fail.
-    pub(crate) fn apply_is_here(&self) {
-        self.images.apply_is_here();
-        self.contents.apply_is_here();
-    }
-
     /// Names the image or the capsule that apply waits for, if any.
     pub(crate) fn waits_for(&self) -> Option<String> {
         self.images.waits_for().or_else(|| self.contents.waits.waits_for())

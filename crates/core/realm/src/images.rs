@@ -12,7 +12,7 @@ mod kept;
 pub(crate) use fetch::Lane;
 pub(crate) use kept::KeptImages;
 
-use crate::tasks::spawn_thread;
+use crate::{apply::IS_APPLY, tasks::spawn_thread};
 use althing_blobs::{Blobs, Owner};
 use althing_machine::{Halt, Images};
 use althing_protocol::{Error, Hash, Result};
@@ -26,7 +26,6 @@ use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeSet,
     sync::{Arc, OnceLock},
-    thread::{self, ThreadId},
 };
 
 /// Images that wait to be fetched or compiled; one more is refused.
@@ -46,8 +45,6 @@ pub(crate) struct NodeImages {
     pub(crate) claims: Arc<Claims>,
     pub(crate) kept: KeptImages,
     descriptions: Descriptions,
-    /// The apply thread, which must wait for a missing image. Other threads get an error.
-    apply: OnceLock<ThreadId>,
 }
 
 /// The state of an image on this node.
@@ -87,8 +84,8 @@ pub enum ImageState {
 impl NodeImages {
     pub(crate) fn new(blobs: Arc<Blobs>, engine: Engine, kept: KeptImages) -> Self {
         let (image_cache, changed, claims) = (Mutex::default(), Condvar::new(), Arc::default());
-        let (source, apply, descriptions) = (OnceLock::new(), OnceLock::new(), Default::default());
-        Self { blobs, engine, image_cache, changed, source, claims, kept, descriptions, apply }
+        let (source, descriptions) = Default::default();
+        Self { blobs, engine, image_cache, changed, source, claims, kept, descriptions }
     }
 
     /// Starts the threads that compile and fetch, and queues the images in `first`.
@@ -117,11 +114,6 @@ impl NodeImages {
     /// Sets the source of missing images.
     pub(crate) fn come_from(&self, source: Source) {
         self.source.set(source).ok();
-    }
-
-    /// Marks the calling thread as the apply thread.
-    pub(crate) fn apply_is_here(&self) {
-        self.apply.set(thread::current().id()).ok();
     }
 
     /// Names the image that apply waits for, if any.
@@ -351,7 +343,7 @@ impl Owner for NodeImages {
 
 impl Images for NodeImages {
     fn image(&self, hash: &Hash) -> Loaded {
-        let is_apply = self.apply.get() == Some(&thread::current().id());
+        let is_apply = IS_APPLY.get();
         if is_apply {
             self.kept.note(hash);
         }

@@ -4,7 +4,12 @@ mod patience;
 
 pub use patience::Patience;
 
-use crate::{Opening, cluster::Links, cluster::kind, realm::Core};
+use crate::{
+    Opening,
+    apply::IS_APPLY,
+    cluster::{Links, kind},
+    realm::Core,
+};
 use althing_machine::capsules::{Capsule, Contents, NewCapsule, Occasion, Reader, Writer};
 use althing_peers::Pipe;
 use althing_protocol::{Error, RealmId, Result, v1};
@@ -13,7 +18,6 @@ use patience::Waits;
 use std::{
     collections::BTreeSet,
     sync::{Arc, OnceLock},
-    thread::{self, ThreadId},
     time::Duration,
 };
 
@@ -93,28 +97,18 @@ impl Opening {
 /// The machine's way to the supply.
 pub(crate) struct NodeContents {
     supply: OnceLock<Arc<dyn Supply>>,
-    /// The thread that cannot go on without the bytes. Queries and explanations can fail.
-    apply: OnceLock<ThreadId>,
+
     pub(crate) waits: Arc<Waits>,
 }
 
 impl NodeContents {
     /// A query or an explanation waits for one chunk for at most `wait_max`.
     pub(crate) fn new(wait_max: Duration) -> Self {
-        let waits = Arc::new(Waits::new(wait_max));
-        Self { supply: OnceLock::new(), apply: OnceLock::new(), waits }
-    }
-
-    pub(crate) fn apply_is_here(&self) {
-        self.apply.set(thread::current().id()).ok();
-    }
-
-    fn is_apply(&self) -> bool {
-        self.apply.get() == Some(&thread::current().id())
+        Self { supply: OnceLock::new(), waits: Arc::new(Waits::new(wait_max)) }
     }
 
     pub(crate) fn patience(&self) -> Patience {
-        Patience::new(Arc::clone(&self.waits), self.is_apply())
+        Patience::new(Arc::clone(&self.waits), IS_APPLY.get())
     }
 
     fn supply(&self) -> Result<Arc<dyn Supply>> {
@@ -132,14 +126,14 @@ impl NodeContents {
 impl Contents for NodeContents {
     fn open(&self, capsule: &Capsule, occasion: Occasion) -> Result<Box<dyn Reader>> {
         let entry = match occasion {
-            Occasion::Entry(index) => self.is_apply().then_some(index),
+            Occasion::Entry(index) => IS_APPLY.get().then_some(index),
             Occasion::Query => None,
         };
         self.supply()?.open(capsule, entry, self.patience())
     }
 
     fn create(&self, new: NewCapsule) -> Result<Box<dyn Writer>> {
-        self.supply()?.create(new, self.is_apply(), self.patience())
+        self.supply()?.create(new, IS_APPLY.get(), self.patience())
     }
 }
 

@@ -9,6 +9,7 @@ use althing_protocol::v1;
 use std::{
     fs,
     sync::atomic::{AtomicU32, Ordering},
+    thread,
 };
 use tempfile::TempDir;
 
@@ -62,7 +63,7 @@ async fn only_apply_waits_for_an_image_that_is_nowhere() {
     assert_eq!(images.waits_for(), None);
     let waiting = Arc::clone(&images);
     let apply = thread::spawn(move || {
-        waiting.apply_is_here();
+        IS_APPLY.set(true);
         waiting.image(&hash).map(|_| ())
     });
     let waits = Some(format!("it waits for image {hash}"));

@@ -96,7 +96,7 @@ fn note_state(core: &Core, newest_part: u64) -> Result<Vec<u64>> {
         known.push(durable.index);
     }
     // The log would move a later cut back to the snapshot that is offered, and no chains are kept there.
-    let offered = core.cluster.links.outbox().needed_from().map_or(u64::MAX, |file| file.index);
+    let offered = core.cluster.links.outbox.needed_from().map_or(u64::MAX, |file| file.index);
     known.retain(|index| *index <= durable.index.min(offered));
     Ok(known)
 }

@@ -187,7 +187,7 @@ impl Realm {
 
     /// The file that is offered under this hash.
     pub fn offered_state(&self, file: &Hash) -> Option<Arc<Outgoing>> {
-        self.core.cluster.links.outbox().named(file)
+        self.core.cluster.links.outbox.named(file)
     }
 
     /// Begins to receive a state, or goes on where an earlier try ended.

@@ -67,7 +67,7 @@ impl Replica for LogReplica {
     /// A file that other nodes are offered counts as the snapshot: the log is kept behind it.
     async fn snapshot(&self) -> Result<SnapshotFile, Halt> {
         let durable = position(&self.core.store.durable());
-        let needed = self.core.cluster.links.outbox().needed_from();
+        let needed = self.core.cluster.links.outbox.needed_from();
         let needed = needed.filter(|needed| needed.index < durable.index);
         Ok(SnapshotFile { position: needed.unwrap_or(durable), path: None })
     }

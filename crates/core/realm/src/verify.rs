@@ -17,17 +17,18 @@ const PAGE_ENTRIES: u64 = 4_096;
 const PAGE_BYTES: usize = 8 << 20;
 
 /// The start of the part of the log that a node can verify.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum VerifyRange {
     /// From the first entry on: the chains start from the realm's id.
+    #[default]
     Genesis,
     /// From the oldest kept checkpoint on, at this index. Earlier entries are compacted away.
     Checkpoint(u64),
 }
 
 /// The result of a verification: everything that was recomputed agrees.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Verified {
     /// Where the verified part of the log starts.
     pub from: VerifyRange,
@@ -117,13 +118,10 @@ impl Walk {
         let done = Verified {
             from: start.map_or(VerifyRange::Genesis, |at| VerifyRange::Checkpoint(at.index)),
             to: target.index,
-            entries: 0,
-            signatures: 0,
-            checkpoints: 0,
+
             entry_chain: target.entry_chain.to_string(),
             result_chain: target.result_chain.to_string(),
-            state_index: 0,
-            state_hash: String::new(),
+            ..Verified::default()
         };
         Self { realm, next, chains, marks: vec![(next.saturating_sub(1), chains)], done }
     }

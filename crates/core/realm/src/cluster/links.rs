@@ -18,25 +18,24 @@ use tokio::sync::Mutex;
 const PIPE_WAIT: Duration = Duration::from_secs(5);
 
 /// Connections to the members of one realm. Clones share them.
-#[derive(Clone)]
-pub(crate) struct Links(Arc<Inner>);
-
-struct Inner {
+#[derive(Clone, Default)]
+pub(crate) struct Links {
     realm: RealmId,
-    directory: ArcSwap<MemberDirectory>,
+    directory: Arc<ArcSwap<MemberDirectory>>,
     /// `None` before the node listens, after it stopped, and on a node without an identity.
-    peers: ArcSwapOption<Peers>,
-    outbox: Outbox,
+    peers: Arc<ArcSwapOption<Peers>>,
+    /// Snapshots in files for other nodes.
+    pub(crate) outbox: Arc<Outbox>,
 }
 
 impl Links {
     pub(crate) fn new(realm: RealmId, directory: MemberDirectory, outbox: Outbox) -> Self {
-        let (directory, peers) = (ArcSwap::from_pointee(directory), ArcSwapOption::empty());
-        Self(Arc::new(Inner { realm, directory, peers, outbox }))
+        let directory = Arc::new(ArcSwap::from_pointee(directory));
+        Self { realm, directory, peers: Arc::default(), outbox: Arc::new(outbox) }
     }
 
     pub(crate) fn directory(&self) -> arc_swap::Guard<Arc<MemberDirectory>> {
-        self.0.directory.load()
+        self.directory.load()
     }
 
     /// The members, without member `me`.
@@ -44,26 +43,21 @@ impl Links {
         self.directory().current().map(|member| member.id).filter(|id| *id != me).collect()
     }
 
-    /// Snapshots in files for other nodes.
-    pub(crate) fn outbox(&self) -> &Outbox {
-        &self.0.outbox
-    }
-
     /// Replaces the directory, and disconnects the removed members.
     pub(crate) fn members_are(&self, directory: MemberDirectory) {
         let directory = Arc::new(directory);
-        self.0.directory.store(Arc::clone(&directory));
-        if let Some(peers) = &*self.0.peers.load() {
+        self.directory.store(Arc::clone(&directory));
+        if let Some(peers) = &*self.peers.load() {
             directory.gone().for_each(|key| peers.drop_peer(&key));
         }
     }
 
     pub(crate) fn connect(&self, peers: Peers) {
-        self.0.peers.store(Some(Arc::new(peers)));
+        self.peers.store(Some(Arc::new(peers)));
     }
 
     pub(crate) fn peers(&self) -> Option<Arc<Peers>> {
-        self.0.peers.load_full()
+        self.peers.load_full()
     }
 
     /// Whether there is a connection with member `id`.
@@ -73,7 +67,7 @@ impl Links {
     }
 
     pub(crate) async fn close(&self) {
-        if let Some(peers) = self.0.peers.swap(None) {
+        if let Some(peers) = self.peers.swap(None) {
             peers.shutdown().await;
         }
     }
@@ -100,12 +94,12 @@ impl Links {
     ) -> Result<Bytes> {
         let (peers, peer) = self.to(id)?;
         // Boxed: deeply nested futures exceed the compiler's recursion limit.
-        peers.call(&peer, &self.0.realm, kind, body, deadline).boxed().await
+        peers.call(&peer, &self.realm, kind, body, deadline).boxed().await
     }
 
     pub(crate) async fn pipe(&self, id: u64, kind: Kind) -> Result<Pipe> {
         let (peers, peer) = self.to(id)?;
-        peers.pipe(&peer, &self.0.realm, kind, PIPE_WAIT).await
+        peers.pipe(&peer, &self.realm, kind, PIPE_WAIT).await
     }
 }
 
@@ -125,7 +119,7 @@ impl Transport for Links {
 
     async fn snapshot(&self, to: u64, offer: Bytes, file: SnapshotFile) -> io::Result<Bytes> {
         let sent = async {
-            let outgoing = self.0.outbox.of(&file).ok_or_else(|| {
+            let outgoing = self.outbox.of(&file).ok_or_else(|| {
                 Error::unavailable("the snapshot was removed before it was sent; it is made again")
             })?;
             let pipe = self.pipe(to, kind::SNAPSHOT).await?;

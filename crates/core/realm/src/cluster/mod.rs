@@ -109,6 +109,7 @@ pub struct Identity {
     pub labels: Vec<v1::Label>,
 }
 
+#[derive(Default)]
 pub(crate) struct Cluster {
     /// Raft id of this node.
     pub(crate) me: u64,
@@ -159,28 +160,8 @@ impl Cluster {
         let directory = directory(store, machine, BTreeSet::new())?;
         let lines = lines::Lines::default();
         lines.own_is(Recovery::of(&store.view()).map_err(internal)?);
-        Ok(Self {
-            lines,
-            me,
-            identity,
-            changing: parking_lot::Mutex::default(),
-            links: Links::new(realm, directory, outbox),
-            members_changed: watch::Sender::new(()),
-            heard_unknown_peer: AtomicBool::new(false),
-            fetching: Mutex::new(()),
-            receiving: Mutex::new(()),
-            received: watch::Sender::new(None),
-            leads: AtomicBool::new(false),
-            readiness: readiness::LeaderReadiness::default(),
-            pulse: health::Pulse::default(),
-            decided: watch::Sender::new(0),
-            diverged: watch::Sender::new(None),
-            ended: watch::Sender::new(None),
-            guide: OnceLock::new(),
-            bulk: OnceLock::new(),
-            peer_services: peer_service::PeerServices::default(),
-            log: ArcSwapOption::empty(),
-        })
+        let links = Links::new(realm, directory, outbox);
+        Ok(Self { me, identity, links, lines, ..Self::default() })
     }
 
     /// Whether this node led when it was last looked at; late by half a second at most.

@@ -38,7 +38,7 @@ pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
 pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let PartWanted { hash, offset } = decode("question for a part of the state", body)?;
     let hash = Hash::try_from(hash.as_slice())?;
-    let file = core.cluster.links.outbox().named(&hash).ok_or_else(|| {
+    let file = core.cluster.links.outbox.named(&hash).ok_or_else(|| {
         Error::not_found(format!("snapshot {hash}: is offered no more; ask for the state anew"))
     })?;
     blocking(move || file.chunk(offset, CHUNK_BYTES_MAX)).await

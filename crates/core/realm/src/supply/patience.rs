@@ -20,7 +20,7 @@ const SLOW: Duration = Duration::from_secs(2);
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Waits {
     runtime: Option<Handle>,
     wait_max: Duration,
@@ -33,13 +33,7 @@ pub(crate) struct Waits {
 
 impl Waits {
     pub(super) fn new(wait_max: Duration) -> Self {
-        Self {
-            runtime: Handle::try_current().ok(),
-            wait_max,
-            is_closed: watch::Sender::new(false),
-            awaited: Mutex::default(),
-            refusal: OnceLock::new(),
-        }
+        Self { runtime: Handle::try_current().ok(), wait_max, ..Self::default() }
     }
 
     /// Ends all waits, also later ones.

@@ -29,6 +29,7 @@ const BUSY_RETRY_MS: u64 = 5_000;
 ///
 /// A file is useful only while the log continues from its position. So this node keeps its log from the position of the
 /// oldest offered file.
+#[derive(Default)]
 pub struct Outbox {
     dir: PathBuf,
     files: Mutex<Vec<Arc<Outgoing>>>,
@@ -56,7 +57,7 @@ impl Outbox {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(at(&dir)(error)),
             _ => fs::create_dir_all(&dir).map_err(at(&dir))?,
         }
-        Ok(Self { dir, files: Mutex::default(), making: tokio::sync::Mutex::default() })
+        Ok(Self { dir, ..Self::default() })
     }
 
     /// The file that the log wants to be sent.
@@ -116,7 +117,7 @@ impl Outbox {
 /// # Errors
 /// `exhausted` when the disk is low, or when all files are in use and too old; the errors of the disk.
 pub(crate) async fn offer_state(core: &Arc<Core>) -> Result<Arc<Outgoing>> {
-    let outbox = core.cluster.links.outbox();
+    let outbox = &core.cluster.links.outbox;
     let _one_at_a_time = outbox.making.lock().await;
     if let Ok(log) = core.cluster.log() {
         outbox.withdraw_before(log.first_kept()?);

@@ -251,7 +251,7 @@ async fn files_are_shared_found_and_gone_with_their_last_reader() {
     let dir = TempDir::new().unwrap();
     let realm = realm(&dir.path().join("realm")).await;
     put(&realm, "a", 3).await;
-    let outbox = realm.core.cluster.links.outbox();
+    let outbox = &realm.core.cluster.links.outbox;
     let count = || fs::read_dir(outgoing_dir(&realm.core.options.dir)).unwrap().count();
     let first = offer_state(&realm.core).await.unwrap();
     put(&realm, "b", 3).await;

@@ -11,11 +11,15 @@ mod tests;
 use crate::{
     Freshness, LogEntry, Realm, blocking,
     halt::internal,
-    operations::audit::{AuditPage, AuditRecord},
+    operations::{
+        audit::{AuditInput, AuditPage, AuditRecord},
+        page_limit,
+    },
     realm::Core,
     show::{failure, is_of_machines, outcomes, summary_of},
 };
 use althing_machine::Granted;
+use althing_operations::text;
 use althing_protocol::{Batch, PublicKey, Result, SEMANTICS, decode, is_prefix, v1};
 use std::{ops::Range, sync::Arc};
 
@@ -27,35 +31,26 @@ const LOOKED_ENTRIES_MAX: u64 = 10_000;
 const LOOKED_BYTES_MAX: usize = 64 << 20;
 /// A page ends once the texts of its records have so many bytes.
 const PAGE_BYTES_MAX: usize = 1 << 20;
-
-/// The conditions of a search. The fields are those of `query:audit.list.v1`.
-#[derive(Clone, Debug)]
-pub(crate) struct Search {
-    pub(crate) key: Option<PublicKey>,
-    pub(crate) path: Option<String>,
-    pub(crate) grant: Option<u64>,
-    pub(crate) entries: Range<u64>,
-    pub(crate) times_us: Range<u64>,
-    pub(crate) has_upkeep: bool,
-    pub(crate) is_backwards: bool,
-    pub(crate) replays: bool,
-    pub(crate) limit: usize,
-}
+/// Records after which a page ends, at most.
+const PAGE_RECORDS_MAX: usize = 1_000;
 
 impl Realm {
     pub(crate) async fn audit(
         self: Arc<Self>,
         read: Freshness,
-        search: Search,
+        search: AuditInput,
     ) -> Result<AuditPage> {
+        let key = search.key.as_ref().map(|hex| text::public_key("key", hex)).transpose()?;
+        let limit = page_limit(search.limit, PAGE_RECORDS_MAX)?;
         let last = self.view(read).await?.applied().index;
         let first_kept = self.first_kept()?;
-        let left = search.entries.start.max(first_kept).max(1)..search.entries.end.min(last + 1);
-        let mut scan = Scan { search, left, ..Scan::default() };
+        let (since, before) = (search.since.unwrap_or(0), search.before.unwrap_or(u64::MAX));
+        let left = since.max(first_kept).max(1)..before.min(last + 1);
+        let mut scan = Scan { search, key, limit, left, ..Scan::default() };
         let mut window = WINDOW_ENTRIES;
         while !scan.is_over() {
             let Range { start, end } = scan.left;
-            let entries = match scan.search.is_backwards {
+            let entries = match scan.search.is_backwards() {
                 true => self.entries_before(start..end, &mut window, WINDOW_BYTES).await?,
                 false => self.entries(start, window.min(end - start), WINDOW_BYTES).await?,
             };
@@ -68,12 +63,12 @@ impl Realm {
         }
         let Scan { search, left, mut records, .. } = scan;
         records.sort_by_key(|record| (record.index, record.position));
-        if search.replays {
+        if search.replay == Some(true) {
             Arc::clone(&self).add_missing_grants(&mut records).await?;
             records.retain(|record| search.may_have_grant(record.grants.as_deref()));
         }
         let grants = self.grants_named(&records).await?;
-        let next = if search.is_backwards { left.end } else { left.start };
+        let next = if search.is_backwards() { left.end } else { left.start };
         Ok(AuditPage {
             records,
             grants,
@@ -96,23 +91,11 @@ impl Realm {
     }
 }
 
-impl Default for Search {
-    fn default() -> Self {
-        Self {
-            key: None,
-            path: None,
-            grant: None,
-            entries: 0..u64::MAX,
-            times_us: 0..u64::MAX,
-            has_upkeep: false,
-            is_backwards: false,
-            replays: false,
-            limit: usize::MAX,
-        }
+impl AuditInput {
+    fn is_backwards(&self) -> bool {
+        self.backwards == Some(true)
     }
-}
 
-impl Search {
     /// An instruction with unknown grants passes: an audit must show each instruction that it cannot rule out.
     fn may_have_grant(&self, grants: Option<&[u64]>) -> bool {
         self.grant.zip(grants).is_none_or(|(wanted, grants)| grants.contains(&wanted))
@@ -128,7 +111,10 @@ impl Search {
 /// A search on its way through the log.
 #[derive(Default)]
 struct Scan {
-    search: Search,
+    search: AuditInput,
+    /// The key and the limit of `search`, checked.
+    key: Option<PublicKey>,
+    limit: usize,
     /// The entries that were not looked at.
     left: Range<u64>,
     records: Vec<AuditRecord>,
@@ -140,7 +126,7 @@ struct Scan {
 impl Scan {
     fn is_over(&self) -> bool {
         self.left.is_empty()
-            || self.records.len() >= self.search.limit
+            || self.records.len() >= self.limit
             || self.record_bytes >= PAGE_BYTES_MAX
             || self.looked_entries >= LOOKED_ENTRIES_MAX
             || self.looked_bytes >= LOOKED_BYTES_MAX
@@ -148,18 +134,18 @@ impl Scan {
 
     /// `entries` lie at the end of `left` at which the search goes on.
     fn look_at(&mut self, core: &Core, mut entries: Vec<LogEntry>) -> Result<()> {
-        if self.search.is_backwards {
+        if self.search.is_backwards() {
             entries.reverse();
         }
         for item in entries {
             if self.is_over() {
                 break;
             }
-            match self.search.is_backwards {
+            match self.search.is_backwards() {
                 true => self.left.end = item.index,
                 false => self.left.start = item.index + 1,
             }
-            let found = records_of(core, &self.search, &item)?;
+            let found = records_of(core, self, &item)?;
             self.record_bytes += found.iter().map(text_bytes).sum::<usize>();
             self.records.extend(found);
             self.looked_entries += 1;
@@ -170,11 +156,11 @@ impl Scan {
 }
 
 /// The instructions of one entry that pass the filters.
-fn records_of(core: &Core, search: &Search, item: &LogEntry) -> Result<Vec<AuditRecord>> {
-    let mut records = Vec::new();
+fn records_of(core: &Core, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRecord>> {
+    let (search, mut records) = (&scan.search, Vec::new());
     let Some((timestamp_us, batch)) = signed(item)? else { return Ok(records) };
-    if !search.times_us.contains(&timestamp_us) || search.key.is_some_and(|key| key != batch.author)
-    {
+    let times_us = search.since_us.unwrap_or(0)..search.before_us.unwrap_or(u64::MAX);
+    if !times_us.contains(&timestamp_us) || scan.key.is_some_and(|key| key != batch.author) {
         return Ok(records);
     }
     let note = core.store.view().note(item.index).map_err(internal)?;
@@ -184,7 +170,7 @@ fn records_of(core: &Core, search: &Search, item: &LogEntry) -> Result<Vec<Audit
         let outcome = outcomes.next();
         // A retry has the outcome of the entry in which the instruction ran, and is listed there.
         let is_retry = outcome.as_ref().is_some_and(|outcome| outcome.index != item.index);
-        if is_retry || (!search.has_upkeep && is_of_machines(&instruction)) {
+        if is_retry || (search.upkeep != Some(true) && is_of_machines(&instruction)) {
             continue;
         }
         let grants = granted.as_deref().map(|granted| grants_at(granted, position));

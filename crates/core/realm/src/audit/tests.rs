@@ -6,17 +6,17 @@ use crate::testing::{key, options, put, realm, run};
 use althing_protocol::sys;
 
 /// All pages of a search, and their number.
-async fn all(realm: &Arc<Realm>, mut search: Search) -> (Vec<AuditRecord>, usize) {
+async fn all(realm: &Arc<Realm>, mut search: AuditInput) -> (Vec<AuditRecord>, usize) {
     let (mut records, mut pages) = (Vec::new(), 0);
     loop {
         let page = Arc::clone(realm).audit(Freshness::Local, search.clone()).await.unwrap();
-        let at = if search.is_backwards { 0 } else { records.len() };
+        let at = if search.is_backwards() { 0 } else { records.len() };
         records.splice(at..at, page.records);
         pages += 1;
         match page.next {
             None => return (records, pages),
-            Some(next) if search.is_backwards => search.entries.end = next,
-            Some(next) => search.entries.start = next,
+            Some(next) if search.is_backwards() => search.before = Some(next),
+            Some(next) => search.since = Some(next),
         }
     }
 }
@@ -60,7 +60,7 @@ async fn notes_outlast_a_restart_and_agree_with_a_replay() {
         vec![sys::grant(&successor), sys::revoke(narrow), sys::revoke(1), sys::put("/late", "")];
     realm.submit_as(&key(1), last).await.unwrap();
 
-    let (records, _) = all(&realm, Search::default()).await;
+    let (records, _) = all(&realm, AuditInput::default()).await;
     let grants: Vec<_> = records.iter().map(|record| record.grants.clone().unwrap()).collect();
     assert_eq!(grants[4..6], [vec![narrow], vec![wide, narrow]]);
     assert_eq!(records[5].paths, ["/a/1", "/a/2", "/a/b/1"]);
@@ -75,7 +75,7 @@ async fn notes_outlast_a_restart_and_agree_with_a_replay() {
     drop(realm);
     let realm = Realm::open(options(dir.path())).await.unwrap();
     assert!(realm.core.store.durable().index >= records[9].index);
-    assert_eq!(all(&realm, Search::default()).await.0, records);
+    assert_eq!(all(&realm, AuditInput::default()).await.0, records);
     let forget = |record: &AuditRecord| AuditRecord { grants: None, ..record.clone() };
     let mut replayed: Vec<_> = records.iter().map(forget).collect();
     Arc::clone(&realm).add_missing_grants(&mut replayed).await.unwrap();
@@ -92,17 +92,21 @@ async fn pages_have_each_instruction_once_in_both_directions() {
     for n in 0..9 {
         run(&realm, puts((0..128).map(|k| format!("/large/{n}/{k:04080}")))).await;
     }
-    for (limit, pages) in [(1, 14..20), (usize::MAX, 3..6)] {
+    for (limit, pages) in [(1, 14..20), (u64::MAX, 3..6)] {
         for is_backwards in [false, true] {
-            let (records, count) =
-                all(&realm, Search { limit, is_backwards, ..Search::default() }).await;
+            let search = AuditInput {
+                limit: Some(limit),
+                backwards: Some(is_backwards),
+                ..AuditInput::default()
+            };
+            let (records, count) = all(&realm, search).await;
             assert_eq!(records.len(), 14);
             assert!(records.is_sorted_by(|a, b| a.index < b.index));
             assert!(pages.contains(&count), "{count} pages of {limit}");
         }
     }
-    let (start, end) = (u64::MAX, 0);
-    assert_eq!(all(&realm, Search { entries: start..end, ..Search::default() }).await, (vec![], 1));
+    let search = AuditInput { since: Some(u64::MAX), before: Some(0), ..AuditInput::default() };
+    assert_eq!(all(&realm, search).await, (vec![], 1));
     realm.shutdown().await.unwrap();
 }
 
@@ -114,7 +118,7 @@ async fn a_search_that_finds_nothing_ends_at_its_limits() {
         let entry = Some(prost::Message::encode_to_vec(&entry).into());
         let item = LogEntry { index: 0, term: 1, entry, result: None };
         let entries = (0..20_000).map(|index| LogEntry { index, ..item.clone() }).collect();
-        let mut scan = Scan { left: 0..20_000, ..Scan::default() };
+        let mut scan = Scan { left: 0..20_000, limit: usize::MAX, ..Scan::default() };
         scan.look_at(&realm.core, entries).unwrap();
         scan.left.start
     };

@@ -1,16 +1,13 @@
 //! The audit: which key did what, when, under which grant.
 
-use super::{admin::Grant, need_sys, page_limit};
-use crate::{Realm, api, audit::Search};
-use althing_operations::{Context, Operation, text, with};
+use super::{admin::Grant, need_sys};
+use crate::{Realm, api};
+use althing_operations::{Context, Operation, with};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
-
-/// Records after which a page ends, at most.
-const PAGE_RECORDS_MAX: usize = 1_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
@@ -109,24 +106,12 @@ pub struct AuditGrant {
 }
 
 async fn list(realm: Arc<Realm>, context: Context, input: AuditInput) -> Result<AuditPage> {
-    let replays = input.replay == Some(true);
-    if replays {
+    if input.replay == Some(true) {
         // A replay costs as much as an explanation.
         context.allow(&need_sys("log_explain")).await?;
     }
     if input.path.as_ref().is_some_and(String::is_empty) {
         return Err(Error::invalid("path: is empty; name a path, like /photos, or leave it out"));
     }
-    let search = Search {
-        key: input.key.map(|hex| text::public_key("key", &hex)).transpose()?,
-        path: input.path,
-        grant: input.grant,
-        entries: input.since.unwrap_or(0)..input.before.unwrap_or(u64::MAX),
-        times_us: input.since_us.unwrap_or(0)..input.before_us.unwrap_or(u64::MAX),
-        has_upkeep: input.upkeep == Some(true),
-        is_backwards: input.backwards == Some(true),
-        replays,
-        limit: page_limit(input.limit, PAGE_RECORDS_MAX)?,
-    };
-    realm.audit(context.read, search).await
+    realm.audit(context.read, input).await
 }

@@ -56,7 +56,7 @@ fn need_sys(method: &str) -> Need {
 }
 
 /// Entries, pairs or lines of one page.
-fn page_limit(wanted: Option<u64>, max: usize) -> Result<usize> {
+pub(crate) fn page_limit(wanted: Option<u64>, max: usize) -> Result<usize> {
     match wanted {
         None => Ok(max.min(100)),
         Some(0) => Err(Error::invalid("limit 0: wants at least 1")),

@@ -27,14 +27,10 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
             })
         }),
         "send_every" => decode(bytes, |args: v1::ActorSendEvery| {
-            let mut shown = json!({
-                "actor": args.actor, "timer": args.timer, "period_us": args.period_us,
-                "message": json_of(&args.message),
-            });
-            if args.first_us > 0 {
-                shown["first_us"] = args.first_us.into();
-            }
-            shown
+            let shown = fields().with("actor", args.actor).with("timer", args.timer);
+            let shown =
+                shown.with("period_us", args.period_us).with("message", json_of(&args.message));
+            shown.maybe("first_us", (args.first_us > 0).then_some(args.first_us)).done()
         }),
         "cancel" => plain::<v1::ActorTimerName>(bytes),
         "subscribe" | "unsubscribe" => decode(bytes, topic),

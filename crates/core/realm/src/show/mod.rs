@@ -1,11 +1,11 @@
 //! Entries as JSON shows them, to people and to programs that follow the log.
 
 mod actor;
-mod capsules;
+
 mod changed;
 mod explain;
 mod jobs;
-mod leases;
+
 mod members;
 mod summary;
 mod sys;
@@ -215,7 +215,7 @@ fn show_instruction(
     outcome: Option<v1::Outcome>,
 ) -> ShownInstruction {
     let outcome = outcome.map(|outcome| show_outcome(instruction, outcome));
-    let (args, args_base64) = show_args(instruction);
+    let (args, args_base64) = show_bytes(instruction, &instruction.args, [sys::args, actor::args]);
     let (program, method) = (instruction.program_id.clone(), instruction.method.clone());
     ShownInstruction { program, method, args, args_base64, outcome }
 }
@@ -239,7 +239,8 @@ pub fn show_outcome(instruction: &v1::Instruction, outcome: v1::Outcome) -> Show
             shown.retry_after_ms = error.retry_after_ms;
         }
         Some(v1::outcome::Result::Output(output)) => {
-            (shown.output, shown.output_base64) = show_output(instruction, &output);
+            (shown.output, shown.output_base64) =
+                show_bytes(instruction, &output, [sys::output, actor::output]);
         }
         None => {}
     }
@@ -257,27 +258,22 @@ pub fn show_event(event: v1::Event) -> ShownEvent {
     ShownEvent { program, topic, data: json, data_text, data_base64 }
 }
 
-/// The args of `instruction`: those of native programs are messages, the others are shown as they are.
-fn show_args(instruction: &v1::Instruction) -> (Option<Value>, Option<String>) {
-    let (method, args) = (&instruction.method, &instruction.args);
+/// The args or the output of `instruction`. Those of native programs are messages, and the others show as they are.
+fn show_bytes(
+    instruction: &v1::Instruction,
+    bytes: &[u8],
+    [of_sys, of_actor]: [Reader; 2],
+) -> (Option<Value>, Option<String>) {
     let shown = match instruction.program_id.as_str() {
-        SYS => sys::args(method, args),
-        ACTOR => actor::args(method, args),
+        SYS => of_sys(&instruction.method, bytes),
+        ACTOR => of_actor(&instruction.method, bytes),
         _ => None,
     };
-    shown.map_or_else(|| json_or_base64(args), |args| (Some(args), None))
+    shown.map_or_else(|| json_or_base64(bytes), |shown| (Some(shown), None))
 }
 
-/// As `show_args`, for the output of `instruction`.
-fn show_output(instruction: &v1::Instruction, output: &[u8]) -> (Option<Value>, Option<String>) {
-    let method = &instruction.method;
-    let shown = match instruction.program_id.as_str() {
-        SYS => sys::output(method, output),
-        ACTOR => actor::output(method, output),
-        _ => None,
-    };
-    shown.map_or_else(|| json_or_base64(output), |output| (Some(output), None))
-}
+/// Reads the args or the output of a method.
+type Reader = fn(&str, &[u8]) -> Option<Value>;
 
 fn json_or_base64(bytes: &[u8]) -> (Option<Value>, Option<String>) {
     if bytes.is_empty() {

@@ -1,8 +1,11 @@
 //! Args and outputs of `sys`, which are messages and not JSON.
 
-use super::{capsules, jobs, leases, members};
-use althing_operations::text::text_or_base64;
-use althing_protocol::{capsules::WRITE, v1};
+use super::{jobs, json_or_base64, members};
+use althing_operations::{sys::ShownLease, text};
+use althing_protocol::{
+    capsules::{CALL, WRITE},
+    v1,
+};
 use data_encoding::HEXLOWER;
 use prost::Message;
 use serde::Serialize;
@@ -14,7 +17,7 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
         "put" => decode(bytes, put),
         "delete" => decode(bytes, |delete: v1::Delete| fields().bytes("key", delete.key).done()),
         "compare_and_swap" => decode(bytes, compare_and_swap),
-        "txn" => decode(bytes, txn),
+        "txn" | WRITE => decode(bytes, txn),
         "session_open" => plain::<v1::SessionOpen>(bytes),
         "session_close" => plain::<v1::SessionClose>(bytes),
         "grant" => decode(bytes, grant),
@@ -35,10 +38,14 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
         "disable" | "enable" | "remove" => plain::<v1::ProgramName>(bytes),
         "program_rules" => decode(bytes, program_rules),
         "semantics" => plain::<v1::Semantics>(bytes),
-        _ => {
-            let families = [members::args, jobs::args, leases::args, capsules::args];
-            families.iter().find_map(|of| of(method, bytes))
-        }
+        "leases.acquire" => plain::<v1::LeaseAcquire>(bytes),
+        "leases.renew" | "leases.release" => plain::<v1::LeaseHeld>(bytes),
+        "leases.txn" => decode(bytes, |args: v1::LeaseTxn| {
+            let txn = args.txn.map(txn);
+            json!({"name": args.name, "fence": args.fence, "bind": args.bind, "txn": txn})
+        }),
+        CALL => decode(bytes, call),
+        _ => members::args(method, bytes).or_else(|| jobs::args(method, bytes)),
     }
 }
 
@@ -47,16 +54,17 @@ pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "put" | "compare_and_swap" => decode(bytes, written),
         "delete" => plain::<v1::Deleted>(bytes),
-        "txn" | WRITE => decode(bytes, txn_result),
+        "txn" | WRITE | "leases.txn" => decode(bytes, txn_result),
         "session_open" => plain::<v1::SessionOpened>(bytes),
         "grant" => plain::<v1::GrantId>(bytes),
         "stage" | "activate" | "rollback" | "disable" | "enable" | "program_rules" => {
             decode(bytes, program)
         }
         "remove" => plain::<v1::Removed>(bytes),
-        _ => {
-            [members::output, jobs::output, leases::output].iter().find_map(|of| of(method, bytes))
+        "leases.acquire" | "leases.renew" => {
+            decode(bytes, |lease: v1::NamedLease| json!(ShownLease::from(lease)))
         }
+        _ => members::output(method, bytes).or_else(|| jobs::output(method, bytes)),
     }
 }
 
@@ -93,11 +101,9 @@ impl Fields {
         }
     }
 
-    pub(super) fn bytes(self, name: &str, bytes: Vec<u8>) -> Self {
-        match text_or_base64(bytes) {
-            (Some(text), _) => self.with(name, text),
-            (None, base64) => self.with(&format!("{name}_base64"), base64),
-        }
+    pub(super) fn bytes(mut self, name: &str, bytes: Vec<u8>) -> Self {
+        text::insert(&mut self.0, name, bytes);
+        self
     }
 
     pub(super) fn done(self) -> Value {
@@ -172,6 +178,14 @@ fn pair(pair: v1::KeyValue) -> Value {
 
 fn written(written: v1::Written) -> Value {
     json!(written.revision.unwrap_or_default())
+}
+
+/// Reads like the input of `action:program.call.v1`.
+fn call(call: v1::CapsulesCall) -> Value {
+    let v1::Instruction { program_id, method, args, .. } = call.instruction.unwrap_or_default();
+    let (args, base64) = json_or_base64(&args);
+    let shown = fields().with("program", program_id).with("method", method);
+    shown.with("capsules", call.capsules).maybe("args", args).maybe("args_base64", base64).done()
 }
 
 fn grant(grant: v1::Grant) -> Value {

@@ -1,7 +1,7 @@
 //! The report that a node saves when it differs from a signed checkpoint.
 
 use crate::{Realm, blocking, fingerprint::Difference};
-use althing_protocol::{CheckpointValues, Error, PublicKey, Result};
+use althing_protocol::{CheckpointValues, Error, PublicKey, Result, if_exists};
 use althing_state::Fingerprint;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -151,11 +151,7 @@ impl Divergence {
     /// Reads the report in the realm directory `dir`, if there is one.
     pub fn read(dir: &Path) -> Result<Option<Self>> {
         let path = Self::path(dir);
-        let file = match File::open(&path) {
-            Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(at(&path)(error)),
-        };
+        let Some(file) = if_exists(File::open(&path)).map_err(at(&path))? else { return Ok(None) };
         let mut bytes = Vec::new();
         file.take(EVIDENCE_BYTES_MAX as u64).read_to_end(&mut bytes).map_err(at(&path))?;
         let kept = serde_json::from_slice(&bytes);
@@ -185,10 +181,7 @@ impl Divergence {
     /// When it cannot be removed.
     pub fn forget(dir: &Path) -> Result<()> {
         let path = Self::path(dir);
-        match fs::remove_file(&path) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(at(&path)(error)),
-            _ => Ok(()),
-        }
+        if_exists(fs::remove_file(&path)).map(drop).map_err(at(&path))
     }
 
     fn encode(&self, path: &Path) -> Result<Vec<u8>> {

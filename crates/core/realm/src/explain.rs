@@ -13,7 +13,7 @@ use crate::{
 use althing_blobs::Blobs;
 use althing_machine::{Applied as Ran, EntryAt, Granted, Halt, Images, Machine, genesis_writes};
 use althing_protocol::{
-    Error, Hash, ProgramId, Result, decode, next_entry_chain, next_result_chain, v1,
+    Error, Hash, ProgramId, Result, decode, if_exists, next_entry_chain, next_result_chain, v1,
 };
 use althing_sandbox::{
     Allocation, Engine, EngineOptions, Image, LoadError, Reservation, limits::THREAD_STACK_BYTES,
@@ -194,9 +194,7 @@ impl Scratch {
     }
 
     fn remove(&self) {
-        if let Err(error) = fs::remove_dir_all(&self.0)
-            && error.kind() != std::io::ErrorKind::NotFound
-        {
+        if let Err(error) = if_exists(fs::remove_dir_all(&self.0)) {
             tracing::warn!(dir = %self.0.display(), %error, "removing the temporary state of an explanation failed");
         }
     }

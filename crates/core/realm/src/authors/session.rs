@@ -1,7 +1,7 @@
 //! The sessions in which this node numbers the instructions of a caller.
 
 use super::merged_calls::MergedCalls;
-use crate::{intake::Origin, realm::Core};
+use crate::{halt::internal, intake::Origin, realm::Core};
 use althing_protocol::{Batch, Error, Kind, Result, SecretKey, limits, sign, sys, v1};
 use prost::Message;
 use rand::Rng;
@@ -142,26 +142,16 @@ async fn open(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
 async fn open_once(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
     let author = key.public();
     let view = core.store.view();
-    let (sequence, _) = core.machine.session_list(&view, &author).map_err(crate::halt::internal)?;
+    let (sequence, _) = core.machine.session_list(&view, &author).map_err(internal)?;
     drop(view);
     // The label is random: two holders of a key that race for a number must not get the same session.
     let label = format!("node {:016x}", rand::rng().next_u64());
-    let batch = Batch {
-        realm: core.id,
-        author,
-        session: 0,
-        sequence,
-        instructions: vec![sys::session_open(label)],
-    };
+    let instructions = vec![sys::session_open(label)];
+    let batch = Batch { realm: core.id, author, session: 0, sequence, instructions };
     let outcomes = core.route(sign(key, batch), &Origin::ThisNode { passed: None }).await?;
-    match outcomes.into_iter().next().and_then(|outcome| outcome.result) {
-        Some(v1::outcome::Result::Output(output)) => {
-            let opened = v1::SessionOpened::decode(output.as_slice());
-            Ok(opened.map_err(crate::halt::internal)?.session)
-        }
-        Some(v1::outcome::Result::Failure(failure)) => Err((&failure).into()),
-        None => Err(crate::halt::internal("a session was opened without an outcome")),
-    }
+    let outcome = outcomes.into_iter().next();
+    let outcome = outcome.ok_or_else(|| internal("a session was opened without an outcome"))?;
+    Ok(v1::SessionOpened::decode(outcome.into_output()?.as_slice()).map_err(internal)?.session)
 }
 
 #[cfg(test)]

@@ -8,7 +8,9 @@ use super::{
 use crate::{Options, Realm, halt::internal, identity, realm::Core, realm::state_path};
 use althing_machine::genesis_writes;
 use althing_peers::{Peer, call_once};
-use althing_protocol::{Error, JoinToken, Kind, PublicKey, Result, decode, realm_id, sys, v1};
+use althing_protocol::{
+    Error, JoinToken, Kind, PublicKey, Result, decode, if_exists, realm_id, sys, v1,
+};
 use althing_state::Store;
 use bytes::Bytes;
 use prost::Message;
@@ -55,10 +57,7 @@ pub(crate) fn begin(dir: &Path, genesis: &[u8], id: u64, members: Members) -> Re
     // The file has a temporary name until it is complete: a directory with a state file counts as a realm.
     let path = state_path(dir);
     let unfinished = path.with_extension("joining");
-    match fs::remove_file(&unfinished) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(at(error)),
-        _ => {}
-    }
+    if_exists(fs::remove_file(&unfinished)).map_err(at)?;
     let store = Store::create(&unfinished, genesis, writes).map_err(internal)?;
     is_member(&store, id, members)?;
     drop(store);
@@ -125,12 +124,9 @@ pub(super) async fn admit(core: &Arc<Core>, from: &PublicKey, body: &[u8]) -> Re
     let instruction = sys::member_join(&join);
     let outcomes = core.submit_as(&identity.key, vec![instruction]).await?;
     let outcome = outcomes.into_iter().next().ok_or_else(|| internal("no outcome"))?;
-    let member: v1::Member = match outcome.result {
-        Some(v1::outcome::Result::Output(output)) => decode("member", &output)?,
-        Some(v1::outcome::Result::Failure(failure)) => return Err((&failure).into()),
-        None => return Err(internal("a member joined without an outcome")),
-    };
-    core.progress.reach(outcome.index).await?;
+    let index = outcome.index;
+    let member: v1::Member = decode("member", &outcome.into_output()?)?;
+    core.progress.reach(index).await?;
     let members = Some(super::members(&core.store, &core.machine)?);
     let genesis = core.store.genesis().to_vec();
     tracing::info!(id = member.id, address = member.address, key = %from, "a member joins");

@@ -37,7 +37,7 @@ use crate::{
     halt::internal, realm::state_path, transfer::Offer,
 };
 use althing_log::SnapshotFile;
-use althing_protocol::{Contact, Error, RealmId, Result};
+use althing_protocol::{Contact, Error, RealmId, Result, if_exists};
 use althing_state::{Store, snapshot};
 use fetch::Source;
 use own::Own;
@@ -140,10 +140,7 @@ impl Own {
         offer: &Offer,
     ) -> Result<Store> {
         let at = |e: std::io::Error| Error::unavailable(format!("{}: {e}", path.display()));
-        match fs::remove_file(path) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(at(error)),
-            _ => {}
-        }
+        if_exists(fs::remove_file(path)).map_err(at)?;
         let input = file.path.as_deref().ok_or_else(|| internal("a snapshot without a file"))?;
         let input = File::open(input).map_err(at)?;
         let options = althing_state::Options::default();

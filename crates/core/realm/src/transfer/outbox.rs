@@ -3,13 +3,13 @@
 use super::{CHUNK_BYTES_MAX, Offer, at, outgoing_dir, receiver::discard_old};
 use crate::{blocking_with, realm::Core};
 use althing_log::{Position, SnapshotFile};
-use althing_protocol::{Error, Hash, Result};
+use althing_protocol::{Error, Hash, Result, if_exists};
 use althing_state::{View, snapshot};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use std::{
     fs::{self, File},
-    io::{self, BufWriter},
+    io::BufWriter,
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
     sync::Arc,
@@ -53,10 +53,9 @@ impl Outbox {
     pub(crate) fn open(dir: &Path) -> Result<Self> {
         discard_old(dir)?;
         let dir = outgoing_dir(dir);
-        match fs::remove_dir_all(&dir) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(at(&dir)(error)),
-            _ => fs::create_dir_all(&dir).map_err(at(&dir))?,
-        }
+        if_exists(fs::remove_dir_all(&dir))
+            .and_then(|_| fs::create_dir_all(&dir))
+            .map_err(at(&dir))?;
         Ok(Self { dir, ..Self::default() })
     }
 

@@ -2,11 +2,10 @@
 
 use super::{CHUNK_BYTES_MAX, Offer, at, incoming_dir};
 use althing_log::SnapshotFile;
-use althing_protocol::{Error, Result, realm_id};
+use althing_protocol::{Error, Result, if_exists, realm_id};
 use althing_state::snapshot::{self, SnapshotError};
 use std::{
     fs::{self, File},
-    io,
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
     time::Duration,
@@ -164,11 +163,7 @@ pub(crate) fn discard(path: &Path) {
 /// Removes the partial files in the realm directory `dir` that had no write for `PART_AGE_MAX`.
 pub(crate) fn discard_old(dir: &Path) -> Result<()> {
     let dir = incoming_dir(dir);
-    let files = match fs::read_dir(&dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        files => files.map_err(at(&dir))?,
-    };
-    for file in files {
+    for file in if_exists(fs::read_dir(&dir)).map_err(at(&dir))?.into_iter().flatten() {
         let file = file.map_err(at(&dir))?;
         let written = file.metadata().and_then(|found| found.modified()).map_err(at(&dir))?;
         // A clock that went back makes a file no older.

@@ -25,7 +25,7 @@ impl Execution {
         contents: Arc<NodeContents>,
         deadline_ms: u64,
     ) -> Self {
-        let queries = Queries::new(images.engine().query_instances_max(), deadline_ms);
+        let queries = Queries::new(images.engine.query_instances_max(), deadline_ms);
         Self { images, logs: Logs::default(), contents, queries, replays: Semaphore::new(1).into() }
     }
 
@@ -64,7 +64,7 @@ impl Execution {
     }
 
     pub(crate) fn status(&self) -> Guests {
-        let engine = self.images.engine();
+        let engine = &self.images.engine;
         let (ready, preparing) = self.images.counts();
         Guests {
             backend: engine.backend().to_string(),

@@ -329,7 +329,7 @@ struct OwnImages {
 impl OwnImages {
     fn new(realm: &Realm) -> Result<Self> {
         let core = &realm.core;
-        let engine = core.execution.images.engine();
+        let engine = &core.execution.images.engine;
         let options = EngineOptions {
             backend: engine.backend(),
             pooling: false,

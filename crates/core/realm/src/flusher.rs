@@ -118,12 +118,8 @@ impl FlusherHandle {
         more
     }
 
-    /// Fails all waits, because a thread of the realm has died.
-    pub(crate) fn give_up(&self) {
-        self.fail("a thread of the realm is gone".to_owned());
-    }
-
-    fn fail(&self, reason: String) {
+    /// Fails all waits.
+    pub(crate) fn fail(&self, reason: String) {
         self.signals.lock().failed = Some(reason);
         self.changed.notify_all();
     }
@@ -147,11 +143,10 @@ pub(crate) fn run(core: &Core, mut flusher: Flusher) {
             return;
         }
         generations.push_back((Instant::now(), core.store.generations().1));
-        while generations.front().is_some_and(|(at, _)| at.elapsed() > lifetime) {
-            if let Some((_, generation)) = generations.pop_front() {
-                let held = core.flusher.oldest_held().unwrap_or(generation);
-                core.store.expire_views(generation.min(held));
-            }
+        let is_old = |(at, _): &mut (Instant, u64)| at.elapsed() > lifetime;
+        while let Some((_, generation)) = generations.pop_front_if(is_old) {
+            let held = core.flusher.oldest_held().unwrap_or(generation);
+            core.store.expire_views(generation.min(held));
         }
     }
 }

@@ -50,7 +50,7 @@ impl Opening {
     /// The store of blobs. If a crate keeps blobs there, the crate calls [`Blobs::add_owner`] now:
     /// the realm removes no blob before [`Opening::finish`].
     pub fn blobs(&self) -> &Arc<Blobs> {
-        &self.0.core.blobs
+        &self.core.blobs
     }
 }
 

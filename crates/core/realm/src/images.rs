@@ -37,7 +37,7 @@ type Loaded = Result<Result<Arc<Image>>, Halt>;
 /// The images of this node.
 pub(crate) struct NodeImages {
     blobs: Arc<Blobs>,
-    engine: Engine,
+    pub(crate) engine: Engine,
     image_cache: Mutex<ImageCache>,
     changed: Condvar,
     /// Fetches the images that this node lacks.
@@ -128,10 +128,6 @@ impl NodeImages {
     pub(crate) fn nowhere(&self) -> Option<Hash> {
         let image_cache = self.image_cache.lock();
         image_cache.waits_for.filter(|_| image_cache.is_nowhere)
-    }
-
-    pub(crate) fn engine(&self) -> &Engine {
-        &self.engine
     }
 
     /// Drops the compiled image from memory.

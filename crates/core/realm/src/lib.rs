@@ -85,7 +85,7 @@ pub use observe::{FetchImage, FetchResults, Guide};
 pub use operations::{InviteShown, JobTroubles, MemberList, MemberNow, MemberShown};
 pub use options::{Elsewhere, Founding, Options};
 pub use reads::{Freshness, LogEntry};
-pub use realm::{Opening, Realm};
+pub use realm::Realm;
 pub use recover::{FormerMember, Recovered, Stuck, Survived};
 pub use repair::Repaired;
 pub use show::{
@@ -94,6 +94,7 @@ pub use show::{
     ShownOutcome, all_changes, changed_keys, show_entry, show_event, show_outcome,
 };
 pub use snapshot::{Owner, Restoration, RestoredSnapshot};
+pub use start::Opening;
 pub use status::{Actors, Guests, Status};
 pub use supply::{Fellows, Patience, Supply};
 pub use tasks::{blocking, blocking_with};

@@ -26,7 +26,7 @@ pub(crate) struct Observer {
     /// Set if no entry runs here. A full observer becomes a light one if it lacks the realm keys, and never goes back.
     light: OnceLock<Light>,
     /// Fetches the results that the observer was not told.
-    fetch_results: OnceLock<FetchResults>,
+    pub(crate) fetch_results: OnceLock<FetchResults>,
 }
 
 impl Observer {
@@ -37,10 +37,6 @@ impl Observer {
 
     pub(crate) fn light(&self) -> Option<&Light> {
         self.light.get()
-    }
-
-    pub(crate) fn results_come_from(&self, fetch: FetchResults) {
-        self.fetch_results.set(fetch).ok();
     }
 
     /// From entry `index` on, this observer runs no entry: it cannot get the realm keys.
@@ -84,9 +80,9 @@ impl Observer {
 
 /// The keys that a light observer keeps, and the results that it was told.
 pub(crate) struct Light {
-    prefixes: Vec<Vec<u8>>,
+    pub(crate) prefixes: Vec<Vec<u8>>,
     /// Set if the observer was meant to run entries.
-    reason: Option<String>,
+    pub(crate) reason: Option<String>,
     told: Mutex<BTreeMap<u64, Vec<u8>>>,
 }
 
@@ -105,14 +101,6 @@ impl Light {
 
     fn because(reason: String) -> Self {
         Self { prefixes: vec![ALL_PATHS.into()], reason: Some(reason), told: Mutex::default() }
-    }
-
-    pub(crate) fn reason(&self) -> Option<&str> {
-        self.reason.as_deref()
-    }
-
-    pub(crate) fn prefixes(&self) -> &[Vec<u8>] {
-        &self.prefixes
     }
 
     /// Takes the results out of records, before the log has their entries.

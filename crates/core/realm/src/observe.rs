@@ -9,7 +9,6 @@ use crate::{
     checkpoint::is_copied,
     cluster::{self, Cluster},
     halt::internal,
-    light::Light,
     transfer::{Offer, Outgoing, Receiver, offer_state},
 };
 use althing_blobs::Chunk;
@@ -50,7 +49,7 @@ impl Realm {
 
     /// The keys that this node keeps, by their prefixes, if it runs nothing; none if it has everything.
     pub fn keeps(&self) -> Option<&[Vec<u8>]> {
-        self.core.observer.light().map(Light::prefixes)
+        self.core.observer.light().map(|light| light.prefixes.as_slice())
     }
 
     /// The bytes whose hash is the realm's id.
@@ -224,8 +223,8 @@ impl Realm {
 impl Opening {
     /// Sets an observer's sources of read indices, images and results. Call this before the replay.
     pub fn observes_by(&self, guide: Guide, fetch: FetchImage, results: FetchResults) {
-        let core = &self.0.core;
-        core.observer.results_come_from(results);
+        let core = &self.core;
+        core.observer.fetch_results.set(results).ok();
         core.cluster.guide.set(guide).ok();
         let (blobs, runtime) = (Arc::clone(&core.blobs), tokio::runtime::Handle::current());
         let claims = Arc::clone(&core.execution.images.claims);

@@ -1,7 +1,7 @@
 //! The handle of a running realm, and the state that its threads share.
 
 use crate::{
-    Founding, Options,
+    Founding, Opening, Options,
     access::JoinCache,
     blocking,
     cluster::Cluster,
@@ -15,7 +15,6 @@ use crate::{
     log_clock::LogClock,
     progress::ApplyProgress,
     replica::{LogReplica, RealmLog},
-    start::Parts,
     uploads::Uploads,
     verifier::Verified,
 };
@@ -86,21 +85,18 @@ pub struct Realm {
 
 crate::prove_send_sync!(Realm { core, log, replica, joins, running });
 
-/// A realm whose files are open, and whose log is not replayed yet.
-pub struct Opening(pub(crate) Parts);
-
 impl Opening {
     /// Opens the files.
     ///
     /// # Errors
     /// When a file is missing, locked, damaged, or of a newer version.
     pub async fn begin(options: Options) -> Result<Self> {
-        blocking(move || Parts::open(options)).await.map(Self)
+        blocking(move || Self::open(options)).await
     }
 
     /// Takes images while the realm opens.
     pub fn uploads(&self) -> Uploads {
-        let Core { blobs, execution, .. } = &self.0.core;
+        let Core { blobs, execution, .. } = &self.core;
         Uploads { blobs: Arc::clone(blobs), images: Arc::clone(&execution.images) }
     }
 
@@ -110,7 +106,7 @@ impl Opening {
     /// When this node was removed or has diverged, or the log, the listener or a thread cannot start.
     pub fn finish(self) -> BoxFuture<'static, Result<Arc<Realm>>> {
         // As an `async fn`, this would be compiled in each caller's crate, and the consensus engine with it.
-        Box::pin(self.0.start())
+        Box::pin(self.start())
     }
 }
 

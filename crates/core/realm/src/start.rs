@@ -38,15 +38,15 @@ use arc_swap::ArcSwapOption;
 use std::{collections::BTreeSet, path::Path, sync::Arc, thread::JoinHandle, time::Duration};
 use tokio::sync::mpsc;
 
-/// The opened parts of a realm that has not started yet.
-pub(crate) struct Parts {
+/// A realm whose files are open, and whose log is not replayed yet.
+pub struct Opening {
     pub(crate) core: Core,
     arrivals: mpsc::Receiver<Arrival>,
     proposals: mpsc::Receiver<Proposal>,
     log: LogConfig,
 }
 
-impl Parts {
+impl Opening {
     pub(crate) fn open(options: Options) -> Result<Self> {
         let dir = &options.dir;
         let state = state_path(dir);
@@ -155,7 +155,7 @@ impl Parts {
         };
         core.progress.replay_ends_at(replayed);
         core.verified.check_after(log.last()?.unwrap_or(0));
-        core.cluster.log_is(log.clone());
+        core.cluster.log.store(Some(Arc::new(log.clone())));
         let passed = intake::passed(Arc::clone(&core), self.arrivals);
         let proposer = task::spawn(proposer::run(log.clone(), passed, self.proposals));
         let housekeeping = task::spawn(housekeeping::run(Arc::clone(&core), log.clone()));
@@ -246,7 +246,7 @@ pub(crate) fn spawn(
         let ran = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run(&core)));
         if ran.is_err() {
             core.stop.set(format!("thread {what} panicked: a defect; see the node's log"));
-            core.flusher.give_up();
+            core.flusher.fail("a thread of the realm is gone".to_owned());
         }
     };
     spawn_thread(name, stack_bytes, run)

@@ -171,7 +171,7 @@ impl Realm {
             semantics: view.semantics().map_err(crate::halt::internal)?,
             stopped: self.stopped(),
             waits_for: waits_for(core, &standing),
-            went_light: core.observer.light().and_then(|light| light.reason()).map(str::to_owned),
+            went_light: core.observer.light().and_then(|light| light.reason.clone()),
             member: core.cluster.me,
             role: role(&core.cluster, &standing).to_owned(),
             leads: standing.leads,

@@ -84,13 +84,13 @@ impl Fellows {
 impl Opening {
     /// The other members. They can be reached once the realm begins to replay.
     pub fn fellows(&self) -> Fellows {
-        let Core { id, cluster, .. } = &self.0.core;
+        let Core { id, cluster, .. } = &self.core;
         Fellows { realm: *id, me: cluster.me, links: cluster.links.clone() }
     }
 
     /// Names this node's supply. Only the first call counts.
     pub fn supplied_by(&self, supply: Arc<dyn Supply>) {
-        self.0.core.execution.contents.supply.get_or_init(|| supply);
+        self.core.execution.contents.supply.get_or_init(|| supply);
     }
 }
 

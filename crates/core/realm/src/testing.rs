@@ -3,9 +3,7 @@
 
 pub(crate) mod three;
 
-use crate::{
-    Founding, Options, Realm, apply, flusher, realm::Core, replica::LogReplica, start::Parts,
-};
+use crate::{Founding, Opening, Options, Realm, apply, flusher, realm::Core, replica::LogReplica};
 use althing_log::{Body, Committed, Record, Replica};
 use althing_protocol::{Hash, JoinToken, PublicKey, SecretKey, sys, v1};
 use arc_swap::ArcSwapOption;
@@ -125,7 +123,7 @@ pub(crate) struct Follower {
 
 impl Follower {
     pub(crate) fn open(dir: &Path) -> Self {
-        let core = Arc::new(Parts::open(options(dir)).unwrap().core);
+        let core = Arc::new(Opening::open(options(dir)).unwrap().core);
         let (work_in, work) = std::sync::mpsc::channel();
         let flusher = core.store.flusher();
         let flushing = Arc::clone(&core);

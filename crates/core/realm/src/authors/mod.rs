@@ -46,11 +46,10 @@ struct Queue {
     unavailable: Option<(Instant, Error)>,
 }
 
-impl Authors {
-    /// Puts a call into the queue of `key`, and waits for its outcomes.
-    pub(crate) async fn enqueue(
-        &self,
-        core: &Arc<Core>,
+impl Core {
+    /// Signs `instructions` with a key that this node keeps: puts them into its queue, and waits for the outcomes.
+    pub(crate) async fn submit_as(
+        self: &Arc<Self>,
         key: &SecretKey,
         instructions: Vec<v1::Instruction>,
     ) -> Result<Vec<v1::Outcome>> {
@@ -61,22 +60,20 @@ impl Authors {
                 limits::BATCH_PAYLOADS_MAX
             )));
         }
-        let author = self.author(key);
-        let permits = Arc::clone(&author.in_flight).acquire_many_owned(count as u32).await;
+        let author = self.intake.authors.author(key);
+        let permits = Arc::clone(&author.in_flight).acquire_many_owned(count as u32);
+        let _permits = permits.await.map_err(internal)?;
         let (answer, outcomes) = oneshot::channel();
-        let call = Call {
-            instructions,
-            answer,
-            came: Instant::now(),
-            _permits: permits.map_err(internal)?,
-        };
+        let call = Call { instructions, answer, came: Instant::now(), _permits };
         if !author.push(call) {
             // A task of its own settles the numbers of the session even if the caller goes away.
-            spawn(author.serve(Arc::clone(core), key.clone()));
+            spawn(author.serve(Arc::clone(self), key.clone()));
         }
         outcomes.await.map_err(internal)?
     }
+}
 
+impl Authors {
     fn author(&self, key: &SecretKey) -> Arc<Author> {
         let mut authors = self.0.lock();
         Arc::clone(authors.entry(key.public()).or_insert_with(|| {

@@ -145,7 +145,7 @@ pub(crate) struct Cluster {
     bulk: OnceLock<Weak<dyn Bulk>>,
     peer_services: peer_service::PeerServices,
     /// Set only while the realm runs, because the log refers back to the core.
-    log: ArcSwapOption<RealmLog>,
+    pub(crate) log: ArcSwapOption<RealmLog>,
 }
 
 impl Cluster {
@@ -212,10 +212,6 @@ impl Cluster {
     /// The leader and Raft's membership, as far as this node knows.
     pub(crate) fn standing(&self) -> Result<Leadership> {
         Ok(self.log()?.standing())
-    }
-
-    pub(crate) fn log_is(&self, log: RealmLog) {
-        self.log.store(Some(Arc::new(log)));
     }
 
     /// Closes all connections, and drops the handle of the log.

@@ -1,8 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 use super::*;
 use crate::{
-    Identity, Options, Realm,
-    start::Parts,
+    Identity, Opening, Options, Realm,
     testing::{self, activate, component, key, options, run, stage, three::until},
 };
 use althing_protocol::v1;
@@ -22,7 +21,7 @@ async fn images(
     source: impl Fn(&NodeImages, &Hash) -> Result<()> + Send + Sync + 'static,
 ) -> Arc<NodeImages> {
     testing::realm(dir.path()).await.shutdown().await.unwrap();
-    let images = Arc::clone(&Parts::open(options(dir.path())).unwrap().core.execution.images);
+    let images = Arc::clone(&Opening::open(options(dir.path())).unwrap().core.execution.images);
     let of = Arc::downgrade(&images);
     images.come_from(Box::new(move |hash, _| source(&of.upgrade().unwrap(), hash)));
     images

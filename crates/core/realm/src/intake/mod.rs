@@ -112,7 +112,12 @@ fn is_small(group: &[Arrival]) -> bool {
 /// Answers the envelopes that need no proposal, and gives the others.
 fn check(core: &Core, group: Vec<Arrival>) -> Vec<Proposal> {
     let mut passed = Vec::with_capacity(group.len());
-    for (arrival, verdict) in check_signatures(group) {
+    let unchecked = group.iter().filter(|arrival| arrival.origin.needs_check());
+    let unchecked: Vec<_> = unchecked.map(|it| (&it.envelope, it.batch.author)).collect();
+    let mut verdicts = verify_all(&unchecked, rand::rng()).into_iter();
+    for arrival in group {
+        let verdict = if arrival.origin.needs_check() { verdicts.next() } else { Some(Ok(())) };
+        let verdict = verdict.unwrap_or_else(|| Err(internal("a signature was not checked")));
         match verdict.and_then(|()| admit(core, &arrival.batch)) {
             Ok(IntakeDecision::Propose) => passed.push(let_in(core, arrival)),
             Ok(IntakeDecision::Decided(outcomes)) => reply(arrival.answer, Ok(outcomes)),
@@ -120,22 +125,6 @@ fn check(core: &Core, group: Vec<Arrival>) -> Vec<Proposal> {
         }
     }
     passed
-}
-
-fn check_signatures(group: Vec<Arrival>) -> Vec<(Arrival, Result<()>)> {
-    let unchecked: Vec<_> = group
-        .iter()
-        .filter(|arrival| arrival.origin.needs_check())
-        .map(|arrival| (&arrival.envelope, arrival.batch.author))
-        .collect();
-    let mut verdicts = verify_all(&unchecked, rand::rng()).into_iter();
-    group
-        .into_iter()
-        .map(|arrival| {
-            let verdict = if arrival.origin.needs_check() { verdicts.next() } else { Some(Ok(())) };
-            (arrival, verdict.unwrap_or_else(|| Err(internal("a signature was not checked"))))
-        })
-        .collect()
 }
 
 fn admit(core: &Core, batch: &Batch) -> Result<IntakeDecision> {

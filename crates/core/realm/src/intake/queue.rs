@@ -1,8 +1,8 @@
 //! The ways into the log on this node, and their bounds.
 
 use super::{Answer, Arrival};
-use crate::{Options, authors::Authors, halt::internal, proposer::Proposal, realm::Core};
-use althing_protocol::{Error, Result, SecretKey, v1};
+use crate::{Options, authors::Authors, halt::internal, proposer::Proposal};
+use althing_protocol::{Error, Result};
 use arc_swap::ArcSwapOption;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
@@ -19,7 +19,7 @@ pub(crate) struct Intake {
     envelopes: Arc<Semaphore>,
     bytes: Arc<Semaphore>,
     envelopes_max: usize,
-    authors: Authors,
+    pub(crate) authors: Authors,
     /// The way to the checks.
     pub(crate) arrivals: ArcSwapOption<mpsc::Sender<Arrival>>,
     pub(crate) proposals: ArcSwapOption<mpsc::Sender<Proposal>>,
@@ -66,16 +66,5 @@ impl Intake {
         let closed = || Error::unavailable("realm: is shutting down on this node");
         let proposals = self.proposals.load_full().ok_or_else(closed)?;
         proposals.send(proposal).await.map_err(|_| closed())
-    }
-}
-
-impl Core {
-    /// Signs `instructions` with a key that this node keeps, and brings them into the log.
-    pub(crate) fn submit_as(
-        self: &Arc<Self>,
-        key: &SecretKey,
-        instructions: Vec<v1::Instruction>,
-    ) -> impl Future<Output = Result<Vec<v1::Outcome>>> {
-        self.intake.authors.enqueue(self, key, instructions)
     }
 }

@@ -1,7 +1,7 @@
 //! The rights at one path, and the rights of one key. Both come from the check that a request passes.
 
-use super::{admin::Grant, blocking, need_sys};
-use crate::{GrantTable, Realm, access::is_shown, api};
+use super::{admin::Grant, blocking, need_sys, reading_in};
+use crate::{GrantTable, Realm, View, access::is_shown, api};
 use althing_machine::Subject;
 use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
 use althing_protocol::{PublicKey, Result, SYS, TokenRole, is_prefix, v1};
@@ -33,7 +33,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             api::ACCESS_PATH,
             "Lists the keys and programs that can read or change a path, each with its grant.",
             need_sys("grants"),
-            with(realm, of_path),
+            reading_in(realm, of_path),
         )
         .example(json!({"path": "/photos"})),
         Operation::query(
@@ -78,23 +78,19 @@ pub struct PathRight {
     pub detour: Option<String>,
 }
 
-async fn of_path(realm: Arc<Realm>, context: Context, input: PathInput) -> Result<PathAccess> {
-    realm.view(context.read).await?;
+fn of_path(realm: &Realm, _: &Context, _: &View, input: PathInput) -> Result<PathAccess> {
     let (table, now_us) = realm.grants()?;
-    blocking(move || {
-        let path = input.path.as_bytes();
-        let private = table.exclusive_grants(now_us).filter(|grant| {
-            ON_KEYS.iter().any(|method| grant.is_for(SYS, method)) && overlap(grant, path).is_some()
-        });
-        let mut rights = Vec::new();
-        for subject in table.subjects() {
-            if !matches!(subject, Subject::Key(key) if has_ended(&table, key, now_us)) {
-                rights.extend(rights_at(&table, subject, path, now_us));
-            }
+    let path = input.path.as_bytes();
+    let private = table.exclusive_grants(now_us).filter(|grant| {
+        ON_KEYS.iter().any(|method| grant.is_for(SYS, method)) && overlap(grant, path).is_some()
+    });
+    let mut rights = Vec::new();
+    for subject in table.subjects() {
+        if !matches!(subject, Subject::Key(key) if has_ended(&table, key, now_us)) {
+            rights.extend(rights_at(&table, subject, path, now_us));
         }
-        Ok(PathAccess { private: private.map(prefix_text).collect(), rights })
-    })
-    .await
+    }
+    Ok(PathAccess { private: private.map(prefix_text).collect(), rights })
 }
 
 fn rights_at(table: &GrantTable, subject: Subject<'_>, path: &[u8], now_us: u64) -> Vec<PathRight> {

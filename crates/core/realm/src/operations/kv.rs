@@ -1,6 +1,6 @@
 //! Reading keys of `sys`.
 
-use super::{blocking, page_limit};
+use super::{page_limit, reading_in};
 use crate::{
     Realm, View,
     access::{ReadCheck, Visible},
@@ -8,7 +8,7 @@ use crate::{
     halt::internal,
 };
 use althing_machine::sys::decode_pair;
-use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
+use althing_operations::{Context, GrantNeeded, Need, Operation, text};
 use althing_protocol::{Error, Result, SYS, limits};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -22,7 +22,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Reads a key.",
             GrantNeeded::new(SYS, "get").at("key"),
             |input: &GetInput| Ok(Need::new(SYS, "get").at(input.bytes()?)),
-            with(realm, get),
+            reading_in(realm, get),
         )
         .example(json!({"key": "/notes/first"})),
         Operation::query(
@@ -30,7 +30,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Lists keys under a prefix, in order, a page at a time.",
             GrantNeeded::new(SYS, "list").at("prefix"),
             |input: &ListInput| Ok(Need::new(SYS, "list").at(input.prefix_bytes()?)),
-            with(realm, list),
+            reading_in(realm, list),
         )
         .example(json!({"prefix": "/notes/", "limit": 10})),
     ]
@@ -144,38 +144,29 @@ fn item(realm: &Realm, view: &View, key: Vec<u8>, stored: &[u8], keys_only: bool
     Ok(Item { key, key_base64, value, value_base64, capsule_bytes, create, modify })
 }
 
-async fn get(realm: Arc<Realm>, context: Context, input: GetInput) -> Result<Item> {
-    let view = realm.view(context.read).await?;
+fn get(realm: &Realm, _: &Context, view: &View, input: GetInput) -> Result<Item> {
     let key = input.bytes()?;
-    blocking(move || {
-        let stored = realm.core.machine.kv_get(&view, &key).map_err(internal)?;
-        match stored {
-            Some(stored) => item(&realm, &view, key, &stored, false),
-            None => Err(Error::not_found(format!("key {}: does not exist", key.escape_ascii()))),
-        }
-    })
-    .await
+    match realm.core.machine.kv_get(view, &key).map_err(internal)? {
+        Some(stored) => item(realm, view, key, &stored, false),
+        None => Err(Error::not_found(format!("key {}: does not exist", key.escape_ascii()))),
+    }
 }
 
-async fn list(realm: Arc<Realm>, context: Context, input: ListInput) -> Result<Page> {
-    let view = realm.view(context.read).await?;
+fn list(realm: &Realm, context: &Context, view: &View, input: ListInput) -> Result<Page> {
     let prefix = input.prefix_bytes()?;
     let limit = page_limit(input.limit, limits::SCAN_PAIRS_MAX)?;
     let mut after = text::optional_bytes("after", input.after, input.after_base64)?;
-    let check = ReadCheck::of_list(&realm, &context, prefix.clone())?;
-    blocking(move || {
-        // A client goes on behind the last key that it got, so only the last page may be empty.
-        loop {
-            let page = realm.core.machine.kv_list(&view, &prefix, after.as_deref(), limit);
-            let page = page.map_err(internal)?;
-            after = page.pairs.last().map(|(key, _)| key.clone());
-            let pairs = page.pairs.into_iter().filter_map(|it| Some((check.present(&it.0)?, it)));
-            let items = Visible::from_iter(pairs)
-                .try_map(|(key, stored)| item(&realm, &view, key, &stored, input.keys_only))?;
-            if !items.is_empty() || !page.more {
-                return Ok(Page { items, more: page.more, index: view.applied().index });
-            }
+    let check = ReadCheck::of_list(realm, context, prefix.clone())?;
+    // A client goes on behind the last key that it got, so only the last page may be empty.
+    loop {
+        let page = realm.core.machine.kv_list(view, &prefix, after.as_deref(), limit);
+        let page = page.map_err(internal)?;
+        after = page.pairs.last().map(|(key, _)| key.clone());
+        let pairs = page.pairs.into_iter().filter_map(|it| Some((check.present(&it.0)?, it)));
+        let items = Visible::from_iter(pairs)
+            .try_map(|(key, stored)| item(realm, view, key, &stored, input.keys_only))?;
+        if !items.is_empty() || !page.more {
+            return Ok(Page { items, more: page.more, index: view.applied().index });
         }
-    })
-    .await
+    }
 }

@@ -74,3 +74,14 @@ fn reading<I: Send + 'static, O: Send + 'static>(
         blocking(move || read(&realm.core.machine, &view, input)).await
     })
 }
+
+/// As [`reading`], for a `read` that needs more than the machine.
+fn reading_in<I: Send + 'static, O: Send + 'static>(
+    realm: &Arc<Realm>,
+    read: fn(&Realm, &Context, &View, I) -> Result<O>,
+) -> impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + use<I, O> {
+    with(realm, move |realm, context: Context, input: I| async move {
+        let view = realm.view(context.read).await?;
+        blocking(move || read(&realm, &context, &view, input)).await
+    })
+}

@@ -60,7 +60,7 @@ impl Opening {
     /// # Errors
     /// `conflict` when the realm can go on without a recovery, or this node is unfit for one; the errors of the disk.
     pub async fn recover(self, operator: PublicKey, snapshot: &Path) -> Result<Survived> {
-        let core = Arc::new(self.0.core);
+        let core = Arc::new(self.core);
         let identity = core.cluster.identity.as_ref();
         let key = identity.ok_or_else(|| internal("recovering without a key of the node"))?;
         let key = key.key.clone();

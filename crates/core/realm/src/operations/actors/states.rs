@@ -1,14 +1,15 @@
 //! `query:actor.state.v1` and `query:actor.list.v1`.
 
-use super::{PAGE_MAX, listing, need, on_actor, outcome, page_limit, reading};
+use super::{PAGE_MAX, need, on_actor, outcome, page_limit, reading};
 use crate::{
     Realm,
     access::{ReadCheck, Visible},
     api,
+    operations::reading_in,
 };
 use althing_machine::Machine;
 use althing_operations::{
-    GrantNeeded, Need, Operation,
+    Context, GrantNeeded, Need, Operation,
     actor::{ShownActor, json as json_of},
 };
 use althing_protocol::{ACTOR, ActorId, ProgramId, Result, v1};
@@ -37,7 +38,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
                 Some(under) => need("list", under),
                 None => Ok(Need::new(ACTOR, "list")),
             },
-            listing(realm, "list", list),
+            reading_in(realm, list),
         )
         .example(json!({"program": "ledger", "limit": 10})),
     ]
@@ -115,14 +116,10 @@ pub struct ActorPage {
 }
 
 /// A client goes on behind the last actor that it got, so only the last page may be empty.
-fn list(
-    machine: &Machine,
-    view: &View,
-    check: &ReadCheck,
-    mut input: ListInput,
-) -> Result<ActorPage> {
+fn list(realm: &Realm, context: &Context, view: &View, mut input: ListInput) -> Result<ActorPage> {
+    let check = ReadCheck::of(realm, context, Need::new(ACTOR, "list"))?;
     loop {
-        let (actors, more) = page(machine, view, &input)?;
+        let (actors, more) = page(&realm.core.machine, view, &input)?;
         input.after = actors.last().map(|info| info.actor.clone());
         let actors = check.filter(actors, |info| info.actor.clone()).map(ShownActor::from);
         if !actors.is_empty() || !more || input.after.is_none() {

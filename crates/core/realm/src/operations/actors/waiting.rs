@@ -1,15 +1,16 @@
 //! Dead letters, timers and subscriptions: `query:actor.letters.v1`, `query:actor.timers.v1`,
 //! `query:actor.subscriptions.v1`.
 
-use super::{PAGE_MAX, internal, listing, need, on_actor, outcome, page_limit, reading};
+use super::{PAGE_MAX, internal, need, on_actor, outcome, page_limit, reading};
 use crate::{
     Realm,
     access::{ReadCheck, Visible},
     api,
+    operations::reading_in,
 };
 use althing_machine::Machine;
 use althing_operations::{
-    Need, Operation,
+    Context, Need, Operation,
     actor::{ShownLetter, ShownSubscription, ShownTimer},
     text,
 };
@@ -30,7 +31,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
                 Some(actor) => need("letters", actor),
                 None => Ok(Need::new(ACTOR, "letters")),
             },
-            listing(realm, "letters", letters),
+            reading_in(realm, letters),
         )
         .example(json!({"actor": "bank/alice"})),
         Operation::query(
@@ -77,14 +78,10 @@ pub struct Letters {
     pub index: u64,
 }
 
-fn letters(
-    machine: &Machine,
-    view: &View,
-    check: &ReadCheck,
-    input: LettersInput,
-) -> Result<Letters> {
+fn letters(realm: &Realm, context: &Context, view: &View, input: LettersInput) -> Result<Letters> {
+    let check = ReadCheck::of(realm, context, Need::new(ACTOR, "letters"))?;
     let limit = page_limit(input.limit, PAGE_MAX)?;
-    let page = machine.actor_letters(view, input.actor.as_deref(), input.after, limit);
+    let page = realm.core.machine.actor_letters(view, input.actor.as_deref(), input.after, limit);
     let page = page.map_err(internal)?;
     let letters = check.filter(page.letters, |letter| letter.actor.clone()).map(ShownLetter::from);
     Ok(Letters { letters, next: page.next, index: view.applied().index })

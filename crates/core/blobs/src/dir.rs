@@ -13,7 +13,7 @@ const FORMAT: &str = "althing blobs 1";
 #[derive(Debug)]
 pub(crate) struct Dir {
     whole: PathBuf,
-    partial: PathBuf,
+    pub(crate) partials: PathBuf,
     damaged: PathBuf,
 }
 
@@ -22,10 +22,10 @@ impl Dir {
     pub(crate) fn open(root: &Path) -> Result<Self> {
         let dir = Self {
             whole: root.join("whole"),
-            partial: root.join("partial"),
+            partials: root.join("partial"),
             damaged: root.join("damaged"),
         };
-        for path in [&dir.whole, &dir.partial, &dir.damaged] {
+        for path in [&dir.whole, &dir.partials, &dir.damaged] {
             fs::create_dir_all(path).at(path)?;
         }
         let format = root.join("format");
@@ -53,11 +53,7 @@ impl Dir {
     }
 
     pub(crate) fn partial(&self, hash: &Hash, size: u64) -> PathBuf {
-        self.partial.join(format!("{hash}.{size}"))
-    }
-
-    pub(crate) fn partials(&self) -> &Path {
-        &self.partial
+        self.partials.join(format!("{hash}.{size}"))
     }
 
     /// Moves the bytes of a blob out of the way, and returns where they are.

@@ -183,7 +183,7 @@ impl Blobs {
     }
 
     fn partials(&self) -> Result<Vec<Partial>> {
-        let dir = self.dir.partials();
+        let dir = &self.dir.partials;
         let mut partials = Vec::new();
         for file in fs::read_dir(dir).at(dir)? {
             let file = file.at(dir)?;
@@ -199,7 +199,7 @@ impl Blobs {
 
     /// Removes files that a crash left before they got a name.
     pub(crate) fn drop_leftovers(&self) -> Result<()> {
-        let dir = self.dir.partials();
+        let dir = &self.dir.partials;
         for file in fs::read_dir(dir).at(dir)? {
             let file = file.at(dir)?;
             if hash_of_name(&file.file_name()).is_none() {

@@ -51,7 +51,7 @@ impl Blobs {
         let hash = Hash::of(bytes);
         let _writing = self.writing.lock();
         if !self.has_sound(&hash)? {
-            let partials = self.dir.partials();
+            let partials = &self.dir.partials;
             let mut file = tempfile::NamedTempFile::new_in(partials).at(partials)?;
             file.write_all(bytes).at(file.path())?;
             self.keep(&hash, file.as_file(), file.path())?;
@@ -64,15 +64,19 @@ impl Blobs {
     /// # Errors
     /// [`BlobError::Damaged`] when they no longer have this hash; when the file system fails.
     pub fn get(&self, hash: &Hash) -> Result<Option<Vec<u8>>> {
-        let sound = |bytes: &Vec<u8>| Hash::of(bytes) == *hash;
         match self.read(hash)? {
-            Some(bytes) if !sound(&bytes) => {}
+            Some(bytes) if Hash::of(&bytes) != *hash => {}
             found => return Ok(found),
         }
         // Somebody else may have set it aside, and stored it anew, before this lock was free.
         let _writing = self.writing.lock();
+        self.read_or_set_aside(hash)
+    }
+
+    /// As [`Self::get`]. The caller holds [`Self::writing`].
+    fn read_or_set_aside(&self, hash: &Hash) -> Result<Option<Vec<u8>>> {
         match self.read(hash)? {
-            Some(bytes) if !sound(&bytes) => {}
+            Some(bytes) if Hash::of(&bytes) != *hash => {}
             found => return Ok(found),
         }
         let moved_to = self.dir.set_aside(hash)?;
@@ -83,14 +87,9 @@ impl Blobs {
     /// Whether a blob is here whose bytes have this hash. One with other bytes is set aside, so that it can
     /// be stored anew. The caller holds [`Self::writing`].
     pub(crate) fn has_sound(&self, hash: &Hash) -> Result<bool> {
-        match self.read(hash)? {
-            None => Ok(false),
-            Some(bytes) if Hash::of(&bytes) == *hash => Ok(true),
-            Some(_) => {
-                let moved_to = self.dir.set_aside(hash)?;
-                tracing::error!(%hash, moved_to = %moved_to.display(), "a blob's bytes on disk have changed");
-                Ok(false)
-            }
+        match self.read_or_set_aside(hash) {
+            Err(BlobError::Damaged { .. }) => Ok(false),
+            found => Ok(found?.is_some()),
         }
     }
 

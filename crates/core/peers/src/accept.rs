@@ -89,13 +89,6 @@ enum Refusal {
     Slow,
 }
 
-/// A connection whose other side proved a key, and greeted.
-struct Visitor {
-    key: PublicKey,
-    boot: u64,
-    stream: TlsStream,
-}
-
 /// Authenticates one connection, and runs it until it ends.
 async fn receive(
     shared: &Arc<Shared>,
@@ -106,24 +99,24 @@ async fn receive(
 ) -> Result<(), Refusal> {
     let visitor = timeout(limits::HANDSHAKE_MAX, introduce(shared, acceptor, tcp));
     let Some(visitor) = shared.stop.run_until_cancelled(visitor).await else { return Ok(()) };
-    let Visitor { key, boot, mut stream } = visitor.map_err(|_| Refusal::Slow)??;
+    let (key, boot, mut stream) = visitor.map_err(|_| Refusal::Slow)??;
     let peer = Peer { key, address: from.to_string() };
     let source = from.into();
     let mut made = None;
     let make = |traffic| {
-        let (pulse, over) = (stream.get_ref().0.pulse(), shared.stop.child_token());
-        let (link, undriven) = Link::new(peer.clone(), boot, Some(source), pulse, traffic, over);
-        made = Some((link.clone(), undriven));
+        let (pulse, over) = (stream.get_ref().0.pulse.clone(), shared.stop.child_token());
+        let (link, opens) = Link::new(peer.clone(), boot, Some(source), pulse, traffic, over);
+        made = Some((link.clone(), opens));
         link
     };
     let verdict = shared.table.lock().accept(&peer, source, boot, &*shared.handler, make);
     let said = answer(shared, &mut stream, verdict.clone()).await;
     drop(places);
     match (verdict, made) {
-        (Verdict::Welcome, Some((link, undriven))) if said => {
-            shared.drive(link, stream, undriven).await;
+        (Verdict::Welcome, Some((link, opens))) if said => {
+            shared.drive(link, stream, opens).await;
         }
-        (_, Some((link, _undriven))) => {
+        (_, Some((link, _opens))) => {
             link.cut("it went away before it was welcomed");
             shared.table.lock().lost(&link, Instant::now(), &*shared.handler);
         }
@@ -133,18 +126,18 @@ async fn receive(
     Ok(())
 }
 
-/// Runs the TLS handshake, and reads the peer's greeting.
+/// Runs the TLS handshake, and reads the peer's greeting. Gives the key that the peer proved, and its boot number.
 async fn introduce(
     shared: &Shared,
     acceptor: &TlsAcceptor,
     tcp: TcpStream,
-) -> Result<Visitor, Refusal> {
+) -> Result<(PublicKey, u64, TlsStream), Refusal> {
     tcp.set_nodelay(true)?;
     let stream = acceptor.accept(Watched::new(tcp)).await?;
     let key = tls::peer_key(stream.get_ref().1).ok_or(Refusal::Nobody)?;
     let mut stream = TlsStream::from(stream);
     match greeting::read(&mut stream).await {
-        Ok(greeting) => Ok(Visitor { key, boot: greeting.boot, stream }),
+        Ok(greeting) => Ok((key, greeting.boot, stream)),
         Err(error) => {
             let text = format!("node {key}: {error}");
             answer(shared, &mut stream, Verdict::Refused(Error::unavailable(text))).await;

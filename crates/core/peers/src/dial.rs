@@ -37,10 +37,10 @@ pub(crate) async fn dial(shared: Arc<Shared>, to: Peer, dial: Dial) {
 
 async fn connected(shared: &Arc<Shared>, to: &Peer, dial: Dial, stream: TlsStream, boot: u64) {
     let over = shared.stop.child_token();
-    let pulse = stream.get_ref().0.pulse();
-    let (link, undriven) = Link::new(to.clone(), boot, None, pulse, dial.traffic, over);
+    let pulse = stream.get_ref().0.pulse.clone();
+    let (link, opens) = Link::new(to.clone(), boot, None, pulse, dial.traffic, over);
     if shared.table.lock().dialled(dial.id, &link) {
-        shared.drive(link, stream, undriven).await;
+        shared.drive(link, stream, opens).await;
     }
 }
 

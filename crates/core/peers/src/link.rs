@@ -39,7 +39,8 @@ const FIRST_ID: u32 = 1;
 /// The capacity of the queue of requests to open a stream.
 const OPENS_MAX: usize = 64;
 
-type Opens = mpsc::Receiver<oneshot::Sender<yamux::Stream>>;
+/// The queue of requests to open a stream, for [`Link::drive`].
+pub(crate) type Opens = mpsc::Receiver<oneshot::Sender<yamux::Stream>>;
 
 /// The shared handle of a connection.
 pub(crate) struct Link {
@@ -74,9 +75,6 @@ pub(crate) struct Channel {
     pub(crate) slot: OwnedSemaphorePermit,
 }
 
-/// The queue of requests to open a stream, for [`Link::drive`].
-pub(crate) struct Undriven(Opens);
-
 impl Link {
     pub(crate) fn new(
         Peer { key, address }: Peer,
@@ -85,7 +83,7 @@ impl Link {
         pulse: Arc<Pulse>,
         traffic: Arc<Traffic>,
         over: CancellationToken,
-    ) -> (Arc<Self>, Undriven) {
+    ) -> (Arc<Self>, Opens) {
         let (opens, receiver) = mpsc::channel(OPENS_MAX);
         let link = Self {
             key,
@@ -103,7 +101,7 @@ impl Link {
             ours_urgent: Arc::new(Semaphore::new(limits::URGENT_STREAMS_MAX)),
             theirs: Arc::new(Semaphore::new(limits::SERVED_STREAMS_MAX)),
         };
-        (Arc::new(link), Undriven(receiver))
+        (Arc::new(link), receiver)
     }
 
     pub(crate) fn dialled(&self) -> bool {
@@ -160,7 +158,7 @@ impl Link {
     pub(crate) async fn drive(
         &self,
         tls: TlsStream,
-        Undriven(opens): Undriven,
+        opens: Opens,
         growth: usize,
         opened: impl FnMut(yamux::Stream),
         idle_max: impl Fn() -> Duration,

@@ -91,12 +91,7 @@ impl Peers {
     ) -> Result<Bytes> {
         check_len(&body)?;
         let header = Header { form: Form::Call, kind, realm: *realm };
-        let ask = |link: Arc<Link>, mut channel: Channel| async move {
-            channel.writer.put(Tag::Data, &header.encode());
-            channel.writer.put(Tag::Data, &body);
-            exchange(&link, &mut channel).await
-        };
-        self.converse(to, kind, deadline, ask).await
+        Ok(self.converse(to, header, Some(body), deadline).await?.0)
     }
 
     /// Opens a pipe to `to`, and waits until it is accepted or `deadline` has passed. The pipe
@@ -112,28 +107,29 @@ impl Peers {
         deadline: Duration,
     ) -> Result<Pipe> {
         let header = Header { form: Form::Pipe, kind, realm: *realm };
-        let ask = |link: Arc<Link>, mut channel: Channel| async move {
-            channel.writer.put(Tag::Data, &header.encode());
-            exchange(&link, &mut channel).await?;
-            Ok(Pipe::new(link, channel))
-        };
-        self.converse(to, kind, deadline, ask).await
+        let (_, link, channel) = self.converse(to, header, None, deadline).await?;
+        Ok(Pipe::new(link, channel))
     }
 
-    /// Opens a stream to `to` and does `ask` on it, all before `deadline` has passed.
-    async fn converse<T, F: Future<Output = Result<T>>>(
+    /// Opens a stream to `to`, sends `header` and `body`, and reads the answer, all before `deadline` has passed.
+    async fn converse(
         &self,
         to: &Peer,
-        kind: Kind,
+        header: Header,
+        body: Option<Bytes>,
         deadline: Duration,
-        ask: impl FnOnce(Arc<Link>, Channel) -> F,
-    ) -> Result<T> {
+    ) -> Result<(Bytes, Arc<Link>, Channel)> {
         let until = Instant::now() + deadline.min(limits::DEADLINE_MAX);
         let late = |what: &str| unreachable(to, &format!("{what} in {deadline:?}"));
-        let (link, channel) = timeout_at(until.into(), self.open(to, kind, until))
-            .await
-            .map_err(|_| late("no connection, or no free stream on it,"))??;
-        timeout_at(until.into(), ask(link, channel)).await.map_err(|_| late("no answer"))?
+        let opened = timeout_at(until.into(), self.open(to, header.kind, until)).await;
+        let (link, mut channel) =
+            opened.map_err(|_| late("no connection, or no free stream on it,"))??;
+        channel.writer.put(Tag::Data, &header.encode());
+        if let Some(body) = &body {
+            channel.writer.put(Tag::Data, body);
+        }
+        let answer = timeout_at(until.into(), exchange(&link, &mut channel)).await;
+        Ok((answer.map_err(|_| late("no answer"))??, link, channel))
     }
 
     async fn open(&self, to: &Peer, kind: Kind, deadline: Instant) -> Result<(Arc<Link>, Channel)> {
@@ -159,7 +155,11 @@ impl Peers {
 
     /// Ends all connections, and waits for their tasks.
     pub async fn shutdown(&self) {
-        if let Err(error) = self.shared.shutdown().await {
+        self.shared.stop.cancel();
+        self.shared.tasks.close();
+        if tokio::time::timeout(limits::SHUTDOWN_MAX, self.shared.tasks.wait()).await.is_err() {
+            let error =
+                Error::internal("connections with peers: some did not end in time; they are left");
             tracing::warn!("{error}");
         }
     }

@@ -42,10 +42,6 @@ impl Pulse {
         self.start.elapsed().as_millis() as u64
     }
 
-    fn heard(&self) {
-        self.heard_ms.store(self.now_ms(), Relaxed);
-    }
-
     fn wrote<T>(&self, poll: &Poll<T>) {
         if poll.is_ready() {
             self.stuck_ms.store(u64::MAX, Relaxed);
@@ -58,16 +54,12 @@ impl Pulse {
 /// A connection below TLS that records its progress in a `Pulse`.
 pub(crate) struct Watched<T> {
     io: T,
-    pulse: Arc<Pulse>,
+    pub(crate) pulse: Arc<Pulse>,
 }
 
 impl<T> Watched<T> {
     pub(crate) fn new(io: T) -> Self {
         Self { io, pulse: Arc::new(Pulse::new()) }
-    }
-
-    pub(crate) fn pulse(&self) -> Arc<Pulse> {
-        self.pulse.clone()
     }
 }
 
@@ -80,7 +72,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for Watched<T> {
         let before = buffer.filled().len();
         ready!(Pin::new(&mut self.io).poll_read(cx, buffer))?;
         if buffer.filled().len() > before {
-            self.pulse.heard();
+            self.pulse.heard_ms.store(self.pulse.now_ms(), Relaxed);
         }
         Poll::Ready(Ok(()))
     }
@@ -137,7 +129,7 @@ mod tests {
         let (here, there) = (identity(1), identity(2));
         let (near, far) = tokio::io::duplex(4 << 10);
         let near = Watched::new(near);
-        let pulse = near.pulse();
+        let pulse = near.pulse.clone();
         let connector = here.connector(there.public).unwrap().0;
         let (near, far) = tokio::join!(
             connector.connect(tls::server_name(), near),

@@ -2,13 +2,12 @@
 
 use crate::{
     Handler, Peer, dial, limits,
-    link::{Link, Undriven},
+    link::{Link, Opens},
     notices::Notices,
     serve,
     table::{Next, Outcome, Table},
     tls::{Identity, TlsStream},
 };
-use althing_protocol::Error;
 use parking_lot::Mutex;
 use std::{sync::Arc, time::Instant};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -71,12 +70,7 @@ impl Shared {
     }
 
     /// Runs a connection until it ends.
-    pub(crate) async fn drive(
-        self: &Arc<Self>,
-        link: Arc<Link>,
-        stream: TlsStream,
-        undriven: Undriven,
-    ) {
+    pub(crate) async fn drive(self: &Arc<Self>, link: Arc<Link>, stream: TlsStream, opens: Opens) {
         let (key, address) = (link.key, link.address.as_str());
         let uninvited = || link.uninvited(&*self.handler);
         let log = |what: &str| match uninvited() {
@@ -103,15 +97,6 @@ impl Shared {
             self.table.lock().lost(&link, Instant::now(), &*self.handler);
             log(&format!("disconnected: {reason}"));
         };
-        link.drive(stream, undriven, growth, opened, idle_max, lost).await;
-    }
-
-    /// Stops all tasks, and waits for them.
-    pub(crate) async fn shutdown(&self) -> Result<(), Error> {
-        self.stop.cancel();
-        self.tasks.close();
-        tokio::time::timeout(limits::SHUTDOWN_MAX, self.tasks.wait()).await.map_err(|_| {
-            Error::internal("connections with peers: some did not end in time; they are left")
-        })
+        link.drive(stream, opens, growth, opened, idle_max, lost).await;
     }
 }

@@ -142,8 +142,8 @@ impl Applier {
         if position(&header.applied) != file.position {
             return Err(halt(&format!("the file holds entry {}", header.applied.index)));
         }
-        if at < self.tip.applied().index {
-            let own = self.tip.applied().index;
+        let own = self.tip.applied().index;
+        if at < own {
             return Err(halt(&format!("this node has applied entry {own}")));
         }
         self.core.flusher.wait_idle().map_err(Halt)?;
@@ -327,15 +327,12 @@ impl Applier {
     fn diverged(&self, found: Divergence) -> String {
         let dir = &self.core.options.dir;
         let kept = Divergence::read(dir).ok().flatten();
-        let found = match kept.filter(|kept| kept.checkpoint == found.checkpoint) {
-            Some(kept) => kept,
-            None => {
-                if let Err(error) = found.clone().keep(dir) {
-                    tracing::error!(%error, "writing the report on the divergence failed");
-                }
-                found
+        let found = kept.filter(|kept| kept.checkpoint == found.checkpoint).unwrap_or_else(|| {
+            if let Err(error) = found.clone().keep(dir) {
+                tracing::error!(%error, "writing the report on the divergence failed");
             }
-        };
+            found
+        });
         let reason = found.reason(dir);
         self.core.cluster.diverged.send_replace(Some(found));
         reason

@@ -123,23 +123,20 @@ pub(crate) fn vouched(
     voters: &BTreeSet<PublicKey>,
 ) -> Result<(CheckpointValues, BTreeSet<PublicKey>)> {
     let values = CheckpointValues::try_from(checkpoint)?;
+    let index = values.index;
     // More signatures than voters need not be looked at.
     let signatures = checkpoint.signatures.iter().take(voters.len() + 1);
     let mut signers = BTreeSet::new();
     for signature in signatures {
         let node = values.verify(realm, signature)?;
-        check_voter(values.index, &node, voters)?;
+        check_voter(index, &node, voters)?;
         if !signers.insert(node) {
-            return Err(Error::invalid(format!(
-                "checkpoint {}: node {node} signed it twice",
-                values.index
-            )));
+            return Err(Error::invalid(format!("checkpoint {index}: node {node} signed it twice")));
         }
     }
     if signers.len() < quorum(voters) && voters.len() > 1 {
         return Err(Error::denied(format!(
-            "checkpoint {}: {} of {} voters vouch for it, {} must",
-            values.index,
+            "checkpoint {index}: {} of {} voters vouch for it, {} must",
             signers.len(),
             voters.len(),
             quorum(voters)

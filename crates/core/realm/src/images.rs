@@ -171,15 +171,12 @@ impl NodeImages {
         let failure = image_cache.failures.get(hash).cloned();
         drop(image_cache);
         let found = if self.is_present(hash) { ImageState::Present } else { ImageState::Absent };
-        match failure {
-            Some(Failure::Refused(error)) => {
-                ImageStatus { reason: Some(error.message), ..at(ImageState::Refused) }
-            }
-            Some(Failure::Node(halt)) => {
-                ImageStatus { reason: Some(halt.to_string()), ..at(found) }
-            }
-            None => at(found),
-        }
+        let (state, reason) = match failure {
+            Some(Failure::Refused(error)) => (ImageState::Refused, Some(error.message)),
+            Some(Failure::Node(halt)) => (found, Some(halt.to_string())),
+            None => (found, None),
+        };
+        ImageStatus { reason, ..at(state) }
     }
 
     /// How far an image is that is not ready. New words mean progress, so repeated attempts keep the same words.

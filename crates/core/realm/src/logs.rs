@@ -46,8 +46,7 @@ impl Logs {
             return;
         }
         let mut rings = self.0.lock();
-        for line in lines {
-            let LogLine { index, program, actor, level, text } = line;
+        for LogLine { index, program, actor, level, text } in lines {
             rings.entry(program).or_default().push(index, actor, level, text);
         }
     }

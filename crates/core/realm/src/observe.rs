@@ -16,6 +16,7 @@ use althing_log::{Body, Id, Record, SnapshotFile};
 use althing_protocol::{
     CheckpointValues, Error, Hash, Head, PublicKey, RealmId, Result, realm_id, v1,
 };
+use althing_state::{Applied, Fingerprint};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use std::sync::Arc;
@@ -136,20 +137,15 @@ impl Realm {
 
     /// Both chains after the newest entry here.
     pub fn head(&self) -> Head {
-        let view = self.core.store.view();
-        let applied = view.applied();
-        let (entry_chain, result_chain) = (applied.entry_chain, applied.result_chain);
-        Head { index: applied.index, entry_chain, result_chain }
+        let Applied { index, entry_chain, result_chain, .. } = *self.core.store.view().applied();
+        Head { index, entry_chain, result_chain }
     }
 
     /// Both chains after the entry at `index`; none when it is not here, or no longer.
     pub fn head_at(&self, index: u64) -> Result<Option<Head>> {
         let found = self.core.store.view().fingerprint(index).map_err(internal)?;
-        let head = |chains: althing_state::Fingerprint| Head {
-            index,
-            entry_chain: chains.entry_chain,
-            result_chain: chains.result_chain,
-        };
+        let head =
+            |Fingerprint { entry_chain, result_chain }| Head { index, entry_chain, result_chain };
         Ok(found.map(head))
     }
 

@@ -98,12 +98,8 @@ impl Realm {
                     None => None,
                 };
                 result_bytes += result.as_ref().map_or(0, |result| result.len());
-                entries.push(LogEntry {
-                    index: item.index,
-                    term: item.term,
-                    entry: item.bytes,
-                    result,
-                });
+                let (index, term, entry) = (item.index, item.term, item.bytes);
+                entries.push(LogEntry { index, term, entry, result });
                 if result_bytes > RESULTS_BYTES_MAX {
                     break;
                 }

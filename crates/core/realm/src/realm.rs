@@ -149,13 +149,11 @@ impl Realm {
         }
         .encode_to_vec();
         let writes = genesis_writes(&genesis)?;
-        let at = |e: std::io::Error| {
-            Error::unavailable(format!("realm in {}: {e}", options.dir.display()))
-        };
-        fs::create_dir_all(&options.dir).map_err(at)?;
+        let dir = options.dir.display();
+        let made = fs::create_dir_all(&options.dir);
+        made.map_err(|e| Error::unavailable(format!("realm in {dir}: {e}")))?;
         let path = state_path(&options.dir);
         if path.exists() {
-            let dir = options.dir.display();
             return Err(Error::conflict(format!(
                 "realm in {dir}: exists; choose another directory"
             )));

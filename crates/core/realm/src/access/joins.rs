@@ -77,11 +77,8 @@ impl Search {
             for item in items {
                 if item.bytes.is_some_and(|bytes| memchr::memmem::find(&bytes, b"role_").is_some())
                 {
-                    realm
-                        .entries(item.index, 1, 0)
-                        .await?
-                        .iter()
-                        .try_for_each(|it| self.note(it))?;
+                    let entries = realm.entries(item.index, 1, 0).await?;
+                    entries.iter().try_for_each(|entry| self.note(entry))?;
                 }
                 self.next = item.index + 1;
             }

@@ -69,13 +69,8 @@ impl Realm {
         }
         let grants = self.grants_named(&records).await?;
         let next = if search.is_backwards() { left.end } else { left.start };
-        Ok(AuditPage {
-            records,
-            grants,
-            next: (!left.is_empty()).then_some(next),
-            first_kept,
-            last,
-        })
+        let next = (!left.is_empty()).then_some(next);
+        Ok(AuditPage { records, grants, next, first_kept, last })
     }
 
     /// Finds the grants of the records whose entries have no note.

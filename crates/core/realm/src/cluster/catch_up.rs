@@ -41,14 +41,8 @@ impl Realm {
             let _ = timeout(LEVEL_WAIT, applied.wait_for(|now| *now >= decided)).await;
         }
         let applied = *applied.borrow();
-        CatchUp {
-            applied,
-            decided,
-            snapshot: *core.cluster.received.borrow(),
-            is_in_log: core
-                .cluster
-                .standing()
-                .is_ok_and(|it| it.members.all().contains(&self.me())),
-        }
+        let snapshot = *core.cluster.received.borrow();
+        let is_in_log = self.standing().is_ok_and(|it| it.members.all().contains(&self.me()));
+        CatchUp { applied, decided, snapshot, is_in_log }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Cluster, check_votes_without, kind};
 use crate::{Realm, halt::internal, realm::Core};
-use althing_protocol::{Error, Kind, Result, sys, v1};
+use althing_protocol::{Error, Kind, Result, sys};
 use althing_state::Store;
 use bytes::Bytes;
 use futures::future::join_all;
@@ -48,13 +48,12 @@ impl Realm {
             Err(error) => return Err(error),
         };
         let outcome = outcome.ok_or_else(|| internal("a member left without an outcome"))?;
-        if let Some(v1::outcome::Result::Failure(failure)) = &outcome.result {
-            return Err(failure.into());
-        }
+        let index = outcome.index;
+        outcome.into_output()?;
         let mut ended = core.cluster.ended.subscribe();
         // The node has left even on timeout. It only takes part in Raft a little longer.
         let _ = timeout(LET_GO_WAIT, ended.wait_for(Option::is_some)).await;
-        Ok(Some(outcome.index))
+        Ok(Some(index))
     }
 
     /// Whether this node is a member no more, so that its realm has stopped here for good.

@@ -271,14 +271,12 @@ impl Cluster {
         let directory = self.links.directory();
         let votes = |member: &&LiveMember| member.in_log() == InLog::Voter;
         let voters = live.members.values().filter(votes).count();
-        let silent =
-            live.members.iter().filter(|(_, member)| votes(member) && member.silence().is_some());
-        let silent: Vec<String> = silent
-            .map(|(id, _)| match directory.peer(*id) {
-                Ok(peer) if !peer.address.is_empty() => format!("{id} ({})", peer.address),
-                _ => id.to_string(),
-            })
-            .collect();
+        let name = |id: u64| match directory.peer(id) {
+            Ok(peer) if !peer.address.is_empty() => format!("{id} ({})", peer.address),
+            _ => id.to_string(),
+        };
+        let silent = live.members.iter().filter(|(_, it)| votes(it) && it.silence().is_some());
+        let silent: Vec<String> = silent.map(|(id, _)| name(*id)).collect();
         (silent.len() * 2 >= voters && !silent.is_empty()).then(|| {
             Error::unavailable(format!(
                 "{} of {voters} voters do not answer: {}; start their nodes, or say where they are now with \

@@ -76,17 +76,13 @@ impl Cluster {
     /// The leader's report, or this node's if no leader answers. `own` is this node's health, if the caller shows it.
     pub(crate) async fn live(&self, own: Option<Health>) -> Result<Live> {
         let here = self.live_told(own)?;
-        let Some(leader) = here.leader.filter(|id| *id != self.me) else {
-            return Ok(here);
-        };
+        let Some(leader) = here.leader.filter(|id| *id != self.me) else { return Ok(here) };
         let asked = self.links.ask(leader, kind::LIVE, Bytes::new(), ANSWER_WAIT).await;
-        match asked.and_then(|bytes| decode("how the members are", &bytes)) {
-            Ok(live) => Ok(live),
-            Err(error) => {
-                tracing::debug!(leader, %error, "the leader does not say how the members are");
-                Ok(here)
-            }
-        }
+        let told = asked.and_then(|bytes| decode("how the members are", &bytes));
+        Ok(told.unwrap_or_else(|error| {
+            tracing::debug!(leader, %error, "the leader does not say how the members are");
+            here
+        }))
     }
 
     /// The report for users and other nodes. A member that has not answered since this node began to poll counts as

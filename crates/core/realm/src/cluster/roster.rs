@@ -94,11 +94,8 @@ async fn ask_for_members(core: &Arc<Core>) {
     });
     let mut asked: FuturesUnordered<_> = asked.collect();
     while let Some((id, answer)) = asked.next().await {
-        let heard = match answer {
-            Ok(told) => hear_of_members(core, told).await,
-            Err(error) => Err(error),
-        };
-        if let Err(error) = heard {
+        let heard = async { hear_of_members(core, answer?).await };
+        if let Err(error) = heard.await {
             tracing::debug!(id, %error, "asking who the members are");
         }
     }
@@ -107,11 +104,9 @@ async fn ask_for_members(core: &Arc<Core>) {
 /// Saves another member's list if it is newer and differs. After a restart, the list may be the only way to reach
 /// the others.
 pub(super) async fn hear_of_members(core: &Arc<Core>, told: Members) -> Result<()> {
-    if told.members.len() > MEMBERS_MAX {
-        return Err(Error::invalid(format!(
-            "{} members, at most {MEMBERS_MAX}",
-            told.members.len()
-        )));
+    let count = told.members.len();
+    if count > MEMBERS_MAX {
+        return Err(Error::invalid(format!("{count} members, at most {MEMBERS_MAX}")));
     }
     if told.as_of <= members_known(core) || !core.cluster.links.directory().differs(&told) {
         return Ok(());

@@ -73,10 +73,8 @@ impl Handler for Service {
             if kind == kind::SUPPLY {
                 return core.execution.contents.serve(pipe).await;
             }
-            let Ok((log, id)) = core.cluster.log().and_then(|log| Ok((log, member(&core.cluster, &from)?)))
-            else {
-                return;
-            };
+            let Ok(log) = core.cluster.log() else { return };
+let Ok(id) = member(&core.cluster, &from) else { return };
             match kind {
                 kind::APPENDS => exchange_here(&log, id, pipe).await,
                 kind::SNAPSHOT => snapshots::receive(&core, &log, id, pipe).await,

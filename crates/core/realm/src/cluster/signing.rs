@@ -119,15 +119,9 @@ async fn ask_voters(core: &Core, round: &mut SigningRound) -> Option<v1::Checkpo
     let ask = |voter| async move { (voter, ask_voter(core, voter, index).await) };
     let mut asked: FuturesUnordered<_> = round.missing().copied().map(ask).collect();
     while let Some((voter, answer)) = asked.next().await {
-        let counted = match answer {
-            Ok(Some((values, signature))) => round.add(values, signature),
-            Ok(None) => continue,
-            Err(error) => {
-                tracing::debug!(index, %voter, %error, "asking a voter for a checkpoint");
-                continue;
-            }
-        };
-        match counted {
+        let failed = |error: &Error| tracing::debug!(index, %voter, %error, "asking a voter for a checkpoint");
+        let Ok(Some((values, signature))) = answer.inspect_err(failed) else { continue };
+        match round.add(values, signature) {
             Ok(Some(decided)) => return Some(decided),
             Ok(None) => {}
             Err(error) => {

@@ -35,9 +35,7 @@ pub(crate) async fn send(mut pipe: Pipe, offer: Bytes, outgoing: &Arc<Outgoing>)
     let (mut at, end) = (u64::from_le_bytes(have), outgoing.offer().bytes);
     tracing::info!(bytes = end, from = at, "sending a snapshot");
     while at < end {
-        let file = Arc::clone(outgoing);
-        let read = move || file.chunk(at, CHUNK_BYTES_MAX);
-        let chunk = blocking(read).await?;
+        let chunk = blocking_with(outgoing, move |file| file.chunk(at, CHUNK_BYTES_MAX)).await?;
         if chunk.is_empty() {
             return Err(malformed("a place behind the end of the file"));
         }
@@ -52,8 +50,7 @@ pub(crate) async fn send(mut pipe: Pipe, offer: Bytes, outgoing: &Arc<Outgoing>)
 
 /// Receives a snapshot from member `from`, and installs it.
 pub(crate) async fn receive(core: &Arc<Core>, log: &RealmLog, from: u64, mut pipe: Pipe) {
-    let received = receive_file(core, log, from, &mut pipe).await;
-    let answered = match received {
+    let answered = match receive_file(core, log, from, &mut pipe).await {
         Ok(answer) => pipe.send(answer).await,
         Err(error) => {
             tracing::warn!(from, %error, "installing a snapshot failed");

@@ -96,18 +96,14 @@ impl KeptImages {
         let mut needs = self.needs.lock();
         let before = needs.of.clone();
         for hash in in_use {
-            match needs.of.get(hash) {
-                Some(Need::Since(_)) => {}
-                _ => drop(needs.of.insert(*hash, Need::Since(index))),
+            if !matches!(needs.of.get(hash), Some(Need::Since(_))) {
+                needs.of.insert(*hash, Need::Since(index));
             }
         }
         needs.of.retain(|hash, need| {
-            match *need {
-                // If `at > index`, an entry newer than the caller's view has loaded the image.
-                Need::Since(at) if at <= index && !in_use.contains(hash) => {
-                    *need = Need::Until(index);
-                }
-                _ => {}
+            // If `at > index`, an entry newer than the caller's view has loaded the image.
+            if matches!(*need, Need::Since(at) if at <= index) && !in_use.contains(hash) {
+                *need = Need::Until(index);
             }
             !matches!(*need, Need::Until(last) if last < first_kept)
         });
@@ -123,10 +119,9 @@ impl KeptImages {
         let _one_at_a_time = self.saving.lock();
         let table = {
             let mut needs = self.needs.lock();
-            if !needs.is_unsaved {
+            if !std::mem::take(&mut needs.is_unsaved) {
                 return Ok(());
             }
-            needs.is_unsaved = false;
             Table { rows: needs.of.iter().map(row).collect() }
         };
         let saved = store.meta_put(KEPT, &table.encode_to_vec());

@@ -174,15 +174,16 @@ pub struct Shown {
     pub keys_more: Option<bool>,
 }
 
-pub(super) fn unknown(program: &str) -> Error {
-    Error::not_found(format!(
-        "program {program}: not in this realm; `althing programs` lists its programs"
-    ))
+pub(super) fn find(machine: &Machine, view: &View, program: &str) -> Result<v1::ProgramInfo> {
+    machine.program(view, program).map_err(internal)?.ok_or_else(|| {
+        Error::not_found(format!(
+            "program {program}: not in this realm; `althing programs` lists its programs"
+        ))
+    })
 }
 
 fn show(machine: &Machine, view: &View, input: ShowInput) -> Result<Shown> {
-    let info = machine.program(view, &input.program).map_err(internal)?;
-    let info = info.ok_or_else(|| unknown(&input.program))?;
+    let info = find(machine, view, &input.program)?;
     let counted = input.count_keys.then(|| machine.program_keys(view, &info.program));
     let (keys, keys_more) = counted.transpose().map_err(internal)?.unzip();
     Ok(Shown { program: program(view, info)?, keys, keys_more })

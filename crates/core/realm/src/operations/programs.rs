@@ -1,13 +1,9 @@
 //! The descriptions, queries and logs of programs.
 
 use super::{actors, blocking, catalog, need_sys, page_limit};
-use crate::{LoggedLine, Realm, api, halt::internal};
+use crate::{LoggedLine, Realm, api, blocking_with};
 use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
-use althing_protocol::{
-    Error, Hash, Result,
-    v1::{ImageInfo, image_info::Kind},
-};
-use althing_state::View;
+use althing_protocol::{Error, Hash, Result, v1::image_info::Kind};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -73,7 +69,13 @@ async fn describe(
 ) -> Result<Description> {
     let view = realm.view(context.read).await?;
     let (program, index) = (input.program, view.applied().index);
-    let image = active(&realm, &view, &program).await?;
+    let (state, id) = (view.clone(), program.clone());
+    let info =
+        blocking_with(&realm, move |it| catalog::find(&it.core.machine, &state, &id)).await?;
+    // A disabled program has an active image too.
+    let image = info.active.ok_or_else(|| {
+        Error::not_found(format!("program {program}: staged but not active; activate it"))
+    })?;
     let kind = catalog::kind(&image).to_owned();
     let description = match image.kind() {
         Kind::Actor => actors::description(realm, view, program.clone()).await?,
@@ -85,18 +87,6 @@ async fn describe(
     };
     let version = image.manifest.unwrap_or_default().version;
     Ok(Description { program, version, kind, description, index })
-}
-
-/// The image of `program` that runs, or would if it were not disabled.
-async fn active(realm: &Arc<Realm>, view: &View, program: &str) -> Result<ImageInfo> {
-    let (realm, view, program) = (Arc::clone(realm), view.clone(), program.to_owned());
-    blocking(move || {
-        let info = realm.core.machine.program(&view, &program).map_err(internal)?;
-        info.ok_or_else(|| catalog::unknown(&program))?.active.ok_or_else(|| {
-            Error::not_found(format!("program {program}: staged but not active; activate it"))
-        })
-    })
-    .await
 }
 
 /// A query.

@@ -178,8 +178,7 @@ impl Own {
     }
 
     fn free_name(&self) -> Result<PathBuf> {
-        let name = self.dir.file_name().map(|name| name.to_string_lossy().into_owned());
-        let name = name.unwrap_or_default();
+        let name = self.dir.file_name().unwrap_or_default().to_string_lossy();
         let names =
             (1..1_000).map(|n| self.dir.with_file_name(format!("{name}.before-repair-{n}")));
         names.into_iter().find(|name| !name.exists()).ok_or_else(|| {

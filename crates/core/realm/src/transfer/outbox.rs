@@ -87,11 +87,8 @@ impl Outbox {
     /// A cut of the log may overtake a file while the file is made. The receiver of such a file would lack the
     /// next entry, and would get the same file again and again.
     fn withdraw_before(&self, first_kept: u64) {
-        let files = self.files.lock();
-        files
-            .iter()
-            .filter(|file| file.offer.applied.index + 1 < first_kept)
-            .for_each(|file| file.age());
+        let is_overtaken = |file: &&Arc<Outgoing>| file.offer.applied.index + 1 < first_kept;
+        self.files.lock().iter().filter(is_overtaken).for_each(|file| file.age());
     }
 
     /// Drops files that nobody holds, and nobody has read from for long.

@@ -67,8 +67,7 @@ pub struct UpgradeOutput {
 }
 
 fn upgrade(machine: &Machine, view: &View, input: ProgramInput) -> Result<UpgradeOutput> {
-    let info = machine.program(view, &input.program).map_err(internal)?;
-    info.ok_or_else(|| catalog::unknown(&input.program))?;
+    catalog::find(machine, view, &input.program)?;
     let program = machine.actor_program(view, &input.program).map_err(internal)?;
     Ok(UpgradeOutput { upgrade: program.into(), index: view.applied().index })
 }

@@ -2,14 +2,14 @@
 
 use althing_protocol::{Error, PublicKey, Result};
 use governor::{
-    NotUntil, Quota, RateLimiter,
+    Quota, RateLimiter,
     clock::{Clock, DefaultClock},
     middleware::NoOpMiddleware,
     nanos::Nanos,
     state::StateStore,
 };
 use parking_lot::Mutex;
-use std::{collections::HashMap, num::NonZeroU32, time::Duration};
+use std::{collections::HashMap, num::NonZeroU32, sync::Arc, time::Duration};
 
 /// Authors remembered at once.
 const AUTHORS_MAX: usize = 4_096;
@@ -20,7 +20,7 @@ const AUTHORS_MAX: usize = 4_096;
 /// full burst, so the most that forgetting gives away is a burst.
 pub struct RateLimit<C: Clock = DefaultClock> {
     limiter: RateLimiter<PublicKey, Authors, C, NoOpMiddleware<C::Instant>>,
-    clock: C,
+    authors: Authors,
     burst: NonZeroU32,
 }
 
@@ -32,18 +32,19 @@ impl RateLimit {
 
     /// A limit of `count` a minute, all of which may come at once.
     pub fn per_minute(count: NonZeroU32) -> Self {
-        let clock = DefaultClock::default();
-        let limiter = RateLimiter::new(Quota::per_minute(count), Authors::default(), clock.clone());
-        Self { limiter, clock, burst: count }
+        Self::with_quota(Quota::per_minute(count), DefaultClock::default())
     }
 }
 
 impl<C: Clock + Clone> RateLimit<C> {
     /// A limit on `clock`.
     pub fn with_clock(per_second: NonZeroU32, burst: NonZeroU32, clock: C) -> Self {
-        let quota = Quota::per_second(per_second).allow_burst(burst);
-        let limiter = RateLimiter::new(quota, Authors::default(), clock.clone());
-        Self { limiter, clock, burst }
+        Self::with_quota(Quota::per_second(per_second).allow_burst(burst), clock)
+    }
+
+    fn with_quota(quota: Quota, clock: C) -> Self {
+        let (authors, burst) = (Authors::default(), quota.burst_size());
+        Self { limiter: RateLimiter::new(quota, authors.clone(), clock), authors, burst }
     }
 
     /// Takes `cost` of `author`'s rate, all or nothing. Cost 0 is free; a cost above the burst
@@ -53,14 +54,11 @@ impl<C: Clock + Clone> RateLimit<C> {
     /// `exhausted`, with the time after which it will pass if the author sends nothing else.
     pub fn check(&self, author: &PublicKey, cost: u32) -> Result<()> {
         let Some(cost) = NonZeroU32::new(cost.min(self.burst.get())) else { return Ok(()) };
-        let refused = match self.limiter.check_key_n(author, cost) {
+        let wait = match self.limiter.check_key_n(author, cost) {
             Ok(Ok(())) => return Ok(()),
-            Ok(Err(refused)) => Some(refused),
-            Err(_) => None,
+            Ok(Err(refused)) => refused.wait_time_from(self.limiter.clock().now()),
+            Err(_) => Duration::from_secs(1),
         };
-        let wait = refused.map_or(Duration::from_secs(1), |refused: NotUntil<C::Instant>| {
-            refused.wait_time_from(self.clock.now())
-        });
         let wait_ms = u64::try_from(wait.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX).max(1);
         Err(Error::exhausted(format!(
             "rate of author {author}: used up; try again in {wait_ms} ms, or raise the rate in \
@@ -71,13 +69,13 @@ impl<C: Clock + Clone> RateLimit<C> {
 
     /// Authors remembered now.
     pub fn authors(&self) -> usize {
-        self.limiter.len()
+        self.authors.0.lock().len()
     }
 }
 
 /// When each author would have its whole burst again.
-#[derive(Default)]
-struct Authors(Mutex<HashMap<PublicKey, Nanos>>);
+#[derive(Clone, Default)]
+struct Authors(Arc<Mutex<HashMap<PublicKey, Nanos>>>);
 
 impl StateStore for Authors {
     type Key = PublicKey;
@@ -94,20 +92,6 @@ impl StateStore for Authors {
         }
         authors.insert(*author, full_at);
         Ok(verdict)
-    }
-}
-
-impl governor::state::keyed::ShrinkableKeyedStateStore<PublicKey> for Authors {
-    fn retain_recent(&self, drop_below: Nanos) {
-        self.0.lock().retain(|_, full_at| *full_at > drop_below);
-    }
-
-    fn len(&self) -> usize {
-        self.0.lock().len()
-    }
-
-    fn is_empty(&self) -> bool {
-        self.len() == 0
     }
 }
 

@@ -9,6 +9,23 @@
 //! run. The instructions of replicated actions are checked at the realm's intake and again when they
 //! are applied; the verdict at apply counts.
 
+/// Converts between an enum of JSON and its twin in the log: both ways, or with `=>` one way.
+macro_rules! same_variants {
+    ($json:ty, $log:ty: $($variant:ident),+) => {
+        same_variants!($json => $log: $($variant),+);
+        same_variants!($log => $json: $($variant),+);
+    };
+    ($from:ty => $to:ty: $($variant:ident),+) => {
+        impl From<$from> for $to {
+            fn from(value: $from) -> Self {
+                match value {
+                    $(<$from>::$variant => Self::$variant),+
+                }
+            }
+        }
+    };
+}
+
 pub mod actor;
 pub mod api;
 pub mod blob;

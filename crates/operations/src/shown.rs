@@ -12,12 +12,8 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     if !text.contains(steers) {
         return Cow::Borrowed(text);
     }
-    let shown = text.chars().flat_map(|c| {
-        let escaped = steers(c).then(|| c.escape_default());
-        let plain = (!steers(c)).then_some(c);
-        escaped.into_iter().flatten().chain(plain)
-    });
-    Cow::Owned(shown.collect())
+    let shown = |c: char| if steers(c) { c.escape_default().to_string() } else { c.to_string() };
+    Cow::Owned(text.chars().map(shown).collect())
 }
 
 /// A value on one line: as text where it is text, cut to `width` characters.

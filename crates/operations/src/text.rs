@@ -114,17 +114,11 @@ pub fn steers(c: char) -> bool {
 /// A name inside a sentence: what steers the text is replaced, and what is longer than `chars_max`
 /// is cut.
 pub fn on_one_line(text: &str, chars_max: usize) -> String {
-    let mut shown: String = text
-        .chars()
-        .take(chars_max + 1)
-        .map(|c| if steers(c) { char::REPLACEMENT_CHARACTER } else { c })
-        .collect();
-    if let Some((at, _)) = shown.char_indices().nth(chars_max) {
-        let last = shown[..at].chars().next_back().map_or(0, char::len_utf8);
-        shown.truncate(at - last);
-        shown.push('…');
+    let shown = text.chars().map(|c| if steers(c) { char::REPLACEMENT_CHARACTER } else { c });
+    match text.chars().nth(chars_max) {
+        Some(_) => shown.take(chars_max.saturating_sub(1)).chain(['…']).collect(),
+        None => shown.collect(),
     }
-    shown
 }
 
 /// `text` as one word of a shell.

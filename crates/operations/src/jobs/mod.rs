@@ -1,22 +1,5 @@
 //! The actions of `jobs.*`, and the JSON of its queries. `realm` answers the queries.
 
-/// Converts both ways between an enum of JSON and its twin in the log.
-macro_rules! same_variants {
-    ($json:ty, $log:ty: $($variant:ident),+) => {
-        same_variants!($json => $log: $($variant),+);
-        same_variants!($log => $json: $($variant),+);
-    };
-    ($from:ty => $to:ty: $($variant:ident),+) => {
-        impl From<$from> for $to {
-            fn from(value: $from) -> Self {
-                match value {
-                    $(<$from>::$variant => Self::$variant),+
-                }
-            }
-        }
-    };
-}
-
 mod actions;
 mod inputs;
 mod job;

@@ -209,8 +209,10 @@ fn each<T, U>(field: &str, list: Vec<T>, convert: fn(T) -> Result<U>) -> Result<
     list.into_iter().enumerate().map(convert).collect()
 }
 
+same_variants!(Comparison => v1::condition::Comparison: Equal, NotEqual, Less, Greater);
+
 fn condition(input: Condition) -> Result<v1::Condition> {
-    use v1::condition::{Comparison as Wire, Target};
+    use v1::condition::Target;
     let value = text::optional_bytes("value", input.value, input.value_base64)?;
     let target = match (value, input.create, input.modify) {
         (Some(value), None, None) => Target::Value(value),
@@ -222,25 +224,20 @@ fn condition(input: Condition) -> Result<v1::Condition> {
             ));
         }
     };
-    let comparison = match input.comparison {
-        Comparison::Equal => Wire::Equal,
-        Comparison::NotEqual => Wire::NotEqual,
-        Comparison::Less => Wire::Less,
-        Comparison::Greater => Wire::Greater,
-    };
     Ok(v1::Condition {
         key: text::bytes("key", input.key, input.key_base64)?,
-        comparison: comparison.into(),
+        comparison: v1::condition::Comparison::from(input.comparison).into(),
         target: Some(target),
     })
 }
 
 fn op(input: Step) -> Result<v1::Op> {
     use v1::op::Op as Wire;
+    let key = |input: KeyInput| text::bytes("key", input.key, input.key_base64);
     let op = match input {
         Step::Put(input) => Wire::Put(put(input)?),
-        Step::Delete(input) => Wire::Delete(v1::Delete { key: input.bytes()? }),
-        Step::Get(input) => Wire::Get(v1::Get { key: input.bytes()? }),
+        Step::Delete(input) => Wire::Delete(v1::Delete { key: key(input)? }),
+        Step::Get(input) => Wire::Get(v1::Get { key: key(input)? }),
     };
     Ok(v1::Op { op: Some(op) })
 }

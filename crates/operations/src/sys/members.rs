@@ -107,14 +107,7 @@ pub enum Role {
     Learner,
 }
 
-impl From<Role> for v1::MemberRole {
-    fn from(role: Role) -> Self {
-        match role {
-            Role::Voter => Self::Voter,
-            Role::Learner => Self::Learner,
-        }
-    }
-}
+same_variants!(Role => v1::MemberRole: Voter, Learner);
 
 fn invite(input: InviteInput) -> Result<v1::MemberInvite> {
     let invite = text::public_key("invite", &input.invite)?.0.to_vec();

@@ -1,10 +1,6 @@
 //! The inputs of `kv.*`.
 
-use crate::{
-    descriptor::{plain_enum, without_default},
-    text,
-};
-use althing_protocol::Result;
+use crate::descriptor::{plain_enum, without_default};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -64,12 +60,6 @@ pub struct KeyInput {
     pub key: Option<String>,
     /// The key, in base64.
     pub key_base64: Option<String>,
-}
-
-impl KeyInput {
-    pub(super) fn bytes(self) -> Result<Vec<u8>> {
-        text::bytes("key", self.key, self.key_base64)
-    }
 }
 
 /// The key to write, the state in which it must be now, and its new value.

@@ -23,10 +23,10 @@ pub(crate) struct Admission {
     rate: RateLimit,
     /// Lower rates, by the subject that they are for.
     subjects: Vec<(String, RateLimit)>,
-    requests: Arc<Semaphore>,
-    streams: Arc<Semaphore>,
-    polls: Arc<Semaphore>,
-    limits: Limits,
+    pub(crate) requests: Permits,
+    pub(crate) streams: Permits,
+    /// Polls of workers have room of their own, so waiting keeps no request out.
+    pub(crate) polls: Permits,
 }
 
 impl Admission {
@@ -35,13 +35,15 @@ impl Admission {
         let of_subject = |(subject, rate): (&String, &u32)| {
             (subject.clone(), RateLimit::new(at_least_one(*rate), at_least_one(*rate)))
         };
+        let requests = "requests are being worked on, the limit (limits.requests_max); try again";
+        let streams = "streams are open, the limit (limits.streams_max); close one, or try later";
+        let polls = "polls of workers wait, the limit; try later";
         Self {
             subjects: limits.subjects.iter().map(of_subject).collect(),
             rate: RateLimit::new(at_least_one(limits.rate_per_second), at_least_one(limits.burst)),
-            requests: Arc::new(Semaphore::new(limits.requests_max)),
-            streams: Arc::new(Semaphore::new(limits.streams_max)),
-            polls: Arc::new(Semaphore::new(POLLS_MAX)),
-            limits: limits.clone(),
+            requests: Permits::new(limits.requests_max, RETRY_AFTER_MS, requests),
+            streams: Permits::new(limits.streams_max, STREAM_RETRY_AFTER_MS, streams),
+            polls: Permits::new(POLLS_MAX, STREAM_RETRY_AFTER_MS, polls),
         }
     }
 
@@ -85,50 +87,30 @@ impl Admission {
         }
         Ok(())
     }
-
-    /// Room for one request, for as long as the permit is held.
-    pub(crate) fn request(&self) -> Result<Permit> {
-        let most = self.limits.requests_max;
-        permit(&self.requests, RETRY_AFTER_MS, || {
-            format!(
-                "node: {most} requests are being worked on, the limit (limits.requests_max); try again"
-            )
-        })
-    }
-
-    /// Room for one poll of a worker. Polls have room of their own, so waiting keeps no request out.
-    pub(crate) fn poll(&self) -> Result<Permit> {
-        permit(&self.polls, STREAM_RETRY_AFTER_MS, || {
-            format!("node: {POLLS_MAX} polls of workers wait, the limit; try later")
-        })
-    }
-
-    pub(crate) fn polls_in_use(&self) -> usize {
-        POLLS_MAX - self.polls.available_permits()
-    }
-
-    /// Room for one stream, for as long as the permit is held.
-    pub(crate) fn stream(&self) -> Result<Permit> {
-        let most = self.limits.streams_max;
-        permit(&self.streams, STREAM_RETRY_AFTER_MS, || {
-            format!(
-                "node: {most} streams are open, the limit (limits.streams_max); close one, or try later"
-            )
-        })
-    }
-
-    /// Requests being worked on, and streams open.
-    pub(crate) fn in_use(&self) -> (usize, usize) {
-        (
-            self.limits.requests_max - self.requests.available_permits(),
-            self.limits.streams_max - self.streams.available_permits(),
-        )
-    }
 }
 
-fn permit(room: &Arc<Semaphore>, retry_ms: u64, full: impl Fn() -> String) -> Result<Permit> {
-    let permit = Arc::clone(room).try_acquire_owned();
-    permit.map_err(|_| Error::exhausted(full()).retry_after_ms(retry_ms))
+/// Room for a number of requests of one kind at once.
+pub(crate) struct Permits {
+    free: Arc<Semaphore>,
+    most: usize,
+    refusal: Error,
+}
+
+impl Permits {
+    /// In the refusal, the words `full` follow the number.
+    fn new(most: usize, retry_ms: u64, full: &str) -> Self {
+        let refusal = Error::exhausted(format!("node: {most} {full}")).retry_after_ms(retry_ms);
+        Self { free: Arc::new(Semaphore::new(most)), most, refusal }
+    }
+
+    /// Room for one, for as long as the permit is held.
+    pub(crate) fn take(&self) -> Result<Permit> {
+        Arc::clone(&self.free).try_acquire_owned().map_err(|_| self.refusal.clone())
+    }
+
+    pub(crate) fn in_use(&self) -> usize {
+        self.most - self.free.available_permits()
+    }
 }
 
 /// Checks the subjects that have a rate of their own.
@@ -187,22 +169,22 @@ mod tests {
     #[test]
     fn polls_use_up_only_their_own_room() {
         let admission = Admission::new(&Limits::default());
-        let _waiting: Vec<_> = (0..POLLS_MAX).map(|_| admission.poll().unwrap()).collect();
-        assert_eq!(admission.poll().unwrap_err().kind, Kind::Exhausted);
-        assert_eq!(admission.in_use(), (0, 0));
+        let _waiting: Vec<_> = (0..POLLS_MAX).map(|_| admission.polls.take().unwrap()).collect();
+        assert_eq!(admission.polls.take().unwrap_err().kind, Kind::Exhausted);
+        assert_eq!((admission.requests.in_use(), admission.streams.in_use()), (0, 0));
     }
 
     #[test]
     fn one_request_more_than_the_limit_is_refused_until_one_is_done() {
         let admission =
             Admission::new(&Limits { requests_max: 1, streams_max: 1, ..Limits::default() });
-        let request = admission.request().unwrap();
-        let _stream = admission.stream().unwrap();
-        assert_eq!(admission.in_use(), (1, 1));
-        let refused = admission.request().unwrap_err();
+        let request = admission.requests.take().unwrap();
+        let _stream = admission.streams.take().unwrap();
+        assert_eq!((admission.requests.in_use(), admission.streams.in_use()), (1, 1));
+        let refused = admission.requests.take().unwrap_err();
         assert_eq!((refused.kind, refused.retry_after_ms), (Kind::Exhausted, Some(RETRY_AFTER_MS)));
-        assert!(admission.stream().is_err());
+        assert!(admission.streams.take().is_err());
         drop(request);
-        assert!(admission.request().is_ok());
+        assert!(admission.requests.take().is_ok());
     }
 }

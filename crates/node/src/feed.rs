@@ -76,7 +76,7 @@ impl LogFeed {
             end: next.saturating_add(query.limit.unwrap_or(u64::MAX)),
             follow: query.follow,
             page: VecDeque::new(),
-            _permit: host.admission.stream()?,
+            _permit: host.admission.streams.take()?,
             host: Arc::clone(host),
         })
     }

@@ -152,9 +152,9 @@ impl Host {
         let run = async {
             let operation = resolved.clone()?;
             let (_permit, is_poll) = match name {
-                althing_operations::jobs::POLL => (self.admission.poll()?, true),
-                _ if name == EVENTS_SUBSCRIBE.name() => (self.admission.stream()?, true),
-                _ => (self.admission.request()?, false),
+                althing_operations::jobs::POLL => (self.admission.polls.take()?, true),
+                _ if name == EVENTS_SUBSCRIBE.name() => (self.admission.streams.take()?, true),
+                _ => (self.admission.requests.take()?, false),
             };
             self.rate(caller, &caller.key, 1)?;
             let output = tokio::select! {
@@ -180,7 +180,7 @@ impl Host {
         run: impl FnOnce(Context, Permit) -> F,
     ) -> Result<T> {
         let run = async {
-            let permit = self.admission.stream()?;
+            let permit = self.admission.streams.take()?;
             self.rate(&caller, &caller.key, 1)?;
             let authority = Arc::clone(self) as Arc<dyn Authority>;
             let context = Context { caller: caller.clone(), read: Freshness::default(), authority };
@@ -197,7 +197,7 @@ impl Host {
         head: Option<&Head>,
     ) -> Result<Vec<v1::Outcome>> {
         let run = async {
-            let _permit = self.admission.request()?;
+            let _permit = self.admission.requests.take()?;
             let author = head.and_then(|head| PublicKey::try_from(head.author.as_slice()).ok());
             // What has no author costs its bearer; the realm says what is wrong with it.
             let author = author.unwrap_or(caller.key);

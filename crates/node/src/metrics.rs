@@ -126,14 +126,12 @@ fn register_requests(registry: &mut Registry, host: &Host) {
         "Connections closed because there were too many",
         metrics.connections_refused.clone(),
     );
-    let (requests, streams) = host.admission.in_use();
-    let polls = host.admission.polls_in_use();
-    for (name, help, number) in [
-        ("requests_in_flight", "Requests under way", requests),
-        ("jobs_polls", "Polls of workers that wait at this node", polls),
-        ("streams_open", "Streams that are open", streams),
+    for (name, help, permits) in [
+        ("requests_in_flight", "Requests under way", &host.admission.requests),
+        ("jobs_polls", "Polls of workers that wait at this node", &host.admission.polls),
+        ("streams_open", "Streams that are open", &host.admission.streams),
     ] {
-        registry.register(name, help, ConstGauge::new(number as f64));
+        registry.register(name, help, ConstGauge::new(permits.in_use() as f64));
     }
 }
 

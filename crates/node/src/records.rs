@@ -50,7 +50,7 @@ impl RecordFeed {
             follow,
             results,
             applied: host.realm.applied(),
-            _permit: host.admission.stream()?,
+            _permit: host.admission.streams.take()?,
             host: Arc::clone(host),
         })
     }

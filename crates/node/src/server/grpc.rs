@@ -62,7 +62,7 @@ impl Node for Grpc {
         request: Request<Streaming<v1::Envelope>>,
     ) -> Answer<Self::SubmitStreamStream> {
         let caller = caller(&request)?;
-        let permit = self.host.admission.stream().map_err(|error| to_status(&error))?;
+        let permit = self.host.admission.streams.take().map_err(|error| to_status(&error))?;
         let window = self.host.settings.limits.stream_window;
         let (replies, outgoing) = mpsc::channel(window);
         let host = Arc::clone(&self.host);

@@ -97,7 +97,7 @@ impl Live {
             is_new: last.is_none(),
             log_from: Instant::now(),
             ready: VecDeque::new(),
-            _permit: host.admission.stream()?,
+            _permit: host.admission.streams.take()?,
             applied,
             host: Arc::clone(host),
         })

@@ -73,7 +73,7 @@ impl Watcher {
         check_is_there(host, known).await?;
         let next = if next == 0 { host.realm.first_kept()? } else { next };
         check_is_kept(host, &watched, next)?;
-        let permit = host.admission.stream()?;
+        let permit = host.admission.streams.take()?;
         let check = host.read_check(&caller, need.clone())?.with_past(&host.realm, next).await?;
         Ok(Self {
             later_start: check.later_start(next),

@@ -23,7 +23,7 @@ const ABOUT: &str = "A node of Althing. Every operation has a path of its own un
      input, the answer is the output. `POST /v1/call` runs the same operations by name.";
 
 pub(super) async fn openapi(State(host): State<Arc<Host>>) -> Reply<Json<Value>> {
-    let _permit = host.admission.request()?;
+    let _permit = host.admission.requests.take()?;
     Ok(Json(document(&host.registry)))
 }
 

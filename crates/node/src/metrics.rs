@@ -3,12 +3,13 @@
 //! `docs/metrics.md` lists each metric. A test compares that list with the answer of a node.
 
 use crate::{host::Host, house::House};
-use althing_backup::schedule;
+use althing_backup::schedule::Status;
+use althing_capsules::Report;
 use althing_operations::jobs::{JobCounts, JobsOverview};
 use althing_operations::{Freshness, input_schema};
 use althing_protocol::{Error, Result};
 use althing_readings::Reading;
-use althing_realm::access::{ReadCheck, Visible};
+use althing_realm::{access::ReadCheck, blocking};
 use prometheus_client::encoding::{EncodeLabelSet, text::encode};
 use prometheus_client::metrics::{
     counter::{ConstCounter, Counter},
@@ -17,7 +18,7 @@ use prometheus_client::metrics::{
     histogram::Histogram,
 };
 use prometheus_client::registry::Registry;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, atomic::AtomicU64};
 use std::time::Instant;
@@ -39,7 +40,7 @@ const COUNTED: [(&str, &str); 4] = [
 static FIELD_HELP: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
     let mut help = BTreeMap::new();
     describe("realm", input_schema::<althing_realm::Status>().as_value(), &mut help);
-    describe("capsules", input_schema::<althing_capsules::Report>().as_value(), &mut help);
+    describe("capsules", input_schema::<Report>().as_value(), &mut help);
     help
 });
 
@@ -90,26 +91,26 @@ impl Metrics {
     }
 }
 
-/// The parts of the metrics that must be awaited. A realm that has stopped tells only some of them.
-pub(crate) struct Facts {
-    capsules: Option<althing_capsules::Report>,
-    jobs: Option<JobsOverview>,
-    readings: Visible<Reading>,
-    house: Option<Arc<House>>,
-    backups: Option<schedule::Status>,
-}
-
-impl Facts {
-    pub(crate) async fn of(host: &Host, readings: ReadCheck) -> Self {
-        let capsules = &host.features.capsules;
-        Self {
-            capsules: capsules.report().await.ok(),
-            jobs: host.realm.jobs_overview().await.ok(),
-            readings: althing_readings::current(&host.realm, readings).await.unwrap_or_default(),
-            house: host.house.lately().await.ok().map(|seen| seen.house),
-            backups: host.features.schedule.status(Freshness::Local).await.ok(),
-        }
-    }
+/// All metrics, with the readings that pass `check`. A realm that has stopped tells only some of them.
+pub(crate) async fn render(host: Arc<Host>, check: ReadCheck) -> Result<String> {
+    let capsules = host.features.capsules.report().await.ok();
+    let jobs = host.realm.jobs_overview().await.ok();
+    let readings = althing_readings::current(&host.realm, check).await.unwrap_or_default();
+    let house = host.house.lately().await.ok().map(|seen| seen.house);
+    let backups = host.features.schedule.status(Freshness::Local).await.ok();
+    let text = blocking(move || {
+        let mut registry = Registry::with_prefix("althing");
+        register_requests(&mut registry, &host);
+        register_care(&mut registry, house, backups);
+        register_status(&mut registry, &host, capsules)?;
+        jobs.inspect(|jobs| register_jobs(&mut registry, jobs));
+        register_readings(&mut registry, &readings);
+        let mut text = String::new();
+        encode(&mut text, &registry)
+            .map_err(|error| Error::internal(format!("metrics: {error}")))?;
+        Ok(text)
+    });
+    text.await
 }
 
 fn register_requests(registry: &mut Registry, host: &Host) {
@@ -135,30 +136,24 @@ fn register_requests(registry: &mut Registry, host: &Host) {
     }
 }
 
-fn register_care(registry: &mut Registry, facts: &Facts) {
+fn register_care(registry: &mut Registry, house: Option<Arc<House>>, backups: Option<Status>) {
     let mut gauge = |name, help, number: u64| {
         registry.register(name, help, ConstGauge::new(number.cast_signed()));
     };
-    if let Some(house) = &facts.house {
+    if let Some(house) = house {
         gauge("needs", "Things that need a person", house.needs.len() as u64);
         gauge("voters_spare", "Voters that may still fail", house.spare);
     }
-    if let Some(backups) = &facts.backups {
+    if let Some(backups) = backups {
         let seconds = backups.last.as_ref().map_or(0, |last| last.time_us / 1_000_000);
         gauge("backup_last_timestamp_seconds", "Start of the last good backup, or 0", seconds);
     }
 }
 
-pub(crate) fn render(host: &Host, facts: &Facts) -> Result<String> {
-    let Facts { capsules, jobs, readings, .. } = facts;
-    let mut registry = Registry::with_prefix("althing");
-    register_requests(&mut registry, host);
-    register_care(&mut registry, facts);
+fn register_status(registry: &mut Registry, host: &Host, capsules: Option<Report>) -> Result<()> {
     let mut numbers = BTreeMap::new();
-    let failed = |error: &dyn std::fmt::Display| Error::internal(format!("metrics: {error}"));
-    let status = serde_json::to_value(host.realm.status()?).map_err(|error| failed(&error))?;
-    flatten("realm", &status, &mut numbers);
-    flatten("capsules", &serde_json::json!(capsules), &mut numbers);
+    flatten("realm", &json!(host.realm.status()?), &mut numbers);
+    flatten("capsules", &json!(capsules), &mut numbers);
     // The older name ends as that of a counter.
     if let Some(actors) = numbers.get("realm_actors_total").copied() {
         registry.register(
@@ -179,13 +174,7 @@ pub(crate) fn render(host: &Host, facts: &Facts) -> Result<String> {
         let help = FIELD_HELP.get(&name).cloned().unwrap_or_default();
         registry.register(name, help, ConstGauge::new(number));
     }
-    if let Some(jobs) = jobs {
-        register_jobs(&mut registry, jobs);
-    }
-    register_readings(&mut registry, readings);
-    let mut text = String::new();
-    encode(&mut text, &registry).map_err(|error| failed(&error))?;
-    Ok(text)
+    Ok(())
 }
 
 fn register_readings(registry: &mut Registry, readings: &[Reading]) {
@@ -266,7 +255,6 @@ fn describe(path: &str, schema: &Value, help: &mut BTreeMap<String, String>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     #[test]
     fn numbers_of_a_status_are_named_by_their_path() {

@@ -166,8 +166,7 @@ async fn operations(Admitted { host, caller }: Admitted) -> Reply<Json<Value>> {
 
 async fn metrics(Admitted { host, caller }: Admitted) -> Reply<Response> {
     let check = host.read_check(&caller, althing_readings::need(""))?;
-    let facts = metrics::Facts::of(&host, check).await;
-    let text = blocking(move || metrics::render(&host, &facts)).await?;
+    let text = metrics::render(host, check).await?;
     Ok(([(header::CONTENT_TYPE, METRICS)], text).into_response())
 }
 

@@ -11,6 +11,7 @@ use althing_context::Follower;
 use althing_operations::{Caller, Freshness};
 use althing_protocol::{Error, Result};
 use althing_realm::LogEntry;
+use althing_rpc::v1::LogRequest;
 use futures::future::BoxFuture;
 use futures::stream::{self, Stream};
 use std::collections::VecDeque;
@@ -46,35 +47,28 @@ pub(crate) fn stream_of<F: Send + 'static, T: Send + 'static>(
     })
 }
 
-/// What of the log is asked for.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct LogQuery {
-    /// The first index; 0 is the first that is kept.
-    pub(crate) from: u64,
-    /// Entries at most.
-    pub(crate) limit: Option<u64>,
-    /// Whether to wait for what comes.
-    pub(crate) follow: bool,
-}
-
 impl LogFeed {
-    /// Opens the log for `caller`, who needs the grant sys/log_read.
-    pub(crate) async fn open(host: &Arc<Host>, caller: Caller, query: LogQuery) -> Result<Self> {
+    /// Opens the log for `caller`, who needs the grant sys/log_read. `from` 0 is the first entry that is kept, and
+    /// `limit` 0 is none. With `follow`, the feed waits for what comes.
+    pub(crate) async fn open(
+        host: &Arc<Host>,
+        caller: Caller,
+        LogRequest { from, limit, follow }: LogRequest,
+    ) -> Result<Self> {
         host.allow_log(&caller)?;
-        check_is_there(host, query.from.saturating_sub(1)).await?;
+        check_is_there(host, from.saturating_sub(1)).await?;
         let first_kept = host.realm.first_kept()?;
-        if query.from > 0 && query.from < first_kept {
+        if from > 0 && from < first_kept {
             return Err(Error::not_found(format!(
-                "log from entry {}: is no longer kept; read from {first_kept} on, or 0",
-                query.from
+                "log from entry {from}: is no longer kept; read from {first_kept} on, or 0"
             )));
         }
-        let next = query.from.max(first_kept);
+        let next = from.max(first_kept);
         Ok(Self {
             caller,
             next,
-            end: next.saturating_add(query.limit.unwrap_or(u64::MAX)),
-            follow: query.follow,
+            end: if limit == 0 { u64::MAX } else { next.saturating_add(limit) },
+            follow,
             page: VecDeque::new(),
             _permit: host.admission.streams.take()?,
             host: Arc::clone(host),
@@ -107,9 +101,7 @@ impl LogFeed {
                 }
                 () = tokio::time::sleep(IDLE_CHECK) => {
                     self.host.allow_log(&self.caller)?;
-                    if let Some(reason) = self.host.realm.stopped() {
-                        return Err(Error::unavailable(format!("realm: stopped: {reason}")));
-                    }
+                    self.host.check_runs()?;
                 }
             }
         }

@@ -248,30 +248,29 @@ impl Host {
         })
     }
 
-    /// Why the node is not ready, if it is not.
-    pub(crate) fn not_ready(&self) -> Option<Error> {
+    /// Refuses if the realm has stopped by itself.
+    pub(crate) fn check_runs(&self) -> Result<()> {
+        let refuse = |reason| Err(Error::unavailable(format!("realm: stopped: {reason}")));
+        self.realm.stopped().map_or(Ok(()), refuse)
+    }
+
+    /// Says why the node is not ready, if it is not.
+    pub(crate) fn check_ready(&self) -> Result<()> {
         if self.stopping.is_cancelled() {
-            return Some(stopping());
+            return Err(stopping());
         }
-        if let Some(reason) = self.realm.stopped() {
-            return Some(Error::unavailable(format!("realm: stopped: {reason}")));
-        }
-        let unprepared = self.realm.images_unprepared();
-        if unprepared > 0 {
-            let error = Error::unavailable(format!(
+        self.check_runs()?;
+        let wait = |reason| Err(Error::unavailable(reason).retry_after_ms(100));
+        if let unprepared @ 1.. = self.realm.images_unprepared() {
+            return wait(format!(
                 "programs: images of {unprepared} are being prepared; try again in a moment"
             ));
-            return Some(error.retry_after_ms(100));
         }
-        match self.realm.status() {
-            Err(error) => Some(error),
-            Ok(status) if status.leader.is_some() || self.realm.observes() => None,
-            Ok(status) => {
-                let what = status.waits_for.unwrap_or_else(|| "a leader".into());
-                let error = Error::unavailable(format!("realm: waits for {what}"));
-                Some(error.retry_after_ms(100))
-            }
+        let status = self.realm.status()?;
+        if status.leader.is_some() || self.realm.observes() {
+            return Ok(());
         }
+        wait(format!("realm: waits for {}", status.waits_for.as_deref().unwrap_or("a leader")))
     }
 }
 

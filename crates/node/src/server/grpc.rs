@@ -1,6 +1,6 @@
 //! gRPC: the service of `althing-rpc` over the same host.
 
-use crate::feed::{LogFeed, LogQuery, stream_of};
+use crate::feed::{LogFeed, stream_of};
 use crate::host::{Host, head};
 use crate::watch::{News, Start, Watched, Watcher, What};
 use althing_operations::{Caller, Freshness, task::spawn};
@@ -35,8 +35,7 @@ pub(super) struct Grpc {
 #[tonic::async_trait]
 impl Node for Grpc {
     async fn call(&self, request: Request<CallRequest>) -> Answer<CallReply> {
-        let caller = caller(&request)?;
-        let request = request.into_inner();
+        let (caller, request) = admitted(request)?;
         let run = async {
             let input: Value = from_json("input_json", &request.input_json)?;
             let read: Option<Freshness> = from_json("read_json", &request.read_json)?;
@@ -47,8 +46,8 @@ impl Node for Grpc {
     }
 
     async fn submit(&self, request: Request<v1::Envelope>) -> Answer<SubmitReply> {
-        let caller = caller(&request)?;
-        let reply = answer(&self.host, &caller, request.into_inner()).await;
+        let (caller, envelope) = admitted(request)?;
+        let reply = answer(&self.host, &caller, envelope).await;
         match reply.failure {
             Some(failure) => Err(to_status(&Error::from(&failure))),
             None => Ok(Response::new(reply)),
@@ -61,13 +60,13 @@ impl Node for Grpc {
         &self,
         request: Request<Streaming<v1::Envelope>>,
     ) -> Answer<Self::SubmitStreamStream> {
-        let caller = caller(&request)?;
+        let (caller, incoming) = admitted(request)?;
         let permit = self.host.admission.streams.take().map_err(|error| to_status(&error))?;
         let window = self.host.settings.limits.stream_window;
         let (replies, outgoing) = mpsc::channel(window);
         let host = Arc::clone(&self.host);
         spawn(async move {
-            submit_all(host, caller, request.into_inner(), replies).await;
+            submit_all(host, caller, incoming, replies).await;
             drop(permit);
         });
         Ok(Response::new(Box::pin(ReceiverStream::new(outgoing))))
@@ -76,9 +75,7 @@ impl Node for Grpc {
     type LogStream = Outgoing<LogEntry>;
 
     async fn log(&self, request: Request<LogRequest>) -> Answer<Self::LogStream> {
-        let caller = caller(&request)?;
-        let LogRequest { from, limit, follow } = request.into_inner();
-        let query = LogQuery { from, limit: (limit > 0).then_some(limit), follow };
+        let (caller, query) = admitted(request)?;
         let feed = LogFeed::open(&self.host, caller, query).await;
         let feed = feed.map_err(|error| to_status(&error))?;
         Ok(outgoing(stream_of(feed, |feed| Box::pin(next_entry(feed)))))
@@ -87,8 +84,7 @@ impl Node for Grpc {
     type EventsStream = Outgoing<EventAt>;
 
     async fn events(&self, request: Request<EventsRequest>) -> Answer<Self::EventsStream> {
-        let caller = caller(&request)?;
-        let EventsRequest { from, program, topic, after } = request.into_inner();
+        let (caller, EventsRequest { from, program, topic, after }) = admitted(request)?;
         let given = |text: String| (!text.is_empty()).then_some(text);
         let topics = given(topic).into_iter().collect();
         let watched = Watched::Events { program: given(program), topics };
@@ -98,8 +94,7 @@ impl Node for Grpc {
     type WatchStream = Outgoing<KeyChange>;
 
     async fn watch(&self, request: Request<WatchRequest>) -> Answer<Self::WatchStream> {
-        let caller = caller(&request)?;
-        let WatchRequest { key, is_prefix, from, after } = request.into_inner();
+        let (caller, WatchRequest { key, is_prefix, from, after }) = admitted(request)?;
         let watched = if is_prefix { Watched::Prefix(key) } else { Watched::Key(key) };
         self.follow(caller, watched, start(from, after), key_change).await
     }
@@ -152,11 +147,11 @@ fn event_at(news: &News) -> Option<EventAt> {
     Some(EventAt { index: news.index, position: news.position, event: Some(event.clone()) })
 }
 
-/// Whom the guard let in.
-fn caller<T>(request: &Request<T>) -> Result<Caller, Status> {
-    request.extensions().get().cloned().ok_or_else(|| {
-        to_status(&Error::internal("caller: the request did not come through the guard"))
-    })
+/// The caller that the guard let in, and its message.
+fn admitted<T>(request: Request<T>) -> Result<(Caller, T), Status> {
+    let missing = || Error::internal("caller: the request did not come through the guard");
+    let caller = request.extensions().get::<Caller>().ok_or_else(|| to_status(&missing()))?.clone();
+    Ok((caller, request.into_inner()))
 }
 
 /// An empty text is JSON's null.

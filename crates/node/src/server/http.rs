@@ -175,10 +175,8 @@ async fn healthz() -> Json<Value> {
 }
 
 async fn readyz(State(host): State<Arc<Host>>) -> Reply<Json<Value>> {
-    match blocking(move || Ok(host.not_ready())).await? {
-        None => Ok(Json(json!({ "ok": true }))),
-        Some(error) => Err(error.into()),
-    }
+    blocking(move || host.check_ready()).await?;
+    Ok(healthz().await)
 }
 
 async fn wrong_method(uri: Uri) -> Refusal {

@@ -4,10 +4,11 @@ use super::admitted::Admitted;
 use super::http::parameters;
 use super::refusal::{self, Reply};
 use super::source;
-use crate::feed::{LogFeed, LogQuery, stream_of};
+use crate::feed::{LogFeed, stream_of};
 use crate::records::RecordFeed;
 use althing_protocol::{Error, Result};
 use althing_realm::show_entry;
+use althing_rpc::v1::LogRequest;
 use axum::body::{Body, Bytes};
 use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -48,7 +49,7 @@ pub(super) async fn log(Admitted { host, caller }: Admitted, uri: Uri) -> Reply<
         let feed = RecordFeed::open(&host, caller, from, follow, results).await?;
         return Ok(source::bytes(stream_of(feed, |feed| Box::pin(feed.next()))));
     }
-    let query = LogQuery { from, limit: limit.filter(|limit| *limit > 0), follow };
+    let query = LogRequest { from, limit: limit.unwrap_or(0), follow };
     let feed = LogFeed::open(&host, caller, query).await?;
     let entries = stream_of(feed, |feed| Box::pin(next_line(feed)));
     let lines = entries.map(|line| {

@@ -56,24 +56,23 @@ pub(super) enum Since {
     Before,
 }
 
-/// A watcher's place at the hub. While there is none, nobody reads the log.
-pub(super) struct Watching {
-    hub: Arc<Hub>,
-    next: watch::Receiver<u64>,
-}
-
 impl Hub {
     pub(crate) fn new(realm: Arc<Realm>) -> Arc<Self> {
         Arc::new(Self { realm, recent: Mutex::default() })
     }
 
-    pub(super) fn join(self: &Arc<Self>) -> Watching {
+    /// Gives a watcher the entry that is read next. While no watcher has such a receiver, nobody reads the log.
+    pub(super) fn join(self: &Arc<Self>) -> watch::Receiver<u64> {
         let mut recent = self.recent.lock();
         if !std::mem::replace(&mut recent.is_read, true) {
             recent.begin_anew(&self.realm);
             spawn(read(Arc::clone(self)));
         }
-        Watching { next: recent.group().subscribe(), hub: Arc::clone(self) }
+        recent.group().subscribe()
+    }
+
+    pub(super) fn since(&self, watched: &Arc<Watched>, next: u64) -> Since {
+        self.recent.lock().since(watched, next)
     }
 
     /// Tells the watchers that there is more, one group after the other.
@@ -196,18 +195,6 @@ async fn read(hub: Arc<Hub>) {
                 sleep(IDLE_CHECK).await;
             }
         }
-    }
-}
-
-impl Watching {
-    pub(super) fn since(&self, watched: &Arc<Watched>, next: u64) -> Since {
-        self.hub.recent.lock().since(watched, next)
-    }
-
-    /// Returns when entry `next` was read.
-    pub(super) async fn news(&mut self, next: u64) {
-        // The hub lives as long as this does.
-        let _ = self.next.wait_for(|read| *read > next).await;
     }
 }
 

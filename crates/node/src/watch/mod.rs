@@ -18,7 +18,7 @@ use crate::host::Host;
 use althing_context::Follower;
 use althing_operations::{Authority, Caller, Need};
 use althing_protocol::{Error, Result};
-use hub::{Since, Watching};
+use hub::Since;
 use news::{Told, of_entries};
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,7 +50,7 @@ pub(crate) struct Watcher {
     pub(crate) later_start: Option<u64>,
     /// Whether it has been level with the log once.
     is_level: bool,
-    watching: Watching,
+    watching: tokio::sync::watch::Receiver<u64>,
     _permit: Permit,
 }
 
@@ -93,7 +93,7 @@ impl Watcher {
     pub(crate) async fn next(&mut self) -> Result<Option<VisibleNews>> {
         loop {
             self.host.allow(&self.caller, &self.need)?;
-            let mut told = match self.watching.since(&self.watched, self.next) {
+            let mut told = match self.host.watches.since(&self.watched, self.next) {
                 Since::Here(told) => told,
                 Since::Nothing => {
                     self.is_level = true;
@@ -132,11 +132,8 @@ impl Watcher {
     async fn wait(&mut self) -> Result<bool> {
         tokio::select! {
             () = self.host.stopping.cancelled() => Ok(false),
-            () = self.watching.news(self.next) => Ok(true),
-            () = tokio::time::sleep(IDLE_CHECK) => match self.host.realm.stopped() {
-                Some(reason) => Err(Error::unavailable(format!("realm: stopped: {reason}"))),
-                None => Ok(true),
-            },
+            _ = self.watching.wait_for(|read| *read > self.next) => Ok(true),
+            () = tokio::time::sleep(IDLE_CHECK) => self.host.check_runs().map(|()| true),
         }
     }
 

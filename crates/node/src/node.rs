@@ -37,7 +37,6 @@ const STOPPED_CHECK: Duration = Duration::from_millis(500);
 pub struct Node {
     address: SocketAddr,
     s3_address: Option<SocketAddr>,
-    key: PublicKey,
     dir: PathBuf,
     host: Arc<Host>,
     running: Mutex<Option<Running>>,
@@ -81,7 +80,8 @@ impl Node {
         let (s3, s3_address) = s3.await.transpose()?.unzip();
         let reach = Reach::open(&dir, &settings, address, secret.clone())?;
         let worker = worker::prepare(&dir, &settings, &url_here(address))?;
-        let mut options = Options { meet, ..realm_options(&dir, &settings, reach.address())? };
+        let mut options =
+            Options { meet, ..realm_options(&dir, &settings, reach.address.as_deref())? };
         let observer = Observer::load(&dir)?;
         if observer.is_some() {
             // It is no member, and meets none.
@@ -109,7 +109,7 @@ impl Node {
         let working = worker.map(|one| Working::start(one, host.realm.clone(), key.to_string()));
         let running =
             Mutex::new(Some(Running { server, observing, working, _last_run, _lock: lock }));
-        Ok(Self { address, s3_address, key, dir, host, running })
+        Ok(Self { address, s3_address, dir, host, running })
     }
 
     /// Where it listens.
@@ -119,7 +119,7 @@ impl Node {
 
     /// `https://HOST:PORT` at which clients on other machines reach it; none while it listens on loopback.
     pub fn url(&self) -> Option<String> {
-        self.host.reach.address().map(|address| format!("https://{address}"))
+        self.host.reach.address.as_deref().map(|address| format!("https://{address}"))
     }
 
     /// Whether it serves its page.
@@ -129,7 +129,8 @@ impl Node {
 
     /// The `cluster.hub_url` for its spokes, if it is a hub.
     pub fn push_url(&self) -> Option<String> {
-        let elsewhere = self.host.reach.address().map(|address| format!("http://{address}"));
+        let elsewhere =
+            self.host.reach.address.as_deref().map(|address| format!("http://{address}"));
         let url = elsewhere.unwrap_or_else(|| url_here(self.address));
         self.host.features.spokes.hub().map(|_| format!("{url}{}", althing_spokes::PUSH))
     }
@@ -141,7 +142,7 @@ impl Node {
 
     /// The node's own key.
     pub fn key(&self) -> PublicKey {
-        self.key
+        self.host.node
     }
 
     /// The realm it runs.
@@ -168,10 +169,10 @@ impl Node {
     /// The commands that give an older realm the grants for capsules, and for the readings of this node's
     /// plugins. None if nothing is missing.
     pub fn missing_grants(&self) -> Vec<String> {
-        let mut commands = althing_capsules::missing_grants(&self.host.realm, &self.key);
+        let mut commands = althing_capsules::missing_grants(&self.host.realm, &self.host.node);
         if self.host.features.drivers.is_some() || self.host.features.spokes.hub().is_some() {
-            commands.extend(althing_readings::missing_grants(&self.host.realm, &self.key));
-            commands.extend(althing_spokes::missing_grants(&self.host.realm, &self.key));
+            commands.extend(althing_readings::missing_grants(&self.host.realm, &self.host.node));
+            commands.extend(althing_spokes::missing_grants(&self.host.realm, &self.host.node));
         }
         commands
     }
@@ -221,7 +222,7 @@ impl Drop for Node {
 
 impl std::fmt::Debug for Node {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Node {} at {}", self.key, self.address)
+        write!(f, "Node {} at {}", self.host.node, self.address)
     }
 }
 

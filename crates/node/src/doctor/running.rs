@@ -69,8 +69,8 @@ pub(crate) fn operations(
         house: Arc::clone(house),
         settings: settings.clone(),
         node,
-        port: reach.port(),
-        tls: reach.tls().cloned(),
+        port: reach.port,
+        tls: reach.tls.clone(),
         probed: Arc::default(),
     });
     vec![

@@ -22,12 +22,12 @@ use tokio_util::task::AbortOnDropHandle;
 
 /// The addresses and names of this node for clients, and its certificate.
 pub(crate) struct Reach {
-    port: u16,
+    pub(crate) port: u16,
     /// Names that a request may call this node by, in lower case.
-    names: BTreeSet<String>,
-    /// `HOST:PORT` for other machines; none when only this one reaches the node.
-    address: Option<String>,
-    tls: Option<Arc<Tls>>,
+    pub(crate) names: BTreeSet<String>,
+    /// `HOST:PORT` at which other machines reach this node by HTTPS; none when only this one reaches it.
+    pub(crate) address: Option<String>,
+    pub(crate) tls: Option<Arc<Tls>>,
     _renewal: Option<AbortOnDropHandle<()>>,
 }
 
@@ -72,23 +72,6 @@ impl Reach {
         let tls = tls.transpose()?;
         let _renewal = tls.clone().map(|tls| AbortOnDropHandle::new(spawn(tls.renew())));
         Ok(Self { port: listening.port(), names, address, tls, _renewal })
-    }
-
-    pub(crate) fn port(&self) -> u16 {
-        self.port
-    }
-
-    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
-        self.names.iter()
-    }
-
-    pub(crate) fn tls(&self) -> Option<&Arc<Tls>> {
-        self.tls.as_ref()
-    }
-
-    /// `HOST:PORT` at which other machines reach this node by HTTPS.
-    pub(crate) fn address(&self) -> Option<&str> {
-        self.address.as_deref()
     }
 
     /// A URL of this node for a client that came this way.

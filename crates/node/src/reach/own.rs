@@ -206,15 +206,12 @@ fn is_home(name: &str) -> bool {
 }
 
 fn is_within(address: IpAddr, network: IpAddr, bits: u8) -> bool {
-    match (address, network) {
-        (IpAddr::V4(a), IpAddr::V4(n)) => {
-            (a.to_bits() ^ n.to_bits()).leading_zeros() >= bits.into()
-        }
-        (IpAddr::V6(a), IpAddr::V6(n)) => {
-            (a.to_bits() ^ n.to_bits()).leading_zeros() >= bits.into()
-        }
-        _ => false,
-    }
+    let same_bits = match (address, network) {
+        (IpAddr::V4(a), IpAddr::V4(n)) => (a.to_bits() ^ n.to_bits()).leading_zeros(),
+        (IpAddr::V6(a), IpAddr::V6(n)) => (a.to_bits() ^ n.to_bits()).leading_zeros(),
+        _ => return false,
+    };
+    same_bits >= bits.into()
 }
 
 fn failed(error: impl std::fmt::Display) -> Error {

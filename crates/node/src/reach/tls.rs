@@ -66,18 +66,14 @@ impl Tls {
     pub(super) async fn renew(self: Arc<Self>) {
         loop {
             tokio::time::sleep(LOOK).await;
-            self.look();
-        }
-    }
-
-    fn look(&self) {
-        match self.source.read(&self.node) {
-            Ok(found) if found.certificate == self.current.load().certificate => {}
-            Ok(found) => {
-                self.current.store(Arc::new(found));
-                tracing::info!("took a new certificate");
+            match self.source.read(&self.node) {
+                Ok(found) if found.certificate == self.current.load().certificate => {}
+                Ok(found) => {
+                    self.current.store(Arc::new(found));
+                    tracing::info!("took a new certificate");
+                }
+                Err(error) => tracing::warn!(%error, "the certificate stays the old one"),
             }
-            Err(error) => tracing::warn!(%error, "the certificate stays the old one"),
         }
     }
 }

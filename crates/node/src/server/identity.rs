@@ -43,10 +43,10 @@ pub(super) async fn identity(State(host): State<Arc<Host>>) -> Json<Value> {
     let mut told = Identity {
         realm: host.realm.id().to_string(),
         node: host.node.to_string(),
-        url: host.reach.address().map(|address| format!("https://{address}")),
+        url: host.reach.address.as_deref().map(|address| format!("https://{address}")),
         ..Identity::default()
     };
-    if let Some(tls) = host.reach.tls() {
+    if let Some(tls) = &host.reach.tls {
         let current = tls.current();
         let digest = Sha256::digest(&current.certificate);
         told.certificate_sha256 = Some(HEXLOWER.encode(&digest));
@@ -57,7 +57,7 @@ pub(super) async fn identity(State(host): State<Arc<Host>>) -> Json<Value> {
 }
 
 pub(super) async fn certificate(State(host): State<Arc<Host>>) -> Reply<Response> {
-    let authority = host.reach.tls().and_then(|tls| tls.current().authority.clone());
+    let authority = host.reach.tls.as_ref().and_then(|tls| tls.current().authority.clone());
     let authority = authority.ok_or_else(|| {
         Error::not_found(
             "certificate: this node made none; browsers trust its owner's, or need none",

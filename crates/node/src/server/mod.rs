@@ -25,7 +25,6 @@ pub(crate) mod waiting;
 mod watch;
 
 use crate::host::Host;
-use crate::reach::Tls;
 use althing_operations::task::spawn;
 use axum::Router;
 use axum::http::Request;
@@ -66,12 +65,6 @@ pub(crate) async fn run(listener: TcpListener, s3: Option<TcpListener>, host: Ar
 /// Serves one port. Each port has its own room for connections.
 async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
     let settings = &host.settings.http;
-    let server = Server {
-        router,
-        tls: host.reach.tls().cloned(),
-        builder: builder(Duration::from_millis(settings.head_timeout_ms)),
-        head_timeout: Duration::from_millis(settings.head_timeout_ms),
-    };
     let room = Arc::new(Semaphore::new(settings.connections_max));
     let graceful = GracefulShutdown::new();
     let mut connections = JoinSet::new();
@@ -83,11 +76,11 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
         };
         match (accepted, Arc::clone(&room).try_acquire_owned()) {
             (Ok((stream, _)), Ok(place)) => {
-                let (server, watcher) = (server.clone(), graceful.watcher());
-                let host = Arc::clone(host);
+                let (host, router, watcher) =
+                    (Arc::clone(host), router.clone(), graceful.watcher());
                 connections.spawn(async move {
                     host.metrics.connections.inc();
-                    server.serve(stream, watcher).await;
+                    serve(&host, router, stream, watcher).await;
                     host.metrics.connections.dec();
                     drop(place);
                 });
@@ -141,48 +134,40 @@ fn refuse(mut stream: TcpStream) {
     });
 }
 
-#[derive(Clone)]
-struct Server {
-    router: Router,
-    tls: Option<Arc<Tls>>,
-    builder: Builder<TokioExecutor>,
-    head_timeout: Duration,
-}
-
-impl Server {
-    /// Serves one connection. One that has not sent a whole first request in time is closed: the
-    /// builder's own timeout begins only once it is known which HTTP is spoken.
-    async fn serve(self, stream: TcpStream, watcher: Watcher) {
-        let _ = stream.set_nodelay(true);
-        let until = Instant::now() + self.head_timeout;
-        let opened = timeout_at(until, connection::open(stream, self.tls.as_deref())).await;
-        let (stream, way) = match opened {
-            Ok(Ok(opened)) => opened,
-            Ok(Err(error)) => return tracing::debug!(%error, "connection did not begin"),
-            Err(_) => return,
-        };
-        let asked = Arc::new(AtomicBool::new(false));
-        let noted = Arc::clone(&asked);
-        let note = move |mut request: Request<_>| {
-            noted.store(true, Ordering::Relaxed);
-            // The guard needs to know how the request came.
-            request.extensions_mut().insert(way);
-            request
-        };
-        let service = TowerToHyperService::new(MapRequest::new(self.router, note));
-        let connection = self.builder.serve_connection(TokioIo::new(stream), service).into_owned();
-        let mut connection = std::pin::pin!(watcher.watch(connection));
-        let served = tokio::select! {
-            served = &mut connection => served,
-            () = sleep_until(until) => {
-                if !asked.load(Ordering::Relaxed) {
-                    return;
-                }
-                connection.await
+/// Serves one connection. One that has not sent a whole first request in time is closed: the
+/// builder's own timeout begins only once it is known which HTTP is spoken.
+async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher) {
+    let _ = stream.set_nodelay(true);
+    let head_timeout = Duration::from_millis(host.settings.http.head_timeout_ms);
+    let until = Instant::now() + head_timeout;
+    let opened = timeout_at(until, connection::open(stream, host.reach.tls.as_deref())).await;
+    let (stream, way) = match opened {
+        Ok(Ok(opened)) => opened,
+        Ok(Err(error)) => return tracing::debug!(%error, "connection did not begin"),
+        Err(_) => return,
+    };
+    let asked = Arc::new(AtomicBool::new(false));
+    let noted = Arc::clone(&asked);
+    let note = move |mut request: Request<_>| {
+        noted.store(true, Ordering::Relaxed);
+        // The guard needs to know how the request came.
+        request.extensions_mut().insert(way);
+        request
+    };
+    let service = TowerToHyperService::new(MapRequest::new(router, note));
+    let connection =
+        builder(head_timeout).serve_connection(TokioIo::new(stream), service).into_owned();
+    let mut connection = std::pin::pin!(watcher.watch(connection));
+    let served = tokio::select! {
+        served = &mut connection => served,
+        () = sleep_until(until) => {
+            if !asked.load(Ordering::Relaxed) {
+                return;
             }
-        };
-        if let Err(error) = served {
-            tracing::debug!(%error, "connection ended");
+            connection.await
         }
+    };
+    if let Err(error) = served {
+        tracing::debug!(%error, "connection ended");
     }
 }

@@ -17,7 +17,7 @@ use tokio::net::TcpListener;
 /// Serves until the node stops.
 pub(super) async fn run(listener: TcpListener, host: &Arc<Host>) {
     let domains = host.settings.s3.domains.0.iter().map(|domain| domain.host.clone()).collect();
-    let hosts = Hosts { domains, names: host.reach.names().cloned().collect() };
+    let hosts = Hosts { domains, names: host.reach.names.iter().cloned().collect() };
     let service =
         Service::new(Arc::clone(&host.features.capsules), Arc::<Host>::clone(host), hosts);
     let router = Router::new().fallback(answer).with_state(service.clone());

@@ -7,7 +7,7 @@
 use crate::data_dir;
 use althing_client::Keystore;
 use althing_operations::Caller;
-use althing_protocol::{Error, PublicKey, Result, SecretKey, TOKEN_ROLE};
+use althing_protocol::{Error, Result, SecretKey, TOKEN_ROLE};
 use althing_realm::now_us;
 use data_encoding::BASE32_NOPAD;
 use parking_lot::RwLock;
@@ -44,12 +44,10 @@ struct Kept {
     created_us: u64,
 }
 
-/// A caller, as it is listed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Listed {
-    pub(crate) name: String,
-    pub(crate) key: PublicKey,
-    pub(crate) created_us: u64,
+impl Kept {
+    fn caller(&self, name: &str) -> Caller {
+        Caller { key: self.secret.public(), name: name.to_owned() }
+    }
 }
 
 /// A token that is shown once.
@@ -71,10 +69,14 @@ impl Callers {
     pub(crate) fn open(dir: PathBuf) -> Result<Self> {
         data_dir::make_private(&dir)?;
         let keys = Keystore::open(&dir)?;
-        let callers = Self { dir, keys, kept: RwLock::default() };
-        for name in callers.recorded()? {
-            let kept = callers.load(&name)?;
-            callers.kept.write().insert(name.into(), kept);
+        let callers = Self { dir: dir.clone(), keys, kept: RwLock::default() };
+        for entry in fs::read_dir(&dir).map_err(data_dir::failed("read", &dir))? {
+            let path = entry.map_err(data_dir::failed("read", &dir))?.path();
+            let name = path.file_stem().and_then(|stem| stem.to_str());
+            if let (Some(name), Some("toml")) = (name, path.extension().and_then(|e| e.to_str())) {
+                let kept = callers.load(name)?;
+                callers.kept.write().insert(name.into(), kept);
+            }
         }
         Ok(callers)
     }
@@ -132,7 +134,7 @@ impl Callers {
         let text = toml::to_string(&record)
             .map_err(|error| Error::internal(format!("token {name}: {error}")))?;
         data_dir::write_private(&self.path(name, "toml"), text.as_bytes())?;
-        let caller = Caller { key: fresh.secret.public(), name: name.to_owned() };
+        let caller = fresh.caller(name);
         kept.insert(name.into(), fresh);
         Ok(Created { caller, token })
     }
@@ -167,7 +169,7 @@ impl Callers {
         let mut found = None;
         for (name, kept) in self.kept.read().iter() {
             if kept.token == presented {
-                found = Some(Caller { key: kept.secret.public(), name: name.to_string() });
+                found = Some(kept.caller(name));
             }
         }
         found
@@ -186,27 +188,9 @@ impl Callers {
         }
     }
 
-    /// All callers, by name.
-    pub(crate) fn list(&self) -> Vec<Listed> {
-        let listed = |(name, kept): (&Arc<str>, &Kept)| Listed {
-            name: name.to_string(),
-            key: kept.secret.public(),
-            created_us: kept.created_us,
-        };
-        self.kept.read().iter().map(listed).collect()
-    }
-
-    fn recorded(&self) -> Result<Vec<String>> {
-        let failed = data_dir::failed("read", &self.dir);
-        let mut names = Vec::new();
-        for entry in fs::read_dir(&self.dir).map_err(&failed)? {
-            let path = entry.map_err(&failed)?.path();
-            let name = path.file_stem().and_then(|stem| stem.to_str());
-            if let (Some(name), Some("toml")) = (name, path.extension().and_then(|e| e.to_str())) {
-                names.push(name.to_owned());
-            }
-        }
-        Ok(names)
+    /// All callers by name, each with the time at which it was made.
+    pub(crate) fn list(&self) -> Vec<(Caller, u64)> {
+        self.kept.read().iter().map(|(name, kept)| (kept.caller(name), kept.created_us)).collect()
     }
 
     fn load(&self, name: &str) -> Result<Kept> {

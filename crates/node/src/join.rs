@@ -71,8 +71,8 @@ async fn enter(dir: &Path, token: &JoinToken, overrides: &Overrides) -> Result<J
     let _lock = Lock::take(dir)?;
     let node = Keystore::open(dir)?.show(data_dir::NODE_KEY)?;
     let callers = Callers::open(data_dir::callers(dir))?;
-    let local = callers.list().into_iter().find(|caller| caller.name == LOCAL);
-    let local = local.map(|caller| caller.key).ok_or_else(|| {
+    let local = callers.list().into_iter().find(|(caller, _)| caller.name == LOCAL);
+    let local = local.map(|(caller, _)| caller.key).ok_or_else(|| {
         Error::unavailable(format!(
             "data directory {}: has no caller {LOCAL}; join with an empty one",
             dir.display()

@@ -7,8 +7,7 @@ use crate::api;
 use crate::callers::Callers;
 use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
 use crate::visitors;
-use althing_operations::{Need, Operation};
-use althing_operations::{Nothing, text::on_one_line};
+use althing_operations::{Need, Nothing, Operation, text::on_one_line};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result, SYS};
 use althing_realm::{Freshness, MemberShown, Realm, blocking};
 use schemars::JsonSchema;
@@ -63,7 +62,7 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
     let own = callers.list();
     let (grants, _) = realm.grants()?;
     let mut names = Vec::new();
-    names.extend(own.iter().map(|token| Named::new(token.key, &token.name, "token")));
+    names.extend(own.iter().map(|(token, _)| Named::new(token.key, &token.name, "token")));
     for (name, key) in visitors::named(&grants) {
         names.push(Named::new(key, name, "token"));
     }
@@ -74,9 +73,18 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
         names.extend(called.get(&member.id).map(|name| Named::new(&member.key, name, "member")));
     }
     names.extend(founders(realm).await?);
-    let own: Vec<_> = own.iter().map(|token| token.key.to_string()).collect();
-    names.extend(callers_of_others(&members, &called, &own));
-    names.extend(members.iter().filter_map(|member| worker_of(member, &called)));
+    // Each machine tells the keys of its caller `local` and of its worker in labels.
+    let told = |label: &str| {
+        let key = |member: &MemberShown| member.labels.get(label)?.parse::<PublicKey>().ok();
+        Vec::from_iter(members.iter().filter_map(|it| Some((key(it)?, called.get(&it.id)?))))
+    };
+    for (key, machine) in told(LOCAL) {
+        let is_foreign = own.iter().all(|(token, _)| token.key != key);
+        names.extend(is_foreign.then(|| Named::new(key, format!("{LOCAL} at {machine}"), "token")));
+    }
+    for (key, machine) in told(WORKER_KEY) {
+        names.push(Named::new(key, format!("worker@{machine}"), "token"));
+    }
     Ok(Names { names })
 }
 
@@ -91,26 +99,6 @@ async fn founders(realm: Arc<Realm>) -> Result<Vec<Named>> {
         Ok(founders)
     })
     .await
-}
-
-/// The worker of a node with `[worker]`, whose key the node tells in a label.
-fn worker_of(member: &MemberShown, called: &BTreeMap<u64, String>) -> Option<Named> {
-    let key: PublicKey = member.labels.get(WORKER_KEY)?.parse().ok()?;
-    Some(Named::new(key, format!("worker@{}", called.get(&member.id)?), "token"))
-}
-
-/// The callers `local` of other machines, whose keys these machines tell in a label.
-fn callers_of_others(
-    members: &[MemberShown],
-    called: &BTreeMap<u64, String>,
-    own: &[String],
-) -> Vec<Named> {
-    let named = |member: &MemberShown| {
-        let key: PublicKey = member.labels.get(LOCAL)?.parse().ok()?;
-        let name = format!("{LOCAL} at {}", called.get(&member.id)?);
-        (!own.contains(&key.to_string())).then(|| Named::new(key, name, "token"))
-    };
-    members.iter().filter_map(named).collect()
 }
 
 pub(crate) fn of_machines(members: &[MemberShown]) -> BTreeMap<u64, String> {
@@ -132,19 +120,6 @@ pub(crate) fn of_machines(members: &[MemberShown]) -> BTreeMap<u64, String> {
         false => (*id, name.clone()),
     };
     names.iter().map(told).collect()
-}
-
-/// The name with which the series of the node with this `key` begin: like the label `name` that it is `told`,
-/// else like its host name. It stays the same for good, whatever the machine is called later.
-///
-/// # Errors
-/// `unavailable` when the realm has stopped.
-pub(crate) async fn for_readings(
-    realm: &Arc<Realm>,
-    key: &PublicKey,
-    told: &BTreeMap<String, String>,
-) -> Result<String> {
-    althing_readings::node_name(realm, key, &wish(told)).await
 }
 
 /// The name that a machine with the labels `told` asks for, in its own realm and at a hub.

@@ -86,7 +86,9 @@ async fn start(
     // A client that asks now finds this node among the members as it is.
     realm.announced().await;
     let Some((board, simulated)) = settings.board.open()? else { return Ok(None) };
-    let node = names::for_readings(realm, &secret.public(), &settings.node.labels).await?;
+    // The series begin with this name for good, whatever the machine is called later.
+    let wish = names::wish(&settings.node.labels);
+    let node = althing_readings::node_name(realm, &secret.public(), &wish).await?;
     let options = Options {
         dir: data_dir::plugins(dir),
         cache_dir: data_dir::compiled_plugins(dir),

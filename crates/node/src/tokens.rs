@@ -118,7 +118,7 @@ async fn revoke(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<
 
 fn list(callers: &Callers, realm: &Realm) -> Result<List> {
     let (grants, now_us) = realm.grants()?;
-    let own = callers.list().into_iter().map(|own| (own.name, own.key, own.created_us, false));
+    let own = callers.list().into_iter().map(|(own, us)| (own.name, own.key, us, false));
     let everywhere = visitors::named(&grants).into_iter().map(|(name, key)| (name, key, 0, true));
     let tokens = own.chain(everywhere).map(|(name, key, created_us, is_everywhere)| Listed {
         name,

@@ -63,7 +63,13 @@ impl Visitors {
             return None;
         }
         if let Some(secret) = fresh {
-            self.0.lock().remember(hash, key, secret);
+            let mut keys = self.0.lock();
+            if keys.secrets.len() >= KEYS_MAX {
+                // More tokens than a realm has grants for. Those in use come again.
+                *keys = Keys::default();
+            }
+            keys.by_secret.insert(hash, key);
+            keys.secrets.insert(key, secret);
         }
         // No caller of the node has such a name.
         let role = grants.roles(&key).find(|role| name_in(role).is_some());
@@ -80,16 +86,5 @@ impl Visitors {
     /// The key that signs for `caller`.
     pub(crate) fn secret(&self, caller: &Caller) -> Option<SecretKey> {
         self.0.lock().secrets.get(&caller.key).cloned()
-    }
-}
-
-impl Keys {
-    fn remember(&mut self, hash: blake3::Hash, key: PublicKey, secret: SecretKey) {
-        if self.secrets.len() >= KEYS_MAX {
-            // More tokens than a realm has grants for. Those in use come again.
-            *self = Self::default();
-        }
-        self.by_secret.insert(hash, key);
-        self.secrets.insert(key, secret);
     }
 }

@@ -41,8 +41,8 @@ mod capsules;
 mod cluster;
 mod http;
 mod peers;
-mod plugins;
 
+pub use althing_drivers::Settings as Plugin;
 pub use backup::Backup;
 pub use board::{Board, BoardKind};
 pub use capsules::{Bucket, Capsules};
@@ -50,7 +50,6 @@ pub(crate) use cluster::DASHBOARD;
 pub use cluster::{Cluster, ClusterRole};
 pub use http::{Http, Name, Names};
 pub use peers::{Listen, Peers};
-pub use plugins::Plugin;
 
 section! {
     /// `[s3]`: capsules for clients of S3.
@@ -206,7 +205,7 @@ section! {
         polling: Polling = Polling::default(),
         /// `[ai]`
         ai: althing_ai::Settings = althing_ai::Settings::default(),
-        /// `[plugins.NAME]`
+        /// `[plugins.NAME]`. A file `NAME.toml` in the folder of plugins has the same keys.
         #[serde(skip_serializing_if = "BTreeMap::is_empty")]
         plugins: BTreeMap<String, Plugin> = BTreeMap::new(),
         /// `[worker]`; without it, the node runs no jobs.
@@ -293,75 +292,63 @@ impl Overrides {
         // Typed first: its errors name the line.
         toml::from_str::<Settings>(text).map_err(refused)?;
         let mut table: toml::Table = toml::from_str(text).map_err(refused)?;
-        let known = known_keys()?;
+        let mut known = known_keys()?;
         for (name, value) in &self.environment {
             if let Some(key) = key_of_variable(&known, name)? {
                 set(&mut table, key, value, &format!("variable {name}"))?;
             }
         }
         for (name, value) in &self.flags {
-            let key = known.iter().find(|key| key.dotted() == *name).ok_or_else(|| {
-                let mut all: Vec<String> = known.iter().map(Key::dotted).collect();
-                let section = name.split_inclusive('.').next().unwrap_or_default();
-                if all.iter().any(|key| key.starts_with(section)) {
-                    all.retain(|key| key.starts_with(section));
+            if !known.contains(name) {
+                if known.iter().any(|key| key.starts_with(section_of(name))) {
+                    known.retain(|key| key.starts_with(section_of(name)));
                 }
-                Error::invalid(format!("setting {name}: not known; known are {}", all.join(", ")))
-            })?;
-            set(&mut table, key, value, &format!("setting {name}"))?;
+                let known = known.join(", ");
+                return Err(Error::invalid(format!(
+                    "setting {name}: not known; known are {known}"
+                )));
+            }
+            set(&mut table, name, value, &format!("setting {name}"))?;
         }
         // Each override was checked when it was set.
         Ok(Settings::deserialize(table.clone()).map_err(refused)?.implied(&table))
     }
 }
 
-struct Key {
-    section: String,
-    name: String,
+/// `http.` for `http.listen`.
+fn section_of(key: &str) -> &str {
+    key.split_inclusive('.').next().unwrap_or_default()
 }
 
-impl Key {
-    fn dotted(&self) -> String {
-        format!("{}.{}", self.section, self.name)
-    }
-
-    fn variable(&self) -> String {
-        format!("ALTHING_{}_{}", self.section, self.name).to_uppercase()
-    }
-}
-
-/// Every key there is, as the defaults have them.
-fn known_keys() -> Result<Vec<Key>> {
+/// Every `section.key` there is, as the defaults have them.
+fn known_keys() -> Result<Vec<String>> {
     let defaults = toml::Table::try_from(Settings::with_all_sections())
         .map_err(|error| Error::internal(format!("default settings: {error}")))?;
     let mut keys = Vec::new();
     for (section, value) in &defaults {
         let names = value.as_table().into_iter().flat_map(toml::Table::keys);
-        keys.extend(names.map(|name| Key { section: section.clone(), name: name.clone() }));
+        keys.extend(names.map(|name| format!("{section}.{name}")));
     }
     Ok(keys)
 }
 
-fn key_of_variable<'a>(known: &'a [Key], variable: &str) -> Result<Option<&'a Key>> {
-    if let Some(key) = known.iter().find(|key| key.variable() == variable) {
-        return Ok(Some(key));
+fn key_of_variable<'a>(known: &'a [String], name: &str) -> Result<Option<&'a String>> {
+    let variable = |key: &str| format!("ALTHING_{}", key.replace('.', "_")).to_uppercase();
+    let found = known.iter().find(|key| variable(key) == name);
+    let section = known.iter().filter(|key| name.starts_with(&variable(section_of(key))));
+    let section = Vec::from_iter(section.map(|key| variable(key)));
+    if found.is_some() || section.is_empty() {
+        return Ok(found);
     }
-    let prefix = |key: &Key| format!("ALTHING_{}_", key.section.to_uppercase());
-    let section: Vec<String> =
-        known.iter().filter(|key| variable.starts_with(&prefix(key))).map(Key::variable).collect();
-    if section.is_empty() {
-        return Ok(None);
-    }
-    Err(Error::invalid(format!("variable {variable}: not known; known are {}", section.join(", "))))
+    Err(Error::invalid(format!("variable {name}: not known; known are {}", section.join(", "))))
 }
 
 /// Sets one key, and checks that its section still reads.
-fn set(table: &mut toml::Table, key: &Key, value: &str, origin: &str) -> Result<()> {
-    let section = table.entry(key.section.clone()).or_insert_with(|| toml::Table::new().into());
-    let section = section
-        .as_table_mut()
-        .ok_or_else(|| Error::invalid(format!("{origin}: {} is no section", key.section)))?;
-    section.insert(key.name.clone(), value_of(value));
+fn set(table: &mut toml::Table, key: &str, value: &str, origin: &str) -> Result<()> {
+    let (section, name) = key.split_once('.').unwrap_or_default();
+    let keys = table.entry(section).or_insert_with(|| toml::Table::new().into()).as_table_mut();
+    let keys = keys.ok_or_else(|| Error::invalid(format!("{origin}: {section} is no section")))?;
+    keys.insert(name.to_owned(), value_of(value));
     let read = Settings::deserialize(table.clone());
     read.map(drop).map_err(|error| Error::invalid(format!("{origin}: {error}")))
 }
@@ -374,7 +361,8 @@ impl Settings {
     /// Checks what types alone do not say.
     pub(crate) fn check(&self) -> Result<()> {
         self.http.check()?;
-        self.board.check()?;
+        // For every kind, so a file that passes a simulation starts on the real board too.
+        self.board.wiring()?;
         self.ai.check()?;
         self.backup.schedule()?;
         self.cluster.check()?;
@@ -387,7 +375,9 @@ impl Settings {
         }
         crate::admission::check_subjects(&self.limits.subjects)?;
         self.peers.address()?;
-        plugins::check(&self.plugins)?;
+        for (name, plugin) in &self.plugins {
+            plugin.check(name).map_err(|why| Error::invalid(format!("[plugins.{name}]: {why}")))?;
+        }
         crate::labels::check(&self.node.labels)?;
         self.worker.iter().try_for_each(althing_jobs::Settings::check)?;
         let positive = [

@@ -147,12 +147,7 @@ impl Board {
         }))
     }
 
-    /// Checks the keys for every kind, so a file that passes a simulation starts on the real board too.
-    pub(super) fn check(&self) -> Result<()> {
-        self.wiring().map(drop)
-    }
-
-    fn wiring(&self) -> Result<Wiring> {
+    pub(super) fn wiring(&self) -> Result<Wiring> {
         if let (Pin(Some(pin)), true) = (self.fan, self.fan == self.buzzer) {
             return Err(Error::invalid(format!(
                 "board.fan {pin}: board.buzzer has this pin too; give each a pin of its own"

@@ -158,3 +158,20 @@ fn text_from_a_web_page_is_refused_with_its_character() {
     let quotes = refusal("[http]\nlisten = “127.0.0.1:0”\n", &[], &[]);
     assert!(quotes.contains("line 2 has curly quotes"), "{quotes}");
 }
+
+#[test]
+fn sections_of_plugins_are_read_and_checked() {
+    let text =
+        "[plugins.cellar]\nplugin = 'bmp280'\naddress = 0x77\n[plugins.dashboard]\nenabled = false";
+    let plugins = load(text, &[], &[]).unwrap().plugins;
+    assert!(plugins["cellar"].is_enabled() && !plugins["dashboard"].is_enabled());
+    for (text, words) in [
+        ("[plugins.Cellar]", "a-z"),
+        ("[plugins.a]\ninterval_seconds = 0", "[plugins.a]: interval_seconds 0: use 1 to"),
+        ("[plugins.a]\naddress = 0xEE", "write 0x77"),
+        ("[plugins.a]\nallow_i2c = [1]", "line 2"),
+    ] {
+        let error = load(text, &[], &[]).unwrap_err();
+        assert!(error.message.contains(words), "{error}");
+    }
+}

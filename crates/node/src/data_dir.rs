@@ -13,11 +13,6 @@ pub(crate) fn config_file(dir: &Path) -> PathBuf {
     dir.join("config").join("host.toml")
 }
 
-/// `DATA/config/permission.toml`: what each plugin may reach.
-pub(crate) fn permission_file(dir: &Path) -> PathBuf {
-    dir.join("config").join("permission.toml")
-}
-
 /// `DATA/callers`: a key and a token's hash for each caller.
 pub(crate) fn callers(dir: &Path) -> PathBuf {
     dir.join("callers")
@@ -58,11 +53,6 @@ pub(crate) fn snapshots(dir: &Path) -> Result<Vec<PathBuf>> {
 /// `DATA/plugins`: the plugins of this machine.
 pub(crate) fn plugins(dir: &Path) -> PathBuf {
     dir.join("plugins")
-}
-
-/// `DATA/compiled-plugins`: what was compiled of them.
-pub(crate) fn compiled_plugins(dir: &Path) -> PathBuf {
-    dir.join("compiled-plugins")
 }
 
 /// The keystore name of the node's own key, beside the data: `DATA/node.key`.

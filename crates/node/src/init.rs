@@ -56,9 +56,19 @@ pub fn init_at(
     semantics: u32,
     recovery: Option<&PublicKey>,
 ) -> Result<Initialised> {
-    let fill = |building: &Path| build(building, options, semantics, recovery);
-    let (dir, made) = make_directory(&options.dir, fill)?;
-    Ok(Initialised { dir, ..made })
+    let (dir, (realm, node, local)) = make_directory(&options.dir, |building| {
+        let (node, local) = build_machine(building, &options.settings)?;
+        // The operator on this machine may do everything, until the founder takes it away.
+        let (subject, program, method) = (format!("key:{local}"), "*".into(), "*".into());
+        let mut grants = vec![v1::Grant { subject, program, method, ..v1::Grant::default() }];
+        grants.extend(crate::features::founding_grants(&[options.founder, local], recovery));
+        let founding =
+            Founding { name: options.name.clone(), founder: options.founder, node, grants };
+        let realm =
+            Realm::create_at(&Options::new(data_dir::realm(building)), founding, semantics)?;
+        Ok((realm, node, local))
+    })?;
+    Ok(Initialised { dir, realm, node, local })
 }
 
 /// Makes a directory of what `build` puts into one beside it.
@@ -125,32 +135,6 @@ pub(crate) fn build_machine(
     let local = callers.create(LOCAL)?;
     callers.write_token(&local)?;
     Ok((node, local.caller.key))
-}
-
-fn build(
-    dir: &Path,
-    options: &InitOptions,
-    semantics: u32,
-    recovery: Option<&PublicKey>,
-) -> Result<Initialised> {
-    let (node, local) = build_machine(dir, &options.settings)?;
-    let mut grants = vec![everything(&local)];
-    grants.extend(crate::features::founding_grants(&[options.founder, local], recovery));
-    let founding = Founding { name: options.name.clone(), founder: options.founder, node, grants };
-    let realm = Realm::create_at(&Options::new(data_dir::realm(dir)), founding, semantics)?;
-    Ok(Initialised { dir: dir.to_owned(), realm, node, local })
-}
-
-/// The operator on this machine may do everything, until the founder takes it away.
-fn everything(key: &PublicKey) -> v1::Grant {
-    v1::Grant {
-        subject: format!("key:{key}"),
-        program: "*".into(),
-        method: "*".into(),
-        prefix: Vec::new(),
-        exclusive: false,
-        expires_us: 0,
-    }
 }
 
 pub(crate) fn is_vacant(dir: &Path) -> Result<bool> {

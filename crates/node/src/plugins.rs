@@ -91,10 +91,10 @@ async fn start(
     let node = althing_readings::node_name(realm, &secret.public(), &wish).await?;
     let options = Options {
         dir: data_dir::plugins(dir),
-        cache_dir: data_dir::compiled_plugins(dir),
+        cache_dir: dir.join("compiled-plugins"),
         node: node.clone(),
         interval: Duration::from_secs(settings.polling.interval_seconds.into()),
-        permission_file: data_dir::permission_file(dir),
+        permission_file: data_dir::config_file(dir).with_file_name("permission.toml"),
         settings: settings.plugins.clone(),
         board,
         board_kind: settings.board.kind.name().into(),

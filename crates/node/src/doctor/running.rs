@@ -18,8 +18,6 @@ use crate::{
     tokens::PROGRAM,
 };
 use althing_backup::schedule::Status;
-use althing_capsules::Capsules;
-use althing_context::Features;
 use althing_operations::{Context, Need, Nothing, Operation, with};
 use althing_protocol::{PublicKey, Result, SYS};
 use althing_realm::{Examined, Freshness, Realm, blocking, now_us};
@@ -44,8 +42,7 @@ pub struct ClockAccepted {
 
 struct Doctor {
     realm: Arc<Realm>,
-    capsules: Arc<Capsules>,
-    features: Features,
+    features: NodeFeatures,
     house: Arc<Reader>,
     settings: Settings,
     node: PublicKey,
@@ -64,8 +61,7 @@ pub(crate) fn operations(
 ) -> Vec<Operation> {
     let doctor = Arc::new(Doctor {
         realm: Arc::clone(realm),
-        capsules: Arc::clone(&features.capsules),
-        features: features.all.clone(),
+        features: features.clone(),
         house: Arc::clone(house),
         settings: settings.clone(),
         node,
@@ -95,7 +91,7 @@ impl Doctor {
     async fn diagnose(self: Arc<Self>, context: Context, _: Nothing) -> Result<Diagnosis> {
         let house = self.house.now().await?;
         let mut node = Notes::new("The node runs.");
-        let mut tasks = self.features.tasks();
+        let mut tasks = self.features.all.tasks();
         for task in tasks.iter().filter(|task| task.has_crashed) {
             let finding =
                 format!("The task \"{}\" of the {} has crashed.", task.name, task.feature);
@@ -128,14 +124,14 @@ impl Doctor {
         if !self.realm.observes() {
             let missing = althing_capsules::missing_grants(&self.realm, &self.node);
             members::grants(&mut versions, &missing);
-            let status = self.capsules.look(Freshness::Local, |capsules, view| {
+            let status = self.features.capsules.look(Freshness::Local, |capsules, view| {
                 Status::of(view, &capsules.realm().grant_list(view)?)
             });
             let (status, to) = (status.await, self.settings.backup.to.clone());
             let backup = blocking(move || Ok(backup::check(status, &to, true, now_us)));
             of_member = vec![
                 ("images", contents::images(&examined)),
-                ("capsules", contents::capsules(&self.capsules.report().await?)),
+                ("capsules", contents::capsules(&self.features.capsules.report().await?)),
                 ("backup", backup.await?),
             ];
         }

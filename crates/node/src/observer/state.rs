@@ -2,9 +2,8 @@
 
 use super::{Observer, head, json};
 use althing_protocol::{Error, Head, Result, limits, v1};
-use althing_realm::transfer::{Offer, Receiver};
+use althing_realm::transfer::Offer;
 use althing_realm::{Realm, blocking};
-use axum::body::Bytes;
 use data_encoding::BASE64;
 use serde::Deserialize;
 
@@ -38,20 +37,16 @@ pub(super) async fn fetch(observer: &Observer, realm: &Realm, at: usize) -> Resu
     let mut receiver = realm.receive_state(offer)?;
     let mut body = node.get_from(&format!("/v1/state/{}", told.file), receiver.have()).await?;
     while let Some(piece) = body.next().await? {
-        receiver = put(receiver, piece).await?;
+        let put = move || {
+            for chunk in piece.chunks(limits::CHUNK_BYTES_MAX) {
+                receiver.put(receiver.have(), chunk)?;
+            }
+            Ok(receiver)
+        };
+        receiver = blocking(put).await?;
     }
     let file = blocking(move || receiver.finish()).await?;
     realm.take_state(file).await
-}
-
-async fn put(mut receiver: Receiver, piece: Bytes) -> Result<Receiver> {
-    let put = move || {
-        for chunk in piece.chunks(limits::CHUNK_BYTES_MAX) {
-            receiver.put(receiver.have(), chunk)?;
-        }
-        Ok(receiver)
-    };
-    blocking(put).await
 }
 
 /// Asks the other voters whether they had the same chains there. Those that do not answer do not count: the

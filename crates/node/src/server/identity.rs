@@ -40,19 +40,17 @@ pub struct Identity {
 }
 
 pub(super) async fn identity(State(host): State<Arc<Host>>) -> Json<Value> {
-    let mut told = Identity {
+    let tls = host.reach.tls.as_ref().map(|tls| tls.current());
+    let told = Identity {
         realm: host.realm.id().to_string(),
         node: host.node.to_string(),
-        url: host.reach.address.as_deref().map(|address| format!("https://{address}")),
-        ..Identity::default()
+        url: host.reach.address.as_ref().map(|address| format!("https://{address}")),
+        certificate_sha256: tls
+            .as_ref()
+            .map(|it| HEXLOWER.encode(&Sha256::digest(&it.certificate))),
+        signature: tls.as_ref().map(|it| BASE64.encode(&it.signature)),
+        is_self_made: tls.map(|it| it.authority.is_some()),
     };
-    if let Some(tls) = &host.reach.tls {
-        let current = tls.current();
-        let digest = Sha256::digest(&current.certificate);
-        told.certificate_sha256 = Some(HEXLOWER.encode(&digest));
-        told.signature = Some(BASE64.encode(&current.signature));
-        told.is_self_made = Some(current.authority.is_some());
-    }
     Json(json!(told))
 }
 

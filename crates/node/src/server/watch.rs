@@ -29,17 +29,6 @@ struct Parameters {
     from: Option<u64>,
 }
 
-impl Parameters {
-    fn watched(self) -> Result<Watched> {
-        let key = text::optional_bytes("key", self.key, self.key_base64)?;
-        match (key, text::optional_bytes("prefix", self.prefix, self.prefix_base64)?) {
-            (Some(key), None) => Ok(Watched::Key(key)),
-            (None, Some(prefix)) => Ok(Watched::Prefix(prefix)),
-            _ => Err(Error::invalid("watch: wants one key or one prefix, like prefix=/notes/")),
-        }
-    }
-}
-
 pub(super) async fn watch(
     Admitted { host, caller }: Admitted,
     headers: HeaderMap,
@@ -47,7 +36,13 @@ pub(super) async fn watch(
 ) -> Reply<Response> {
     let asked: Parameters = parameters(&uri)?;
     let start = start(&headers, asked.from)?;
-    let watcher = Watcher::open(&host, caller, asked.watched()?, start).await?;
+    let key = text::optional_bytes("key", asked.key, asked.key_base64)?;
+    let watched = match (key, text::optional_bytes("prefix", asked.prefix, asked.prefix_base64)?) {
+        (Some(key), None) => Ok(Watched::Key(key)),
+        (None, Some(prefix)) => Ok(Watched::Prefix(prefix)),
+        _ => Err(Error::invalid("watch: wants one key or one prefix, like prefix=/notes/")),
+    };
+    let watcher = Watcher::open(&host, caller, watched?, start).await?;
     Ok(respond(watcher, |error| refused("refused", error).into()))
 }
 

@@ -30,19 +30,6 @@ struct Parameters {
     metadata: Option<String>,
 }
 
-impl Parameters {
-    /// The things that the first request of an upload tells the placement program.
-    fn announced(&self) -> Result<Announced> {
-        let metadata = serde_json::from_str(self.metadata.as_deref().unwrap_or("{}"));
-        let metadata = metadata.map_err(|error| {
-            Error::invalid(format!("parameter metadata: wants an object of texts: {error}"))
-        })?;
-        let attributes =
-            Attributes { content_type: self.content_type.clone(), metadata, etag: None };
-        Ok(Announced { size: self.size, attributes, upload: None })
-    }
-}
-
 pub(super) async fn put(
     host: &Host,
     context: Context,
@@ -53,9 +40,15 @@ pub(super) async fn put(
     let (capsules, body) = (&host.features.capsules, Lingering::of(body));
     check_headers(head)?;
     let given: Parameters = parameters(&head.uri)?;
-    let announced = given.announced()?;
+    let metadata = serde_json::from_str(given.metadata.as_deref().unwrap_or("{}"));
+    let metadata = metadata.map_err(|error| {
+        Error::invalid(format!("parameter metadata: wants an object of texts: {error}"))
+    })?;
     match given {
         Parameters { raw, upload: Some(name), offset, if_revision: None, .. } => {
+            // The first request of an upload tells these things to the placement program.
+            let attributes = Attributes { content_type: given.content_type, metadata, etag: None };
+            let announced = Announced { size: given.size, attributes, upload: None };
             let id = UploadId::new(&context, path, &name)?;
             let offset = offset.unwrap_or(0);
             let offset = capsules.append(&context, &id, raw, announced, offset, body).await?;

@@ -21,8 +21,8 @@ pub(super) fn paths() -> Object {
         ("/v1/watch", json!({ "get": watch() })),
         ("/v1/live", json!({ "get": live() })),
         ("/metrics", json!({ "get": metrics() })),
-        ("/healthz", json!({ "get": healthz() })),
-        ("/readyz", json!({ "get": readyz() })),
+        ("/healthz", json!({ "get": probe("Healthz", "the process lives") })),
+        ("/readyz", json!({ "get": probe("Readyz", "the node takes requests, and why not") })),
     ];
     paths.map(|(path, methods)| (path.into(), methods)).into_iter().collect()
 }
@@ -183,14 +183,11 @@ fn metrics() -> Value {
     of_node("Metrics", summary, "Metrics.", "application/openmetrics-text", text())
 }
 
-fn healthz() -> Value {
-    let summary = "Tells whether the process lives.";
-    without_token("Healthz", summary, "It does.", "application/json", ok())
-}
-
-fn readyz() -> Value {
-    let summary = "Tells whether the node takes requests, and why not.";
-    without_token("Readyz", summary, "It does.", "application/json", ok())
+/// An endpoint that only says yes, or refuses.
+fn probe(id: &str, whether: &str) -> Value {
+    let ok =
+        json!({ "type": "object", "required": ["ok"], "properties": { "ok": { "const": true } } });
+    without_token(id, &format!("Tells whether {whether}."), "It does.", "application/json", ok)
 }
 
 /// An endpoint without parameters that tells of the node itself.
@@ -234,8 +231,4 @@ pub(super) fn parameter(name: &str, about: &str, schema: Value) -> Value {
 
 pub(super) fn text() -> Value {
     json!({ "type": "string" })
-}
-
-fn ok() -> Value {
-    json!({ "type": "object", "required": ["ok"], "properties": { "ok": { "const": true } } })
 }

@@ -20,12 +20,13 @@ pub(super) fn path(descriptor: &Descriptor) -> Value {
         OperationKind::Query => ("query", vec![shared("parameters", "Read")]),
         OperationKind::Action => ("action", Vec::new()),
     };
+    let article = if descriptor.grant.program.is_empty() { "" } else { "the grant " };
     json!({
         "post": {
             "operationId": id,
             "tags": [tag],
             "summary": descriptor.summary,
-            "description": format!("Needs {}.", needed(descriptor)),
+            "description": format!("Needs {article}{}.", descriptor.grant),
             "x-althing-operation": descriptor.name,
             "x-althing-grant": descriptor.grant,
             "parameters": parameters,
@@ -36,13 +37,6 @@ pub(super) fn path(descriptor: &Descriptor) -> Value {
             "responses": answers,
         },
     })
-}
-
-fn needed(descriptor: &Descriptor) -> String {
-    match descriptor.grant.program.is_empty() {
-        true => "no grant".into(),
-        false => format!("the grant {}", descriptor.grant),
-    }
 }
 
 /// `QueryKvGetV1` for `query:kv.get.v1`.

@@ -26,7 +26,7 @@ const IDENTITY_BYTES_MAX: usize = 4 << 10;
 #[derive(Debug)]
 pub(crate) struct Trust {
     nodes: Vec<PublicKey>,
-    /// For HTTP/2 and for HTTP/1.
+    /// In the order of [`Speaks`].
     configs: [Arc<ClientConfig>; 2],
     known: Mutex<BTreeMap<PublicKey, CertificateDer<'static>>>,
 }
@@ -123,11 +123,7 @@ impl Trust {
         let name = ServerName::try_from(host.to_owned()).map_err(|error| failed(&error))?;
         let stream = TcpStream::connect(address).await.map_err(|error| failed(&error))?;
         let _ = stream.set_nodelay(true);
-        let config = &self.configs[match speaks {
-            Speaks::Http2 => 0,
-            Speaks::Http1 => 1,
-        }];
-        let connector = TlsConnector::from(Arc::clone(config));
+        let connector = TlsConnector::from(Arc::clone(&self.configs[speaks as usize]));
         connector.connect(name, stream).await.map_err(|error| failed(&error))
     }
 

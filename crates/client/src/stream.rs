@@ -142,12 +142,6 @@ struct Driver {
     backoff: Backoff,
 }
 
-struct Connection {
-    outgoing: mpsc::Sender<v1::Envelope>,
-    incoming: Streaming<SubmitReply>,
-    progress: Progress,
-}
-
 /// How far one connection is.
 struct Progress {
     /// What was sent and not answered; it is answered in this order.
@@ -161,11 +155,7 @@ struct Progress {
 impl Driver {
     async fn run(mut self) {
         while self.has_work().await {
-            let broken = match self.connect().await {
-                Ok(mut connection) => self.converse(&mut connection).await,
-                Err(error) => Err(error),
-            };
-            if let Err(error) = broken {
+            if let Err(error) = self.converse().await {
                 self.lost(&error).await;
             }
         }
@@ -219,7 +209,9 @@ impl Driver {
     }
 
     /// Connects with the first envelopes on the way: a node may read before it answers.
-    async fn connect(&mut self) -> Result<Connection> {
+    async fn connect(
+        &mut self,
+    ) -> Result<(mpsc::Sender<v1::Envelope>, Streaming<SubmitReply>, Progress)> {
         let (outgoing, envelopes) = mpsc::channel(QUEUE);
         self.to_send = self.unanswered.keys().copied().collect();
         let mut sent = VecDeque::new();
@@ -236,8 +228,7 @@ impl Driver {
             .map_err(|status| from_status(&status))?
             .into_inner();
         let now = Instant::now();
-        let progress = Progress { sent, pause_until: now, answer_by: now + wait };
-        Ok(Connection { outgoing, incoming, progress })
+        Ok((outgoing, incoming, Progress { sent, pause_until: now, answer_by: now + wait }))
     }
 
     fn first_to_send(&mut self) -> Option<(u64, v1::Envelope)> {
@@ -246,9 +237,9 @@ impl Driver {
         Some((sequence, in_flight.envelope.clone()))
     }
 
-    /// Sends and receives until all is done, or the connection breaks.
-    async fn converse(&mut self, connection: &mut Connection) -> Result<()> {
-        let Connection { outgoing, incoming, progress } = connection;
+    /// Connects, and sends and receives until all is done, or the connection breaks.
+    async fn converse(&mut self) -> Result<()> {
+        let (outgoing, mut incoming, mut progress) = self.connect().await?;
         loop {
             self.sign_next();
             if self.ended && self.unanswered.is_empty() {
@@ -258,7 +249,7 @@ impl Driver {
             let sends = !self.to_send.is_empty();
             tokio::select! {
                 reply = incoming.message() => match reply {
-                    Ok(Some(reply)) => self.answered(progress, reply)?,
+                    Ok(Some(reply)) => self.answered(&mut progress, reply)?,
                     Ok(None) => return Err(Error::unavailable("node: closed the stream")),
                     Err(status) => return Err(from_status(&status)),
                 },

@@ -40,13 +40,9 @@ impl Place {
 }
 
 #[derive(Debug)]
-pub(super) struct Folder(PathBuf);
+pub(super) struct Folder(pub(super) PathBuf);
 
 impl Folder {
-    pub(super) fn at(path: PathBuf) -> Self {
-        Self(path)
-    }
-
     /// All commands, oldest first.
     pub(super) fn places(&self) -> Result<Vec<Place>> {
         // Each online command comes here. An empty outbox needs no lock, and no writable disk.

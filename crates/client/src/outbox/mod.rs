@@ -62,7 +62,7 @@ impl Outbox {
     /// # Errors
     /// `invalid` when `name` is no name for a key.
     pub fn of(keys: &Keystore, name: &str) -> Result<Self> {
-        let folder = Folder::at(keys.path(name)?.with_extension("outbox"));
+        let folder = Folder(keys.path(name)?.with_extension("outbox"));
         Ok(Self { name: name.to_owned(), folder, session_file: keys.session_file(name)? })
     }
 

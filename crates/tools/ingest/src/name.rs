@@ -8,7 +8,7 @@ use althing_capsules::path::{RESERVED, check_is_free};
 use althing_protocol::{Error, Result, is_prefix};
 use std::{
     ffi::OsStr,
-    fmt::{self, Write as _},
+    fmt,
     os::unix::ffi::OsStrExt as _,
     path::{Component, Path},
 };
@@ -21,27 +21,18 @@ pub(crate) fn escape(name: &OsStr) -> String {
         for c in chunk.valid().chars() {
             match c {
                 '\\' => escaped.push_str("\\\\"),
-                c if c.is_ascii_control() => push_hex(&mut escaped, c as u8),
+                c if c.is_ascii_control() => escaped += &format!("\\x{:02x}", c as u8),
                 c => escaped.push(c),
             }
         }
-        chunk.invalid().iter().for_each(|&byte| push_hex(&mut escaped, byte));
+        escaped.extend(chunk.invalid().iter().map(|byte| format!("\\x{byte:02x}")));
     }
     escaped
 }
 
-fn push_hex(text: &mut String, byte: u8) {
-    // Writing to a String cannot fail.
-    let _ = write!(text, "\\x{byte:02x}");
-}
-
 /// What a sibling contributes to the key, and what siblings are ordered by.
 pub(crate) fn segment(name: &OsStr, directory: bool) -> String {
-    let mut segment = escape(name);
-    if directory {
-        segment.push('/');
-    }
-    segment
+    escape(name) + if directory { "/" } else { "" }
 }
 
 /// An absolute path as text: the names escaped, a slash before each; nothing for the root.

@@ -66,8 +66,12 @@ impl Batch {
 
     /// The call of tagger for this batch.
     fn tagging(&self) -> Result<v1::Instruction> {
-        let upserts = self.files.iter().map(Tagged::from).collect();
-        let files = Files { upserts, removes: &self.deleted };
+        let upserts = self.files.iter().map(|File { path, size, modified_us, kind, .. }| {
+            // Tagger's clock starts with the epoch.
+            let modified_us = u64::try_from(*modified_us).unwrap_or(0);
+            Tagged { path, size: *size, modified_us, kind: *kind }
+        });
+        let files = Files { upserts: upserts.collect(), removes: &self.deleted };
         let args = serde_json::to_vec(&files)
             .map_err(|e| Error::internal(format!("args of tagger: {e}")))?;
         Ok(v1::Instruction::new(TAGGER, "files", args))
@@ -88,18 +92,6 @@ struct Tagged<'a> {
     size: u64,
     modified_us: u64,
     kind: FileKind,
-}
-
-impl<'a> From<&'a File> for Tagged<'a> {
-    fn from(file: &'a File) -> Self {
-        Self {
-            path: &file.path,
-            size: file.size,
-            // Tagger's clock starts with the epoch.
-            modified_us: u64::try_from(file.modified_us).unwrap_or(0),
-            kind: file.kind,
-        }
-    }
 }
 
 /// Paths that tagger did not take: they are longer than its keys.

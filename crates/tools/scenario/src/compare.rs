@@ -38,14 +38,13 @@ fn differences_at(
             (0..expected.len().max(got.len())).flat_map(item).collect()
         }
         _ if expected == got => Vec::new(),
-        _ => vec![line(path, expected, got)],
+        _ => {
+            let [expected, got] =
+                [expected, got].map(|it| it.map_or("nothing".into(), Value::to_string));
+            let path = if path.is_empty() { "answer" } else { path };
+            vec![format!("{path}: expected {expected}, got {got}")]
+        }
     }
-}
-
-fn line(path: &str, expected: Option<&Value>, got: Option<&Value>) -> String {
-    let [expected, got] = [expected, got].map(|it| it.map_or("nothing".into(), Value::to_string));
-    let path = if path.is_empty() { "answer" } else { path };
-    format!("{path}: expected {expected}, got {got}")
 }
 
 #[cfg(test)]

@@ -68,7 +68,7 @@ impl Report {
 }
 
 /// A step that was run.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub struct Done {
     /// Where it begins in the file.
     pub line: usize,

@@ -30,7 +30,7 @@ pub struct Scenario {
 #[derive(Debug, PartialEq)]
 pub(crate) struct Actor {
     /// Where it is in the file.
-    pub line: u64,
+    pub line: usize,
     pub begins: Beginning,
 }
 
@@ -49,7 +49,7 @@ pub(crate) enum Beginning {
 #[derive(Debug)]
 pub(crate) struct Step {
     /// Where it begins in the file.
-    pub line: u64,
+    pub line: usize,
     /// The actor that the step is about.
     pub to: String,
     /// What is sent to it, as canonical JSON; nothing when it is only looked at.
@@ -150,7 +150,7 @@ impl Scenario {
         let mut actors = BTreeMap::new();
         for (id, actor) in written.actors {
             let id = ActorId::new(id)?.to_string();
-            let line = actor.referenced.line();
+            let line = actor.referenced.line() as usize;
             let begins = actor.value.unwrap_or_default().read(&id)?;
             actors.insert(id, Actor { line, begins });
         }
@@ -161,7 +161,7 @@ impl Scenario {
             return Err(Error::invalid("has no steps"));
         }
         let step = |step: Spanned<WrittenStep>| {
-            let line = step.referenced.line();
+            let line = step.referenced.line() as usize;
             let read = step.value.read(line, &actors);
             read.map_err(|e| Error::invalid(format!("line {line}: {}", e.message)))
         };
@@ -187,7 +187,7 @@ impl WrittenActor {
 }
 
 impl WrittenStep {
-    fn read(self, line: u64, actors: &BTreeMap<String, Actor>) -> Result<Step> {
+    fn read(self, line: usize, actors: &BTreeMap<String, Actor>) -> Result<Step> {
         let invalid = |text: &str| Err(Error::invalid(text));
         let to = match (self.to, actors.len(), actors.keys().next()) {
             (Some(to), _, _) if actors.contains_key(&to) => to,

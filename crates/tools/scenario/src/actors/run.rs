@@ -3,7 +3,7 @@
 use super::{
     Scenario,
     file::{Expected, Letter, Step},
-    stage::{Came, DELIVERIES_MAX, NotBegun, Stage, halted},
+    stage::{Came, DELIVERIES_MAX, Stage, halted},
 };
 use crate::{
     Done, Report,
@@ -81,7 +81,7 @@ pub fn run(scenario: &Scenario, cast: &Cast) -> Result<Report> {
 fn play(scenario: &Scenario, cast: &Cast) -> Result<Report> {
     let mut report = Report::new(&scenario.path, scenario.steps.len());
     match Stage::new(cast, &scenario.actors)? {
-        Err(not_begun) => _ = report.add(beginning(&not_begun)),
+        Err(not_begun) => _ = report.add(not_begun),
         Ok(mut stage) => {
             for step in &scenario.steps {
                 if !report.add(self::step(&mut stage, step)?) {
@@ -91,18 +91,6 @@ fn play(scenario: &Scenario, cast: &Cast) -> Result<Report> {
         }
     }
     Ok(report)
-}
-
-/// What stands for an actor that did not begin, before all steps.
-fn beginning(NotBegun { line, actor, error }: &NotBegun) -> Done {
-    Done {
-        line: usize::try_from(*line).unwrap_or(usize::MAX),
-        does: format!("begin with {actor}"),
-        passed: false,
-        fuel: None,
-        differences: vec![format!("failed: {error}")],
-        log: Vec::new(),
-    }
 }
 
 fn step(stage: &mut Stage<'_>, step: &Step) -> Result<Done> {
@@ -121,7 +109,7 @@ fn step(stage: &mut Stage<'_>, step: &Step) -> Result<Done> {
     let logs = came.as_ref().map_or(&[][..], |came| &came.logs);
     let last = if passed { &[] } else { &logs[logs.len().saturating_sub(LOG_LINES)..] };
     Ok(Done {
-        line: usize::try_from(step.line).unwrap_or(usize::MAX),
+        line: step.line,
         does,
         passed,
         fuel: came.as_ref().map(|came| came.fuel),

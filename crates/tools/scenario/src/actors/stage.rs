@@ -5,6 +5,7 @@ use super::{
     file::{Actor, Beginning},
     run::Cast,
 };
+use crate::Done;
 use althing_protocol::{ActorId, Error, Result, limits};
 use althing_sandbox::{Halt, Sent, Turn};
 use std::collections::{BTreeMap, VecDeque};
@@ -47,20 +48,12 @@ pub(super) struct Came {
     pub(super) is_endless: bool,
 }
 
-/// An actor cannot begin as the scenario says.
-pub(super) struct NotBegun {
-    pub(super) line: u64,
-    pub(super) actor: String,
-    /// What the component, or its state contract, says against it.
-    pub(super) error: Error,
-}
-
 impl<'a> Stage<'a> {
-    /// Puts the actors on it, each with its first state.
+    /// Puts the actors on it, each with its first state. An actor that cannot begin gives a failed step instead.
     pub(super) fn new(
         cast: &'a Cast,
         actors: &BTreeMap<String, Actor>,
-    ) -> Result<Result<Self, NotBegun>> {
+    ) -> Result<Result<Self, Done>> {
         let Cast { image, limits } = cast;
         let mut states = BTreeMap::new();
         for (id, Actor { line, begins }) in actors {
@@ -74,7 +67,9 @@ impl<'a> Stage<'a> {
             let next = match turn.map_err(halted)?.result {
                 Ok(next) => next,
                 Err(error) => {
-                    return Ok(Err(NotBegun { line: *line, actor: id.clone(), error }));
+                    let (does, differences) =
+                        (format!("begin with {id}"), vec![format!("failed: {error}")]);
+                    return Ok(Err(Done { line: *line, does, differences, ..Done::default() }));
                 }
             };
             let state = match begins {

@@ -49,7 +49,7 @@ pub(crate) fn stream_of<F: Send + 'static, T: Send + 'static>(
 
 impl LogFeed {
     /// Opens the log for `caller`, who needs the grant sys/log_read. `from` 0 is the first entry that is kept, and
-    /// `limit` 0 is none. With `follow`, the feed waits for what comes.
+    /// `limit` 0 is no limit. With `follow`, the feed waits for what comes.
     pub(crate) async fn open(
         host: &Arc<Host>,
         caller: Caller,

@@ -3,7 +3,7 @@
 use crate::callers::Callers;
 use crate::config::{self, Config, Observe};
 use crate::data_dir::{self, Lock};
-use crate::doctor::LastRun;
+use crate::doctor::last_run;
 use crate::features::NodeFeatures;
 use crate::host::Host;
 use crate::labels;
@@ -29,6 +29,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::task::{JoinHandle, JoinSet};
+use tokio_util::task::AbortOnDropHandle;
 
 /// How often a node looks whether its realm still runs.
 const STOPPED_CHECK: Duration = Duration::from_millis(500);
@@ -47,7 +48,7 @@ struct Running {
     /// The tasks of an observer.
     observing: Option<JoinSet<()>>,
     working: Option<Working>,
-    _last_run: LastRun,
+    _last_run: AbortOnDropHandle<()>,
     /// Let go of last: what is on disk is ours until then.
     _lock: Lock,
 }
@@ -69,7 +70,7 @@ impl Node {
         allow_many_files();
         let lock = Lock::take(&dir)?;
         data_dir::require_realm_id(&dir)?;
-        let _last_run = LastRun::begin(&dir)?;
+        let _last_run = last_run::begin(&dir)?;
         let secret = data_dir::node_key(&dir)?;
         let key = secret.public();
         let callers = Callers::open(data_dir::callers(&dir))?;

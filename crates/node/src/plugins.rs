@@ -9,6 +9,7 @@ use althing_protocol::{Result, SecretKey};
 use althing_readings::{Measurement, Recorder};
 use althing_realm::{Realm, blocking};
 use futures::future::BoxFuture;
+use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -97,7 +98,7 @@ async fn start(
         permission_file: data_dir::config_file(dir).with_file_name("permission.toml"),
         settings: settings.plugins.clone(),
         board,
-        board_kind: settings.board.kind.name().into(),
+        board_kind: json!(settings.board.kind).as_str().unwrap_or_default().into(),
         simulated,
     };
     let (cycles, measured) = mpsc::channel(CYCLES_MAX);

@@ -81,18 +81,6 @@ pub enum BoardKind {
     Linux,
 }
 
-impl BoardKind {
-    /// As the configuration spells it.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Machine => "machine",
-            Self::Simulated => "simulated",
-            Self::Linux => "linux",
-        }
-    }
-}
-
 /// `board.leds`: the chip in the LEDs of the strip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The result of all checks of one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Diagnosis {
     /// Whether the node answered. If not, the command has read the node's data directory.
     pub is_running: bool,
@@ -101,10 +101,6 @@ impl Notes {
 }
 
 impl Diagnosis {
-    pub(super) fn new(is_running: bool) -> Self {
-        Self { is_running, checks: Vec::new(), findings: Vec::new(), tasks: Vec::new() }
-    }
-
     pub(super) fn add(&mut self, check: &str, notes: Notes) {
         self.checks.push(Checked { check: check.to_owned(), seen: notes.seen.join(" ") });
         let named = |finding| Finding { check: check.to_owned(), ..finding };

@@ -21,38 +21,33 @@ pub(super) const REST_US_MAX: u64 = 270 * DAY_US;
 /// How often a running node notes the time.
 const NOTE_EVERY: Duration = Duration::from_hours(24);
 
-/// Notes the time of a running node in `DATA/last-run`, until it is dropped.
-pub(crate) struct LastRun {
-    _daily: AbortOnDropHandle<()>,
-}
-
-impl LastRun {
-    /// # Errors
-    /// `conflict` when the clock has leapt ahead since the node in `dir` ran.
-    pub(crate) fn begin(dir: &Path) -> Result<Self> {
-        let (last_us, now_us) = (read(dir), now_us());
-        if let Some(leap) = leap(last_us, now_us) {
-            return Err(Error::conflict(format!(
-                "clock of this machine: {leap}; if the clock is wrong, set it, because a start would end \
+/// Notes the time of a running node in `DATA/last-run`, until the result is dropped.
+///
+/// # Errors
+/// `conflict` when the clock has leapt ahead since the node in `dir` ran.
+pub(crate) fn begin(dir: &Path) -> Result<AbortOnDropHandle<()>> {
+    let (last_us, now_us) = (read(dir), now_us());
+    if let Some(leap) = leap(last_us, now_us) {
+        return Err(Error::conflict(format!(
+            "clock of this machine: {leap}; if the clock is wrong, set it, because a start would end \
                  grants, tokens and leases early and delete old readings; if the clock is right, run \
                  `althing --data {} doctor --accept-clock`",
-                shell_word(&dir.to_string_lossy())
-            )));
-        }
-        // A board without a battery starts in the past. Its next start must not look like a leap.
-        if last_us < Some(now_us) {
-            note(dir);
-        }
-        let dir = dir.to_owned();
-        let daily = spawn(async move {
-            loop {
-                tokio::time::sleep(NOTE_EVERY).await;
-                let dir = dir.clone();
-                drop(spawn_blocking(move || note(&dir)).await);
-            }
-        });
-        Ok(Self { _daily: AbortOnDropHandle::new(daily) })
+            shell_word(&dir.to_string_lossy())
+        )));
     }
+    // A board without a battery starts in the past. Its next start must not look like a leap.
+    if last_us < Some(now_us) {
+        note(dir);
+    }
+    let dir = dir.to_owned();
+    let daily = spawn(async move {
+        loop {
+            tokio::time::sleep(NOTE_EVERY).await;
+            let dir = dir.clone();
+            drop(spawn_blocking(move || note(&dir)).await);
+        }
+    });
+    Ok(AbortOnDropHandle::new(daily))
 }
 
 /// The leap in words, if the clock has leapt.

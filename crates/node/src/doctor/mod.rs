@@ -13,14 +13,13 @@ mod clocks;
 mod contents;
 mod diagnosis;
 mod disk;
-mod last_run;
+pub(crate) mod last_run;
 mod members;
 mod ports;
 mod running;
 mod stopped;
 
 pub use diagnosis::{Checked, Diagnosis, Finding};
-pub(crate) use last_run::LastRun;
 pub use running::ClockAccepted;
 pub(crate) use running::operations;
 pub use stopped::{accept_clock, accept_disk, diagnose};

@@ -174,7 +174,7 @@ pub(super) fn with_needs(mut checks: Vec<(&'static str, Notes)>, house: &House) 
             notes.need(need);
         }
     }
-    let mut diagnosis = Diagnosis::new(true);
+    let mut diagnosis = Diagnosis { is_running: true, ..Diagnosis::default() };
     for (name, notes) in checks.into_iter().chain([("house", rest)]) {
         diagnosis.add(name, notes);
     }

@@ -39,7 +39,7 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     let settings = settings(&mut node, dir, overrides);
     let found = open(&mut node, dir);
     let (examined, now_us) = (found.as_ref().map(|found| &found.examined), now_us());
-    let mut diagnosis = Diagnosis::new(false);
+    let mut diagnosis = Diagnosis::default();
     diagnosis.add("node", node);
     if let Some(found) = &found {
         diagnosis.add("quorum", members::quorum_at_rest(&found.members));

@@ -33,8 +33,7 @@ impl Outside for Observer {
 impl Observer {
     /// Some records with their results, from the entry `from` on.
     pub(super) async fn results(&self, from: u64) -> Result<Vec<v1::LogRecord>> {
-        let ask = |node| results(node, from);
-        self.first_answer(ask).await
+        self.first_answer(|node| results(node, from)).await
     }
 
     /// Asks one node after the other. `denied` only if a node misses the grant for the keys: that ends a wait of

@@ -46,12 +46,6 @@ impl Observer {
             told.trouble = why;
         }
     }
-
-    /// The node at this place among all sends entries.
-    fn found(&self, at: usize) {
-        let mut told = self.told.lock();
-        (told.source, told.trouble) = (Some(at), None);
-    }
 }
 
 /// Reads from one node until it ends.
@@ -64,7 +58,10 @@ async fn read(observer: &Observer, realm: &Realm, at: usize, node: &Endpoint) ->
         }
         body => body?,
     };
-    observer.found(at);
+    {
+        let mut told = observer.told.lock();
+        (told.source, told.trouble) = (Some(at), None);
+    }
     let mut applied = realm.applied();
     let mut records = Records::default();
     loop {

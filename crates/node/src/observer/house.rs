@@ -54,13 +54,9 @@ fn house_in(event: &[u8]) -> Result<Option<House>> {
         text.lines()
             .find_map(|line| line.strip_prefix(name)?.strip_prefix(':').map(str::trim_start))
     };
-    match (field("event"), field("data")) {
-        (Some("house"), Some(data)) => {
-            let house = serde_json::from_str(data);
-            house.map(Some).map_err(|error| Error::invalid(format!("house: {error}")))
-        }
-        _ => Ok(None),
-    }
+    let data = field("data").filter(|_| field("event") == Some("house"));
+    let house = data.map(serde_json::from_str).transpose();
+    house.map_err(|error| Error::invalid(format!("house: {error}")))
 }
 
 impl Observer {

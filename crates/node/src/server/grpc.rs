@@ -78,7 +78,8 @@ impl Node for Grpc {
         let (caller, query) = admitted(request)?;
         let feed = LogFeed::open(&self.host, caller, query).await;
         let feed = feed.map_err(|error| to_status(&error))?;
-        Ok(outgoing(stream_of(feed, |feed| Box::pin(next_entry(feed)))))
+        let entries = stream_of(feed, |feed| Box::pin(feed.next()));
+        Ok(outgoing(entries.map_ok(log_entry)))
     }
 
     type EventsStream = Outgoing<EventAt>;
@@ -134,6 +135,11 @@ fn start(from: u64, after: Option<u32>) -> Start {
         (from, None) => Start::Entry(from),
         (from, Some(position)) => Start::After(from, position),
     }
+}
+
+fn log_entry(kept: althing_realm::LogEntry) -> LogEntry {
+    let althing_realm::LogEntry { index, term, entry, result } = kept;
+    LogEntry { index, term, entry: entry.unwrap_or_default(), result: result.map(Into::into) }
 }
 
 fn key_change(news: &News) -> Option<KeyChange> {
@@ -227,14 +233,4 @@ fn outgoing<T: Send + 'static>(
     items: impl Stream<Item = Result<T>> + Send + 'static,
 ) -> Response<Outgoing<T>> {
     Response::new(Box::pin(items.map_err(|error| to_status(&error))))
-}
-
-async fn next_entry(feed: &mut LogFeed) -> Result<Option<LogEntry>> {
-    let entry = feed.next().await?;
-    Ok(entry.map(|entry| LogEntry {
-        index: entry.index,
-        term: entry.term,
-        entry: entry.entry.unwrap_or_default(),
-        result: entry.result.map(Into::into),
-    }))
 }

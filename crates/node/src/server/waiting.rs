@@ -18,6 +18,7 @@ use althing_rpc::{Node, to_status};
 use futures::stream::Empty;
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
+use serde_json::json;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
@@ -77,26 +78,22 @@ impl Room {
         to_status(&error.retry_after_ms(RETRY_MS))
     }
 
-    /// Grants cannot be asked yet: so only the operator of this machine helps.
-    fn check<T>(&self, request: &Request<T>) -> Result<()> {
+    async fn answer(&self, request: Request<CallRequest>) -> Result<CallReply> {
         let token = request.metadata().get("authorization").and_then(|value| value.to_str().ok());
         let token = token.and_then(|value| value.strip_prefix("Bearer "));
-        match token.and_then(|token| self.callers.authenticate(token)) {
-            Some(caller) if caller.name == LOCAL => Ok(()),
-            _ => Err(Error::denied(format!(
+        // Grants cannot be asked yet: so only the operator of this machine helps.
+        if token
+            .and_then(|token| self.callers.authenticate(token))
+            .is_none_or(|it| it.name != LOCAL)
+        {
+            return Err(Error::denied(format!(
                 "token: while the node starts, only that of the caller {LOCAL} is taken"
-            ))),
+            )));
         }
-    }
-
-    async fn answer(&self, request: Request<CallRequest>) -> Result<CallReply> {
-        self.check(&request)?;
         let input = serde_json::from_str::<blob::PutInput>(&request.get_ref().input_json);
         let input = input.map_err(|error| Error::invalid(format!("input_json: {error}")))?;
         let taken = self.uploads.put(input).await?;
-        let output = serde_json::to_string(&taken);
-        let output_json = output.map_err(|error| Error::internal(error.to_string()))?;
-        Ok(CallReply { output_json })
+        Ok(CallReply { output_json: json!(taken).to_string() })
     }
 }
 

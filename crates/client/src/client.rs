@@ -181,8 +181,7 @@ impl Client {
             read_json: json!(read).to_string(),
         };
         let attempt = || async {
-            let mut stub = self.stub.clone();
-            let reply = self.answer(stub.call(request.clone())).await?;
+            let reply = self.answer(self.stub.clone().call(request.clone())).await?;
             serde_json::from_str(&reply.output_json)
                 .map_err(|e| Error::internal(format!("answer to {operation}: not JSON: {e}")))
         };
@@ -237,8 +236,7 @@ impl Client {
     /// Sends the same envelope until the node decides.
     pub(crate) async fn send_envelope(&self, envelope: &v1::Envelope) -> Tried<Vec<v1::Outcome>> {
         let attempt = || async {
-            let mut stub = self.stub.clone();
-            let reply = self.answer(stub.submit(envelope.clone())).await?;
+            let reply = self.answer(self.stub.clone().submit(envelope.clone())).await?;
             match reply.failure {
                 Some(failure) => Err(Error::from(&failure)),
                 None => Ok(reply.outcomes),
@@ -292,9 +290,8 @@ impl Client {
         from: u64,
         follow: bool,
     ) -> Result<BoxStream<'static, Result<rpc::LogEntry>>> {
-        let mut stub = self.stub.clone();
         let request = rpc::LogRequest { from, limit: 0, follow };
-        Ok(results(self.answer(stub.log(request)).await?))
+        Ok(results(self.answer(self.stub.clone().log(request)).await?))
     }
 
     /// Events from index `from` on (0: from now on), of `program` and `topic` unless empty.
@@ -307,10 +304,9 @@ impl Client {
         program: &str,
         topic: &str,
     ) -> Result<BoxStream<'static, Result<rpc::EventAt>>> {
-        let mut stub = self.stub.clone();
         let (program, topic) = (program.to_owned(), topic.to_owned());
         let request = rpc::EventsRequest { from, program, topic, after: None };
-        Ok(results(self.answer(stub.events(request)).await?))
+        Ok(results(self.answer(self.stub.clone().events(request)).await?))
     }
 
     /// Changes of keys, without end. If `watch` begins with now, it gets the number of the entry that comes next:
@@ -322,8 +318,7 @@ impl Client {
         &self,
         watch: &mut Watch,
     ) -> Result<BoxStream<'static, Result<rpc::KeyChange>>> {
-        let mut stub = self.stub.clone();
-        let response = self.response(stub.watch(watch.clone())).await?;
+        let response = self.response(self.stub.clone().watch(watch.clone())).await?;
         let number = |name| response.metadata().get(name)?.to_str().ok()?.parse::<u64>().ok();
         if let Some(first) = number(FROM) {
             // The caller had no right to the earlier entries.

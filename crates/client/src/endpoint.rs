@@ -113,14 +113,7 @@ impl Endpoint {
             _ => error,
         })
     }
-}
 
-/// Whether `dir` exists, and this user may not look into it.
-fn is_closed(dir: &Path) -> bool {
-    fs::read_dir(dir).is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied)
-}
-
-impl Endpoint {
     /// Host and port.
     pub(crate) fn authority(&self) -> &str {
         let (_, rest) = self.url.split_once("://").unwrap_or(("", &self.url));
@@ -180,6 +173,11 @@ impl Endpoint {
         let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
         if host.is_empty() { Err(refused()) } else { Ok((host, port)) }
     }
+}
+
+/// Whether `dir` exists, and this user may not look into it.
+fn is_closed(dir: &Path) -> bool {
+    fs::read_dir(dir).is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied)
 }
 
 /// A node that was killed leaves its address behind. Whoever listens there now must not get the

@@ -18,7 +18,16 @@ impl Client {
         let mut start = 0;
         let mut restarts = 0;
         loop {
-            match self.upload_chunk(&hash, bytes, start).await {
+            let chunk = &bytes[start..bytes.len().min(start + limits::CHUNK_BYTES_MAX)];
+            let input = blob::PutInput {
+                hash: hash.to_string(),
+                size: bytes.len() as u64,
+                offset: start as u64,
+                chunk_base64: encode_base64(chunk),
+                chunk_hash: Hash::of(chunk).to_string(),
+            };
+            // Sending a chunk twice does no harm, so it is tried again.
+            match self.send_repeatable(api::BLOB_PUT, &input, Freshness::default()).await {
                 Ok(sent) => {
                     progress(sent.received);
                     if sent.complete {
@@ -38,25 +47,6 @@ impl Client {
                 Err(error) => return Err(error),
             }
         }
-    }
-
-    /// Sends the chunk at `start`. Sending it twice does no harm, so it is tried again.
-    async fn upload_chunk(
-        &self,
-        hash: &Hash,
-        bytes: &[u8],
-        start: usize,
-    ) -> Result<blob::Progress> {
-        let end = bytes.len().min(start + limits::CHUNK_BYTES_MAX);
-        let chunk = &bytes[start..end];
-        let input = blob::PutInput {
-            hash: hash.to_string(),
-            size: bytes.len() as u64,
-            offset: start as u64,
-            chunk_base64: encode_base64(chunk),
-            chunk_hash: Hash::of(chunk).to_string(),
-        };
-        self.send_repeatable(api::BLOB_PUT, &input, Freshness::default()).await
     }
 }
 

@@ -57,8 +57,5 @@ pub use registry::{Registry, RegistryError};
 
 /// Every replicated action: all that becomes instructions.
 pub fn actions() -> Vec<Operation> {
-    let mut all = sys::actions();
-    all.extend(actor::actions());
-    all.extend(jobs::actions());
-    all
+    [sys::actions(), actor::actions(), jobs::actions()].into_iter().flatten().collect()
 }

@@ -43,14 +43,7 @@ pub fn time(us: u64) -> String {
 /// A number with its thousands apart.
 pub fn number(n: u64) -> String {
     let digits = n.to_string();
-    let mut shown = String::with_capacity(digits.len() + digits.len() / 3);
-    for (i, digit) in digits.chars().enumerate() {
-        if i > 0 && (digits.len() - i).is_multiple_of(3) {
-            shown.push(' ');
-        }
-        shown.push(digit);
-    }
-    shown
+    Vec::from_iter(digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy)).join(" ")
 }
 
 /// So many of something, whose plural ends in an s.

@@ -29,11 +29,8 @@ use serde_json::Value;
 
 /// The actions of `actor`.
 pub fn actions() -> Vec<Operation> {
-    let mut all = life::actions();
-    all.extend(messages::actions());
-    all.extend(timers::actions());
-    all.extend(topics::actions());
-    all
+    let groups = [life::actions(), messages::actions(), timers::actions(), topics::actions()];
+    groups.into_iter().flatten().collect()
 }
 
 /// Names an actor.

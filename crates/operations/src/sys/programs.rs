@@ -290,11 +290,8 @@ fn called(outcomes: &[v1::Outcome]) -> Result<CallOutput> {
 
 /// Nothing for no bytes at all: empty bytes are no JSON, and empty base64 says nothing.
 fn json_or_base64(bytes: &[u8]) -> (Option<Value>, Option<String>) {
-    if bytes.is_empty() {
-        return (None, None);
-    }
     match serde_json::from_slice(bytes) {
         Ok(json) => (Some(json), None),
-        Err(_) => (None, Some(text::encode_base64(bytes))),
+        Err(_) => (None, (!bytes.is_empty()).then(|| text::encode_base64(bytes))),
     }
 }

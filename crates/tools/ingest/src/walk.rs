@@ -198,7 +198,8 @@ fn record(key: String, path: String, entry: &DirEntry, metadata: &Metadata) -> R
             .saturating_add(metadata.mtime_nsec() / 1_000),
         mode: metadata.mode() & 0o7777,
     };
-    let mut value = encode(&file);
+    // A struct of texts and numbers always has a JSON form.
+    let mut value = serde_json::to_vec(&file).unwrap_or_default();
     let above = || entry.path().parent()?.metadata().ok();
     if kind == FileKind::Directory && above().is_some_and(|above| above.dev() != metadata.dev()) {
         value.pop();
@@ -210,13 +211,6 @@ fn record(key: String, path: String, entry: &DirEntry, metadata: &Metadata) -> R
 /// Whether `value` is the record of a directory on which a disk was mounted.
 pub(super) fn is_mount(value: &[u8]) -> bool {
     value.ends_with(MOUNT)
-}
-
-/// # Panics
-/// Never: a struct of texts and numbers has a JSON form.
-#[allow(clippy::expect_used)]
-fn encode(file: &File) -> Vec<u8> {
-    serde_json::to_vec(file).expect("texts and numbers have a JSON form")
 }
 
 #[cfg(test)]

@@ -159,12 +159,14 @@ pub(crate) fn venv(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathB
 
 /// Installs Node.js and npm if they are missing.
 pub(crate) fn provide_npm(tools: &Tools) -> Result<()> {
-    const ADVICE: &str =
-        "install Node.js 20 or newer with npm (on Debian: `apt-get install nodejs npm`)";
-    if works(Command::new("npm").arg("--version")) {
-        return Ok(());
-    }
-    debian_install(tools, &["nodejs", "npm"], ADVICE)
+    let advice = "install Node.js 20 or newer with npm (on Debian: `apt-get install nodejs npm`)";
+    require(tools, &["npm"], &["nodejs", "npm"], advice)
+}
+
+/// If one of the programs `bins` is missing, installs the packages `debs` of Debian.
+pub(crate) fn require(tools: &Tools, bins: &[&str], debs: &[&str], advice: &str) -> Result<()> {
+    let are_there = bins.iter().all(|program| works(Command::new(program).arg("--version")));
+    if are_there { Ok(()) } else { debian_install(tools, debs, advice) }
 }
 
 /// A directory of the tools with these packages of npm (`NAME@VERSION`) and their dependencies. Gives its

@@ -7,10 +7,9 @@
 
 use crate::{
     Project, Tools,
-    command::{run, works},
+    command::run,
     description,
-    install::{debian_install, venv},
-    project::write_if_changed,
+    install::{require, venv},
     world::{self, folder},
 };
 use althing_protocol::{Error, Result, file_error};
@@ -76,9 +75,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     fs::create_dir_all(&none).map_err(|e| file_error(&none, &e))?;
     componentize.current_dir(made.path()).env("VIRTUAL_ENV", made.path());
     run(&mut componentize, "mend what is shown above")?;
-    let mut bytes = fs::read(&new).map_err(|e| file_error(&new, &e))?;
-    description::attach(project.name(), tools, &mut bytes, description::read(made.path())?);
-    write_if_changed(component, &bytes)?;
+    description::write_made(project.name(), tools, made.path(), component)?;
     Ok(folder(&world))
 }
 
@@ -94,10 +91,8 @@ pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
 
 /// The Python of this machine, with the SDK of `project` in its path.
 pub(crate) fn native(project: &Project, tools: &Tools) -> Result<Command> {
-    const ADVICE: &str = "install Python 3.11 or newer (on Debian: `apt-get install python3`)";
-    if !works(Command::new("python3").arg("--version")) {
-        debian_install(tools, &["python3"], ADVICE)?;
-    }
+    let advice = "install Python 3.11 or newer (on Debian: `apt-get install python3`)";
+    require(tools, &["python3"], &["python3"], advice)?;
     let mut paths = vec![project.sdk()];
     paths.extend(env::var_os("PYTHONPATH").iter().flat_map(env::split_paths));
     let mut python = Command::new("python3");

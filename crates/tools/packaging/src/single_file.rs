@@ -1,10 +1,6 @@
 //! Transforms whose whole source is one file, in C or in WebAssembly text.
 
-use crate::{
-    Tools,
-    command::{run, works},
-    install::debian_install,
-};
+use crate::{Tools, command::run, install::require};
 use althing_protocol::{Result, file_error};
 use std::{fs, path::Path, process::Command};
 
@@ -47,13 +43,10 @@ pub fn compile_single_file(tools: &Tools, dir: &Path) -> Result<Option<Vec<u8>>>
 
 /// If one of `programs` is missing, installs these `packages` of Debian.
 fn provide(tools: &Tools, programs: &[&str], packages: &[&str]) -> Result<()> {
-    if programs.iter().all(|program| works(Command::new(program).arg("--version"))) {
-        return Ok(());
-    }
     let advice = format!(
         "this transform needs {} (on Debian: `apt-get install {}`)",
         programs.join(" and "),
         packages.join(" ")
     );
-    debian_install(tools, packages, &advice)
+    require(tools, programs, packages, &advice)
 }

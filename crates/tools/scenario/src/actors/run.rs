@@ -135,10 +135,14 @@ fn judge(step: &Step, came: &Came) -> Vec<String> {
         (Expected::Violation(words), Some(error)) if error.kind != Kind::ContractViolation => {
             vec![format!("expected a contract violation with {words:?}, got: {error}")]
         }
-        (Expected::Violation(words), Some(error)) => {
-            unlike(words, error, reason(behind(&step.to, &error.message)))
+        (expected @ (Expected::Violation(words) | Expected::Failure(words)), Some(error)) => {
+            let said = match expected {
+                Expected::Violation(_) => reason(behind(&step.to, &error.message)),
+                _ => &told(&step.to, error),
+            };
+            let line = || format!("expected an error with {words:?}, got: {error}");
+            Vec::from_iter((!said.contains(words)).then(line))
         }
-        (Expected::Failure(words), Some(error)) => unlike(words, error, &told(&step.to, error)),
     };
     if came.is_endless {
         lines.push(format!(
@@ -150,11 +154,6 @@ fn judge(step: &Step, came: &Came) -> Vec<String> {
     lines.extend(logged(&step.logs, &came.logs));
     lines.extend(undelivered(&step.letters, &came.letters));
     lines
-}
-
-fn unlike(words: &str, error: &Error, told: &str) -> Vec<String> {
-    let line = || format!("expected an error with {words:?}, got: {error}");
-    (!told.contains(words)).then(line).into_iter().collect()
 }
 
 /// An error without the actor that it is about, which the scenario names anyway.

@@ -1,10 +1,8 @@
 //! What a person tells the buzzer, the fan or an LED. A command holds against plugins.
 
-use crate::drivers::Drivers;
-use althing_board::{Board, Colour, Fault};
+use crate::drivers::{Drivers, Shared};
+use althing_board::{Colour, Fault};
 use althing_protocol::{Error, Result};
-use parking_lot::Mutex;
-use std::sync::Arc;
 
 /// Commands may wait for a bus, so they are not for an async task. A command that fails has no effect.
 ///
@@ -18,8 +16,13 @@ impl Drivers {
 
     /// Holds the fan at a speed from 0, off, to 1. None gives the fan back to the plugins.
     pub fn hold_fan(&self, speed: Option<f64>) -> Result<()> {
-        let fan = &self.shared.fan;
-        speed.map_or_else(|| fan.release(), |speed| fan.hold(speed)).map_err(failed("fan"))
+        let mut fan = self.shared.fan.lock();
+        // If no plugin has asked for a speed, the fan keeps the commanded one.
+        if let Some(speed) = speed.or(fan.wish) {
+            self.shared.options.board.fan(speed).map_err(failed("fan"))?;
+        }
+        fan.is_held = speed.is_some();
+        Ok(())
     }
 
     /// Holds an LED, counted from 0, at a colour of red, green and blue. None gives the LED back to the plugins.
@@ -41,46 +44,19 @@ fn failed(device: &'static str) -> impl Fn(Fault) -> Error {
 }
 
 /// The fan, which plugins and commands share.
-pub(crate) struct Fan {
-    board: Arc<dyn Board>,
-    /// Locked while the board is told, so that no plugin overtakes a command.
-    state: Mutex<FanState>,
-}
-
 #[derive(Default)]
-struct FanState {
+pub(crate) struct Fan {
     is_held: bool,
     /// The speed that a plugin asked for last.
     wish: Option<f64>,
 }
 
-impl Fan {
-    pub(crate) fn new(board: Arc<dyn Board>) -> Self {
-        Self { board, state: Mutex::default() }
-    }
-
+impl Shared {
     /// Takes a plugin's speed. While a command holds the fan, the speed waits.
-    pub(crate) fn wish(&self, speed: f64) -> Result<(), Fault> {
+    pub(crate) fn wish_fan(&self, speed: f64) -> Result<(), Fault> {
         althing_board::check::fan(speed)?;
-        let mut state = self.state.lock();
-        state.wish = Some(speed);
-        if state.is_held { Ok(()) } else { self.board.fan(speed) }
-    }
-
-    fn hold(&self, speed: f64) -> Result<(), Fault> {
-        let mut state = self.state.lock();
-        self.board.fan(speed)?;
-        state.is_held = true;
-        Ok(())
-    }
-
-    /// If no plugin has asked for a speed, the fan keeps the commanded one.
-    fn release(&self) -> Result<(), Fault> {
-        let mut state = self.state.lock();
-        if let Some(speed) = state.wish {
-            self.board.fan(speed)?;
-        }
-        state.is_held = false;
-        Ok(())
+        let mut fan = self.fan.lock();
+        fan.wish = Some(speed);
+        if fan.is_held { Ok(()) } else { self.options.board.fan(speed) }
     }
 }

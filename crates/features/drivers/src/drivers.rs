@@ -64,7 +64,8 @@ pub(crate) struct Shared {
     pub(crate) permissions: Permissions,
     pub(crate) latest: Latest,
     pub(crate) lights: Lights,
-    pub(crate) fan: Fan,
+    /// Locked while the board is told, so that no plugin overtakes a command.
+    pub(crate) fan: Mutex<Fan>,
     /// After the last cycle, nobody listens.
     events: Sender<Event>,
     pub(crate) told: Mutex<Told>,
@@ -135,7 +136,7 @@ impl Shared {
             permissions: Permissions::new(options.permission_file.clone()),
             latest: Latest::new(options.node.clone()),
             lights: Lights::new(Arc::clone(&options.board)),
-            fan: Fan::new(Arc::clone(&options.board)),
+            fan: Mutex::default(),
             options,
             events,
             told: Mutex::default(),

@@ -1,6 +1,7 @@
 //! The folder of plugins: `NAME.wasm` is a component, `NAME.py` a program for the shared interpreter, and
 //! `NAME.toml` has settings.
 
+use althing_protocol::{if_exists, text_of};
 use althing_readings::transfer::is_name;
 use std::{
     collections::BTreeMap,
@@ -50,10 +51,7 @@ pub(crate) struct Listing {
 
 /// What is in `dir`. A folder that is not there has nothing.
 pub(crate) fn list(dir: &Path) -> io::Result<Listing> {
-    let entries = match fs::read_dir(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Listing::default()),
-        entries => entries?,
-    };
+    let Some(entries) = if_exists(fs::read_dir(dir))? else { return Ok(Listing::default()) };
     let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
     paths.sort();
     let mut listing = Listing::default();
@@ -112,8 +110,7 @@ pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
 
 /// Reads a text that a person has saved.
 pub(crate) fn read_text(path: &Path, bytes_max: u64) -> Result<String, String> {
-    let bytes = read(path, bytes_max)?;
-    althing_protocol::text_of(&path.display().to_string(), bytes).map_err(|error| error.message)
+    text_of(&path.display().to_string(), read(path, bytes_max)?).map_err(|error| error.message)
 }
 
 /// Writes a file whole or not at all: the machine may lose its power at any moment.

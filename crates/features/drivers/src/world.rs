@@ -173,7 +173,7 @@ impl fan::Host for Of {
     fn set(&mut self, speed: f64) -> Answer<()> {
         let instance_host = InstanceHost::of(self, "fan")?;
         instance_host.may(&Access::Fan)?;
-        instance_host.version.reach.shared.fan.wish(speed).map_err(fault)
+        instance_host.version.reach.shared.wish_fan(speed).map_err(fault)
     }
 }
 

@@ -64,10 +64,8 @@ async fn options(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<MqttOptions> 
     options.set_max_packet_size(PACKET_BYTES_MAX, PACKET_BYTES_MAX);
     match (&broker.user, &broker.credential) {
         (Some(user), Some(name)) => {
-            options.set_credentials(
-                user,
-                credentials::password(&mqtt.capsules, name, &address).await?,
-            );
+            let password = credentials::password(&mqtt.capsules, name, &address).await?;
+            options.set_credentials(user, password);
         }
         (Some(user), None) => _ = options.set_username(user),
         (None, _) => {}
@@ -149,10 +147,8 @@ const LOOK: &str =
     "Look whether the broker runs, and whether each member reaches it at this address.";
 
 fn silent() -> Trouble {
-    Trouble::passing(
-        format!("The broker has not answered within {} s.", ANSWER_WAIT.as_secs()),
-        LOOK,
-    )
+    let seconds = ANSWER_WAIT.as_secs();
+    Trouble::passing(format!("The broker has not answered within {seconds} s."), LOOK)
 }
 
 pub(crate) fn refused(filter: &str) -> Trouble {

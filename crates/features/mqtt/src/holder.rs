@@ -22,8 +22,7 @@ use tokio::{sync::watch, time::sleep};
 /// Between two looks at the settings, and between two reports.
 const LOOK: Duration = Duration::from_millis(500);
 /// The pause after a failure doubles, from the first of these times to the second.
-const PAUSE_MIN: Duration = Duration::from_millis(500);
-const PAUSE_MAX: Duration = Duration::from_secs(30);
+const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
 
 pub(crate) async fn run(mqtt: Arc<Mqtt>) {
     let mqtt = &mqtt;
@@ -33,7 +32,7 @@ pub(crate) async fn run(mqtt: Arc<Mqtt>) {
 
 /// None unless a broker is set. `status` tells people why no node gets the lease.
 async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
-    let Some(settings) = read(mqtt).await? else { return Ok(None) };
+    let Some(settings) = Settings::look(mqtt, Freshness::Local).await? else { return Ok(None) };
     let view = mqtt.node.realm.view(Freshness::Local).await?;
     if status::obstacle(mqtt, &view).await.is_some() {
         return Ok(None);
@@ -41,10 +40,6 @@ async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
     let ttl = Duration::from_secs(settings.broker.lease_s.into());
     let terms = LeaseTerms { name: LEASE.into(), note: "the connection to the MQTT broker", ttl };
     Ok(Some((terms, settings)))
-}
-
-async fn read(mqtt: &Mqtt) -> Result<Option<Settings>> {
-    mqtt.capsules.look(Freshness::Local, |_, view| Settings::read(view)).await
 }
 
 /// Returns when the settings ask for another lease, or for none.
@@ -62,7 +57,7 @@ async fn hold(mqtt: &Mqtt, lease: &Lease, first: Settings) {
 
 async fn follow(mqtt: &Mqtt, lease: &Lease, changes: &watch::Sender<Settings>) {
     let mut applied = mqtt.node.realm.applied();
-    while let Ok(Some(settings)) = read(mqtt).await {
+    while let Ok(Some(settings)) = Settings::look(mqtt, Freshness::Local).await {
         if lease.ttl != Duration::from_secs(settings.broker.lease_s.into()) {
             return;
         }
@@ -82,18 +77,13 @@ async fn talk(
     loop {
         let (mut later, revision) = (settings.clone(), settings.borrow().revision);
         let tell = |is_connected: bool, trouble: Option<Trouble>| {
-            let report = Report {
-                member: mqtt.node.realm.me(),
-                revision,
-                is_connected,
-                trouble,
-                since_us: now_us(),
-            };
+            let (member, since_us) = (mqtt.node.realm.me(), now_us());
+            let report = Report { member, revision, is_connected, trouble, since_us };
             reports.send_if_modified(|last| report.replace(last));
         };
         let changed = async { drop(later.wait_for(|now| now.revision != revision).await) };
         let tries = async {
-            let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
+            let mut backoff = PAUSES;
             loop {
                 let begun = Instant::now();
                 let Err(trouble) =

@@ -28,18 +28,16 @@ const MESSAGE_BYTES_MAX: usize = 256 << 10;
 
 pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
     vec![
-        Operation::query(
+        Operation::needing(
             api::MQTT_SHOW,
             "Shows the MQTT broker of the realm, the inputs, and the state of the connection.",
-            GrantNeeded::new(SYS, "list at /.althing/mqtt"),
-            |_: &Nothing| Ok(Need::new(SYS, "list").at("/.althing/mqtt")),
-            with(mqtt, |mqtt, context, _| async move { mqtt.status(context.read).await }),
+            Need::new(SYS, "list").at("/.althing/mqtt"),
+            with(mqtt, |mqtt, context, _: Nothing| async move { mqtt.status(context.read).await }),
         ),
-        Operation::query(
+        Operation::needing(
             api::MQTT_DISCOVER,
             "Lists the devices that announce themselves at the MQTT broker, with the inputs that would record them.",
-            GrantNeeded::new(SYS, "list at /.althing/mqtt"),
-            |_: &Nothing| Ok(Need::new(SYS, "list").at("/.althing/mqtt")),
+            Need::new(SYS, "list").at("/.althing/mqtt"),
             with(mqtt, |mqtt: Arc<Mqtt>, _, _: Nothing| async move { devices::discover(&mqtt).await }),
         ),
         Operation::local_action(

@@ -93,10 +93,12 @@ pub(crate) struct Settings {
 impl Settings {
     /// The settings, for a caller that needs a broker.
     pub(crate) async fn now(mqtt: &Mqtt) -> Result<Self> {
-        let found = mqtt.capsules.look(Freshness::Linearizable, |_, view| Self::read(view)).await?;
-        found.ok_or_else(|| {
-            Error::not_found("broker: none is set; run `althing mqtt set mqtt://HOST`")
-        })
+        let none = || Error::not_found("broker: none is set; run `althing mqtt set mqtt://HOST`");
+        Self::look(mqtt, Freshness::Linearizable).await?.ok_or_else(none)
+    }
+
+    pub(crate) async fn look(mqtt: &Mqtt, read: Freshness) -> Result<Option<Self>> {
+        mqtt.capsules.look(read, |_, view| Self::read(view)).await
     }
 
     /// None if no broker is set. Blocks.

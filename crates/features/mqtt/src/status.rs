@@ -4,7 +4,7 @@ use crate::{
     Broker, Input, Mqtt,
     settings::{Revision, Settings},
 };
-use althing_context::lease;
+use althing_context::{lease, words::said};
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking, kv};
 use schemars::JsonSchema;
@@ -82,19 +82,10 @@ impl Trouble {
 impl From<Error> for Trouble {
     /// An error has its remedy behind the first semicolon.
     fn from(error: Error) -> Self {
-        let (reason, remedy) = error
-            .message
-            .split_once("; ")
-            .unwrap_or((&error.message, "run `althing mqtt set` again"));
-        let sentence = |text: &str| {
-            let mut letters = text.chars();
-            let first = letters.next().unwrap_or_default().to_ascii_uppercase();
-            format!("{first}{}.", letters.as_str())
-        };
-        Self {
-            may_pass: error.kind == Kind::Unavailable,
-            ..Self::lasting(sentence(reason), &sentence(remedy))
-        }
+        let parts = error.message.split_once("; ");
+        let (reason, remedy) = parts.unwrap_or((&error.message, "run `althing mqtt set` again"));
+        let may_pass = error.kind == Kind::Unavailable;
+        Self { may_pass, ..Self::lasting(said(reason), &said(remedy)) }
     }
 }
 
@@ -142,16 +133,13 @@ pub(crate) async fn obstacle(mqtt: &Mqtt, view: &View) -> Option<Trouble> {
 pub(crate) async fn read(mqtt: &Mqtt, read: Freshness) -> Result<Status> {
     let view = mqtt.node.realm.view(read).await?;
     let at = view.clone();
-    let found = blocking(move || Ok((Settings::read(&at), kv::get(&at, REPORT)?))).await?;
-    let (Settings { broker, revision, inputs }, report) = match found {
-        (Ok(Some(settings)), report) => (settings, report),
-        (Ok(None), _) => return Ok(Status::default()),
-        (Err(error), _) => {
-            return Ok(Status {
-                state: State::Failing,
-                trouble: Some(error.into()),
-                ..Status::default()
-            });
+    let (settings, report) =
+        blocking(move || Ok((Settings::read(&at), kv::get(&at, REPORT)?))).await?;
+    let Settings { broker, revision, inputs } = match settings.map_err(Trouble::from) {
+        Ok(Some(settings)) => settings,
+        failed => {
+            let state = if failed.is_ok() { State::Off } else { State::Failing };
+            return Ok(Status { state, trouble: failed.err(), ..Status::default() });
         }
     };
     let mut status =

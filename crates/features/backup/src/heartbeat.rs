@@ -1,23 +1,16 @@
 //! Calls a webhook after each good backup. A service outside misses the call when the whole house is dead.
 
-use crate::archive::Backup;
-use althing_outbound::Outbound;
+use crate::{Backups, archive::Backup};
 use althing_protocol::{Kind, Result};
 use serde_json::json;
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 /// The pause before each further try.
 const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
 
-pub(crate) struct Heartbeat {
-    pub(crate) outbound: Arc<Outbound>,
-    /// The name of the credential; empty for no heartbeat.
-    pub(crate) webhook: String,
-}
-
-impl Heartbeat {
+impl Backups {
     /// Sends nothing for a backup with gaps.
-    pub(crate) async fn send(&self, backup: &Backup) -> Result<()> {
+    pub(crate) async fn send_heartbeat(&self, backup: &Backup) -> Result<()> {
         if self.webhook.is_empty() || backup.gaps > 0 {
             return Ok(());
         }

@@ -44,7 +44,7 @@ pub fn operation(backups: &Arc<Backups>, operator: &'static str, to: String, s3:
 
 async fn take(backups: Arc<Backups>, request: Result<Request>) -> Result<Taken> {
     let mut taken = backups.take(request?).await?;
-    let sent = backups.heartbeat.send(&taken.backup).await;
+    let sent = backups.send_heartbeat(&taken.backup).await;
     taken.warnings.extend(sent.err().map(|error| error.message));
     Ok(taken)
 }
@@ -70,12 +70,7 @@ impl TakeInput {
             ));
         }
         let place = Place::parse(to, self.s3.as_ref().unwrap_or(s3))?;
-        Ok(Request {
-            place,
-            capsules: !self.no_capsules,
-            secrets: self.secrets,
-            scheduled: false,
-            retry_time: RETRY_TIME,
-        })
+        let (capsules, secrets) = (!self.no_capsules, self.secrets);
+        Ok(Request { place, capsules, secrets, scheduled: false, retry_time: RETRY_TIME })
     }
 }

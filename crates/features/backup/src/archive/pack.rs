@@ -196,11 +196,7 @@ pub(super) fn list(medium: &dyn Medium) -> Result<Listing> {
     Ok(Listing { sizes: ending_in(""), damaged, indexes: ending_in(index::ENDING) })
 }
 
-pub(super) fn sizes(medium: &dyn Medium) -> Result<BTreeMap<PackId, u64>> {
-    Ok(list(medium)?.sizes)
-}
-
-/// As [`sizes`], without the packs that are marked as damaged.
+/// The sizes of the packs that are not marked as damaged.
 pub(super) fn sound(medium: &dyn Medium) -> Result<BTreeMap<PackId, u64>> {
     let Listing { mut sizes, damaged, .. } = list(medium)?;
     sizes.retain(|id, _| !damaged.contains(id));

@@ -57,7 +57,7 @@ impl Picker {
         let catalog_cipher = open(&manifest.context(), &manifest.catalog_key)?;
         let runs =
             manifest.keys.iter().map(|(run, wrap)| Ok((*run, open(&run.0.to_le_bytes(), wrap)?)));
-        let (data_ciphers, stored) = (runs.collect::<Result<_>>()?, pack::sizes(&*medium)?);
+        let (data_ciphers, stored) = (runs.collect::<Result<_>>()?, pack::list(&*medium)?.sizes);
         Ok(Self { medium, manifest, catalog_cipher, data_ciphers, stored })
     }
 

@@ -305,7 +305,7 @@ impl Writer {
         self.check_is_open()?;
         self.store_block()?;
         let manifest = self.manifest()?;
-        let stored = pack::sizes(&*self.medium)?;
+        let stored = pack::list(&*self.medium)?.sizes;
         if let Some((id, _)) =
             manifest.packs.iter().find(|(id, it)| stored.get(id) != Some(&it.bytes))
         {
@@ -323,11 +323,8 @@ impl Writer {
     fn manifest(&mut self) -> Result<Manifest> {
         let mut packs = self.packer.finish()?;
         self.backup.added_bytes = packs.values().map(|pack| pack.bytes).sum();
-        packs.extend(
-            mem::take(&mut self.known.packs)
-                .into_iter()
-                .filter(|(id, _)| self.used.contains_key(id)),
-        );
+        self.known.packs.retain(|id, _| self.used.contains_key(id));
+        packs.append(&mut self.known.packs);
         for (id, Pack { used, .. }) in &mut packs {
             *used = self.used.get(id).copied().unwrap_or(0);
         }

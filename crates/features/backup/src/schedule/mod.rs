@@ -16,7 +16,7 @@ use crate::{
     recovery,
 };
 use althing_context::{Feature, NeedKinds, Needs, RunningNode, Urgency};
-use althing_operations::{Context, Need, Nothing, Operation, with};
+use althing_operations::{Need, Nothing, Operation, with};
 use althing_protocol::{Result, SYS};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
@@ -87,7 +87,7 @@ impl Feature for Schedule {
             api::BACKUP_STATUS,
             "Shows the last good backup of the realm, and the state of the schedule.",
             Need::new(SYS, "status"),
-            with(&self, show),
+            with(&self, |it, context, _: Nothing| async move { it.status(context.read).await }),
         )]
     }
 
@@ -109,8 +109,4 @@ impl Feature for Schedule {
     fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
         Box::pin(async move { Ok(needs(&self.status(Freshness::Local).await?, now_us)) })
     }
-}
-
-async fn show(schedule: Arc<Schedule>, context: Context, _: Nothing) -> Result<Status> {
-    schedule.status(context.read).await
 }

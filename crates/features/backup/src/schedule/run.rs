@@ -23,13 +23,12 @@ const LOOK: Duration = Duration::from_secs(1);
 /// A longer wait would miss that the machine has slept, or that its clock was set.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 /// The pause after a failure doubles, from the first of these times to the second. It never exceeds the interval.
-const PAUSE_MIN: Duration = Duration::from_secs(30);
-const PAUSE_MAX: Duration = Duration::from_hours(1);
+const PAUSES: Backoff = Backoff::new(Duration::from_secs(30), Duration::from_hours(1));
 
 pub(super) async fn run(schedule: Arc<Schedule>, options: Options) {
     let stopping = schedule.backups.node.stopping();
     let member = Member { schedule: &schedule, options };
-    let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
+    let mut backoff = PAUSES;
     while let Some(lease) = stopping.run_until_cancelled(member.wait_for_turn()).await {
         let turn = stopping.run_until_cancelled(member.take_turn().boxed());
         let turn = turn.map(|done| done.unwrap_or(Ok(())));
@@ -168,14 +167,11 @@ impl Member<'_> {
         taken.warnings.iter().for_each(|warning| tracing::warn!("scheduled backup: {warning}"));
         state.last_us = Some(taken.backup.header.time_us);
         state.recipient.clone_from(&taken.backup.recipient);
-        let heartbeat = self.schedule.backups.heartbeat.send(&taken.backup).await;
+        let heartbeat = self.schedule.backups.send_heartbeat(&taken.backup).await;
         let pruned = blocking(move || archive.retain(&retention)).await;
         let deleted = pruned.map_err(|error| error.at("old backups cannot be deleted"))?;
-        tracing::info!(
-            id = taken.backup.id,
-            deleted = deleted.len(),
-            "the schedule has taken a backup"
-        );
+        let (id, deleted) = (&taken.backup.id, deleted.len());
+        tracing::info!(id, deleted, "the schedule has taken a backup");
         heartbeat
     }
 

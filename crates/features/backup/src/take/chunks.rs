@@ -5,7 +5,7 @@ use crate::{
     archive::{Content, Writer},
     streams::Stream,
 };
-use althing_capsules::{Capsules, backup::Needed};
+use althing_capsules::backup::Needed;
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::Freshness;
 use std::{
@@ -25,7 +25,6 @@ type Fetch = JoinHandle<Result<Option<Vec<u8>>>>;
 struct Copying<'a> {
     work: &'a Work,
     writer: &'a mut Writer,
-    capsules: &'a Arc<Capsules>,
     /// The first half of each name is enough, and takes half the memory.
     seen: HashSet<[u8; 16]>,
     fetches: VecDeque<(Hash, Fetch)>,
@@ -33,16 +32,11 @@ struct Copying<'a> {
 }
 
 /// Adds all chunks that exist. If chunks are lost, gives a sentence about their capsules.
-pub(super) fn add(
-    work: &Work,
-    writer: &mut Writer,
-    capsules: &Arc<Capsules>,
-    needed: &Needed,
-) -> Result<Option<String>> {
+pub(super) fn add(work: &Work, writer: &mut Writer, needed: &Needed) -> Result<Option<String>> {
     let (seen, fetches, lost) = Default::default();
-    let mut copying = Copying { work, writer, capsules, seen, fetches, lost };
+    let mut copying = Copying { work, writer, seen, fetches, lost };
     for root in needed.roots() {
-        match work.wait(capsules.chunks_of(*root))? {
+        match work.wait(work.backups.capsules.chunks_of(*root))? {
             Some(names) => names.into_iter().try_for_each(|name| copying.begin(name))?,
             None => drop(copying.lost.insert(root.name)),
         }
@@ -51,7 +45,7 @@ pub(super) fn add(
     if copying.lost.is_empty() {
         return Ok(None);
     }
-    work.wait(name_lost(capsules, needed, &copying.lost)).map(Some)
+    work.wait(name_lost(work, needed, &copying.lost)).map(Some)
 }
 
 impl Copying<'_> {
@@ -60,7 +54,7 @@ impl Copying<'_> {
         if !is_new || self.writer.reuse(&Stream::Chunk(name).to_string(), &[])? {
             return Ok(());
         }
-        let capsules = Arc::clone(self.capsules);
+        let capsules = Arc::clone(&self.work.backups.capsules);
         let fetch = self.work.runtime.spawn(async move { capsules.stored_chunk(name).await });
         self.fetches.push_back((name, fetch));
         self.end_all_but(AHEAD)
@@ -83,12 +77,8 @@ impl Copying<'_> {
     }
 }
 
-async fn name_lost(
-    capsules: &Arc<Capsules>,
-    needed: &Needed,
-    lost: &HashSet<Hash>,
-) -> Result<String> {
-    let mut roots = BTreeSet::new();
+async fn name_lost(work: &Work, needed: &Needed, lost: &HashSet<Hash>) -> Result<String> {
+    let (capsules, mut roots) = (&work.backups.capsules, BTreeSet::new());
     for root in needed.roots() {
         let names = capsules.chunks_of(*root).await?;
         if names.is_none_or(|names| names.iter().any(|name| lost.contains(name))) {

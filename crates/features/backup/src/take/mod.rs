@@ -4,9 +4,7 @@ mod chunks;
 
 use crate::{
     archive::{Archive, Backup, Content, Header, Place, Plan, Writer},
-    files,
-    heartbeat::Heartbeat,
-    recovery, schedule,
+    files, recovery, schedule,
     streams::Stream,
 };
 use althing_capsules::Capsules;
@@ -33,7 +31,9 @@ const PIPE_BYTES: usize = 64 << 10;
 pub struct Backups {
     pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
-    pub(crate) heartbeat: Heartbeat,
+    pub(crate) outbound: Arc<Outbound>,
+    /// The name of the credential; empty for no heartbeat.
+    pub(crate) webhook: String,
     /// The data directory.
     dir: PathBuf,
     reserve_bytes: u64,
@@ -78,9 +78,9 @@ impl Backups {
         reserve_bytes: u64,
         webhook: &str,
     ) -> Arc<Self> {
-        let heartbeat = Heartbeat { outbound: Arc::clone(outbound), webhook: webhook.into() };
-        let turn = Arc::new(Semaphore::new(1));
-        Arc::new(Self { node, capsules: Arc::clone(capsules), heartbeat, dir, reserve_bytes, turn })
+        let (capsules, outbound) = (Arc::clone(capsules), Arc::clone(outbound));
+        let (webhook, turn) = (webhook.into(), Arc::new(Semaphore::new(1)));
+        Arc::new(Self { node, capsules, outbound, webhook, dir, reserve_bytes, turn })
     }
 
     /// Takes a backup, and tells the realm of it. If the future is dropped, the work ends and leaves no backup.
@@ -104,13 +104,12 @@ impl Backups {
         if is_fresh && let Err(error) = self.capsules.fill_trash(Freshness::Local).await {
             tracing::warn!(%error, "the backup lacks the newest files of the trash");
         }
-        let (this, place, stop) =
-            (Arc::clone(self), request.place.clone(), CancellationToken::new());
+        let (place, stop) = (request.place.clone(), CancellationToken::new());
         let _stops_the_work = stop.clone().drop_guard();
-        let work = Work { runtime: Handle::current(), stop, request };
+        let work = Work { backups: Arc::clone(self), runtime: Handle::current(), stop, request };
         let (backup, gaps) = blocking(move || {
             let _until_the_work_ends = turn;
-            this.write(&work, is_fresh)
+            work.backups.write(&work, is_fresh)
         })
         .await?;
         let mut warnings = gaps.clone();
@@ -154,7 +153,7 @@ impl Backups {
         // Chunks may take hours. Meanwhile the log must be cut, and the state must reuse its pages.
         drop(moment);
         if let Some(needed) = needed {
-            gaps.extend(chunks::add(work, &mut writer, capsules, &needed)?);
+            gaps.extend(chunks::add(work, &mut writer, &needed)?);
         }
         let list = serde_json::to_vec(&gaps).map_err(|error| Error::internal(error.to_string()))?;
         add(&mut writer, &Stream::Gaps, &list)?;
@@ -212,6 +211,7 @@ fn add(writer: &mut Writer, stream: &Stream, bytes: &[u8]) -> Result<()> {
 
 /// One backup on its blocking thread.
 struct Work {
+    backups: Arc<Backups>,
     runtime: Handle,
     stop: CancellationToken,
     request: Request,

@@ -56,16 +56,9 @@ impl Bucket {
         let (client, folder) =
             connected.map_err(|why| Error::invalid(format!("{place}: {why}")))?;
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
-        let runtime = runtime.map_err(|error| Error::internal(format!("{place}: {error}")))?;
+        let runtime = Some(runtime.map_err(|error| Error::internal(format!("{place}: {error}")))?);
         let retry = Retry { time: retry.time, stop: retry.stop.child_token() };
-        Ok(Self {
-            place,
-            client,
-            folder,
-            runtime: Some(runtime),
-            retry,
-            has_answered: false.into(),
-        })
+        Ok(Self { place, client, folder, runtime, retry, has_answered: false.into() })
     }
 
     fn object(&self, group: Group, name: &str) -> Path {

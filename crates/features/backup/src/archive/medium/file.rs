@@ -82,12 +82,8 @@ impl OneFile {
         // Before the lock, another backup may have given the open file its final name.
         check_is_free(path)?;
         let reserve = Reserve::on(&partial, plan);
-        let this = Self::of(
-            path,
-            file,
-            reserve,
-            Contents { partial: Some(partial), ..Contents::default() },
-        );
+        let contents = Contents { partial: Some(partial), ..Contents::default() };
+        let this = Self::of(path, file, reserve, contents);
         this.file.set_len(0).and_then(|()| this.append(FIRST_LINE)).map_err(failed(path))?;
         Ok(this)
     }

@@ -51,11 +51,9 @@ pub(crate) async fn classify(
 }
 
 fn check(labels: &[String]) -> Result<()> {
-    if !(2..=LABELS_MAX).contains(&labels.len()) {
-        return Err(Error::invalid(format!(
-            "labels: give 2 to {LABELS_MAX}, not {}",
-            labels.len()
-        )));
+    let count = labels.len();
+    if !(2..=LABELS_MAX).contains(&count) {
+        return Err(Error::invalid(format!("labels: give 2 to {LABELS_MAX}, not {count}")));
     }
     for (at, label) in labels.iter().enumerate() {
         if label.trim().is_empty() || label.len() > LABEL_BYTES_MAX {

@@ -10,17 +10,13 @@ const TIME_MS_MAX: u64 = 253_402_300_799_000;
 /// `kitchen/dht22/temperature is above -15 °C or silent for 10m`.
 pub(crate) fn rule(rule: &Rule) -> String {
     let Rule { condition, for_ms, .. } = rule;
-    let Condition { series, above, below, silent, .. } = condition;
-    let causes = [
-        (above.is_some(), Cause::Above),
-        (below.is_some(), Cause::Below),
-        (*silent, Cause::Silent),
-    ];
-    let causes = causes.iter().filter(|(counts, _)| *counts).map(|(_, it)| cause(condition, *it));
-    let causes = causes.collect::<Vec<_>>().join(" or ");
+    let limited =
+        [Cause::Above, Cause::Below].into_iter().filter(|it| limit(condition, *it).is_some());
+    let causes = limited.chain(condition.silent.then_some(Cause::Silent));
+    let causes = Vec::from_iter(causes.map(|it| cause(condition, it))).join(" or ");
     let trouble = match rule.is_on_needs() {
         true => "something needs you".to_owned(),
-        false => format!("{series} is {causes}"),
+        false => format!("{} is {causes}", condition.series),
     };
     match for_ms {
         0 => trouble,

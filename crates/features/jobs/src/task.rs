@@ -45,11 +45,8 @@ struct Capsule {
     size: u64,
 }
 
-#[derive(PartialEq)]
-struct Package {
-    path: String,
-    revision: u64,
-}
+/// The path of a package, and its revision.
+type Package = (String, u64);
 
 impl Tasks {
     pub(crate) fn new(cache: PathBuf) -> Self {
@@ -73,7 +70,7 @@ impl Tasks {
 
     async fn find(&self, attempt: &Attempt) -> Result<Task> {
         let path = jobs::package_path(&attempt.spec.job_type);
-        let package = Package { path: path.clone(), revision: attempt.job.package_revision };
+        let package = (path.clone(), attempt.job.package_revision);
         self.place_of(package).get_or_try_init(|| self.load(attempt, &path)).await.cloned()
     }
 

@@ -36,7 +36,9 @@ impl Workspace {
                 "another worker has this directory; stop it, or choose another --name or --dir",
             )),
         })?;
-        for left in leftovers(dir) {
+        let entries = fs::read_dir(dir).into_iter().flatten().flatten();
+        let own = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(PREFIX));
+        for left in own.map(|entry| entry.path()) {
             if let Err(error) = remove(&left) {
                 tracing::warn!(?left, %error, "cannot remove the directory of an earlier job");
             }
@@ -69,13 +71,6 @@ impl Workspace {
 
 pub(crate) fn name_of(held: v1::JobHeld) -> String {
     format!("{PREFIX}{}-{}", held.id, held.fence)
-}
-
-/// The entries of `dir` that belong to attempts.
-fn leftovers(dir: &Path) -> impl Iterator<Item = PathBuf> {
-    let entries = fs::read_dir(dir).into_iter().flatten().flatten();
-    let own = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(PREFIX));
-    own.map(|entry| entry.path())
 }
 
 pub(crate) fn make_private(dir: &Path) -> Result<()> {

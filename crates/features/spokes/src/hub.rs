@@ -50,8 +50,10 @@ struct SpokeState {
     /// The author and the time of the last push.
     last: Option<(PublicKey, u64)>,
     heard_us: Option<u64>,
-    session: Arc<tokio::sync::Mutex<HubSession>>,
+    session: SharedSession,
 }
+
+type SharedSession = Arc<tokio::sync::Mutex<HubSession>>;
 
 struct HubSession {
     inbox: Inbox,
@@ -162,11 +164,7 @@ impl Hub {
     }
 
     /// Uses up the time of `push`, so that each push passes once.
-    fn spoke_state(
-        &self,
-        spoke: &PublicKey,
-        push: &Push,
-    ) -> Result<Arc<tokio::sync::Mutex<HubSession>>> {
+    fn spoke_state(&self, spoke: &PublicKey, push: &Push) -> Result<SharedSession> {
         let mut spoke_states = self.spoke_states.lock();
         if spoke_states.len() >= SPOKES_MAX && !spoke_states.contains_key(&push.name) {
             return Err(Error::exhausted(format!(
@@ -238,13 +236,9 @@ impl Hub {
                 }
             }
         }
-        let order = |taken: &Taken| {
-            let left = taken.until.saturating_duration_since(Instant::now());
-            Order {
-                id: taken.id,
-                command: taken.command.clone(),
-                within_ms: left.as_millis() as u64,
-            }
+        let order = |Taken { id, command, until }: &Taken| {
+            let within_ms = until.saturating_duration_since(Instant::now()).as_millis() as u64;
+            Order { id: *id, command: command.clone(), within_ms }
         };
         Ok(session.handed.iter().map(order).collect())
     }

@@ -2,7 +2,7 @@
 
 mod content;
 
-use crate::{Ai, limits::INDEX_ENTRIES_MAX};
+use crate::{Ai, limits::INDEX_ENTRIES_MAX, operations::IndexInput};
 use althing_operations::Context;
 use althing_protocol::{Hash, Kind, Result};
 use althing_vdfs::{
@@ -12,6 +12,7 @@ use althing_vdfs::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use std::sync::Arc;
 
 /// Name and metadata leave the model room for the content.
 const DESCRIPTION_BYTES_MAX: usize = 512;
@@ -41,29 +42,25 @@ pub struct Unread {
     pub reason: String,
 }
 
-/// Indexes the next entries below the folder `path`. Plain values count only `with_values`.
-pub(crate) async fn page(
-    ai: &Ai,
-    context: &Context,
-    path: &str,
-    after: Option<String>,
-    with_values: bool,
-) -> Result<Indexed> {
+/// Indexes the next entries below a folder.
+pub(crate) async fn page(ai: Arc<Ai>, context: Context, input: IndexInput) -> Result<Indexed> {
+    let IndexInput { path, after, values } = input;
     let source_of =
-        move |entry: &Entry| (with_values || entry.content_type.is_some()).then(|| source(entry));
-    let page = ai.tree.unembedded(context, path, after, INDEX_ENTRIES_MAX, source_of).await?;
-    let (mut embeddings, mut unread, mut unchanged) = (Vec::new(), Vec::new(), page.current);
+        move |entry: &Entry| (values || entry.content_type.is_some()).then(|| source(entry));
+    let page = ai.tree.unembedded(&context, &path, after, INDEX_ENTRIES_MAX, source_of).await?;
+    let (mut embeddings, mut unread) = (Vec::new(), Vec::new());
     for entry in page.entries {
         let mut note = |reason| unread.push(Unread { path: entry.path.clone(), reason });
-        match ai.tree.check_may_embed(context, &entry.path).await {
+        match ai.tree.check_may_embed(&context, &entry.path).await {
             Err(error) if error.kind == Kind::Denied => note(error.message),
-            checked => embeddings.push(embed(ai, context, checked.map(|()| &entry)?, note).await?),
+            checked => {
+                embeddings.push(embed(&ai, &context, checked.map(|()| &entry)?, note).await?)
+            }
         }
     }
     let count = embeddings.len() as u64;
-    let indexed = ai.tree.embed(context, embeddings).await?;
-    unchanged += count - indexed;
-    Ok(Indexed { indexed, unchanged, unread, next: page.next })
+    let indexed = ai.tree.embed(&context, embeddings).await?;
+    Ok(Indexed { indexed, unchanged: page.current + (count - indexed), unread, next: page.next })
 }
 
 /// One file that cannot be read must not stop a folder. So `note` gets the reason, and the rest of the entry counts.
@@ -98,11 +95,8 @@ fn source(entry: &Entry) -> String {
 /// The name, and the texts of the metadata.
 fn description(entry: &Entry) -> String {
     let mut texts = vec![entry.name.as_str()];
-    entry
-        .metadata
-        .values()
-        .flat_map(|fields| fields.values())
-        .for_each(|field| add(field, &mut texts));
+    let fields = entry.metadata.values().flat_map(|fields| fields.values());
+    fields.for_each(|field| add(field, &mut texts));
     let mut description = texts.join("\n");
     description.truncate(description.floor_char_boundary(DESCRIPTION_BYTES_MAX));
     description

@@ -1,7 +1,7 @@
 //! Giving entries their embeddings, and searching by meaning. The grants of the tree decide.
 
 use super::check_text;
-use crate::{Ai, Indexed, api, index};
+use crate::{Ai, api, index};
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_vdfs::similar::{NewEmbedding, Similar, Vector, check_count, folder_need};
@@ -27,7 +27,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
             "Gives new and changed files below a folder their embeddings, a page at a time.",
             GrantNeeded::new(SYS, "get, list and put").at("path"),
             |input: &IndexInput| Ok(folder_need(&input.path)),
-            with(ai, index),
+            with(ai, index::page),
         )
         .example(json!({"path": "/receipts"})),
         Operation::local_action(
@@ -101,10 +101,6 @@ pub struct IndexInput {
     pub values: bool,
     /// The `next` of the page before.
     pub after: Option<String>,
-}
-
-async fn index(ai: Arc<Ai>, context: Context, input: IndexInput) -> Result<Indexed> {
-    index::page(&ai, &context, &input.path, input.after, input.values).await
 }
 
 /// Entries with their embeddings. All of them change, or none.

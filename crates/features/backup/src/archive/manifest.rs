@@ -2,7 +2,7 @@
 
 use super::{
     medium::{Group, Medium, Object},
-    pack::{Key, PackId, Piece, Run},
+    pack::{Key, PACK_BYTES_MAX, PackId, Piece, Run},
 };
 use althing_capsules::{unwrap_key, wrap_key};
 use althing_protocol::{Error, Hash, PublicKey, Result, SecretKey};
@@ -108,8 +108,8 @@ impl Manifest {
             ));
         }
         let manifest = serde_json::from_str::<Self>(json).ok();
-        let is_sound =
-            |it: &Self| it.backup.id == *name && it.packs.values().all(Pack::is_possible);
+        let is_possible = |pack: &Pack| pack.bytes <= PACK_BYTES_MAX as u64;
+        let is_sound = |it: &Self| it.backup.id == *name && it.packs.values().all(is_possible);
         manifest.filter(is_sound).ok_or_else(damaged)
     }
 
@@ -133,12 +133,6 @@ impl Manifest {
     /// Whether each pack is among the [`sound`](super::pack::sound) ones.
     pub(super) fn has_packs(&self, sound: &BTreeMap<PackId, u64>) -> bool {
         self.packs.iter().all(|(id, pack)| sound.get(id) == Some(&pack.bytes))
-    }
-}
-
-impl Pack {
-    fn is_possible(&self) -> bool {
-        self.bytes <= super::pack::PACK_BYTES_MAX as u64
     }
 }
 

@@ -110,7 +110,7 @@ impl Archive {
                 self.place
             )));
         }
-        Writer::begin(medium::for_writing(&self.place, &self.retry, &plan)?, plan)
+        Writer::begin(medium::open(&self.place, &self.retry, Some(&plan))?, plan)
     }
 
     /// Reads each pack of `backup` back, and compares it with its hash. Needs no secret. Gives the bytes read.
@@ -194,7 +194,7 @@ impl Archive {
     }
 
     fn medium(&self) -> Result<Arc<dyn Medium>> {
-        medium::for_reading(&self.place, &self.retry)
+        medium::open(&self.place, &self.retry, None)
     }
 }
 

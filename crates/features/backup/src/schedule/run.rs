@@ -177,10 +177,8 @@ impl Member<'_> {
 
     async fn tell(&self, state: Scheduled) {
         let backups = &self.schedule.backups;
-        let write = async {
-            commit(backups, Change::default().put(SCHEDULE, stored::encode(&state)?)).await
-        };
-        let written = write.await;
+        let change = stored::encode(&state).map(|value| Change::default().put(SCHEDULE, value));
+        let written = async { commit(backups, change?).await }.await;
         if let Err(error) = &written {
             tracing::warn!(%error, "only this node knows the state of the backup schedule");
         }

@@ -61,19 +61,14 @@ pub(super) trait Medium: Send + Sync {
     fn is_running(&self, run: &str) -> Result<bool>;
 }
 
-pub(super) fn for_reading(place: &Place, retry: &Retry) -> Result<Arc<dyn Medium>> {
-    Ok(match place {
-        Place::File(path) => Arc::new(file::OneFile::open(path)?),
-        Place::Folder(path) => Arc::new(folder::Folder::open(path)?),
-        Place::Bucket { path, s3 } => Arc::new(bucket::Bucket::open(path, s3, retry)?),
-    })
-}
-
-pub(super) fn for_writing(place: &Place, retry: &Retry, plan: &Plan) -> Result<Arc<dyn Medium>> {
-    Ok(match place {
-        Place::File(path) => Arc::new(file::OneFile::create(path, plan)?),
-        Place::Folder(path) => Arc::new(folder::Folder::create(path, plan)?),
-        Place::Bucket { .. } => for_reading(place, retry)?,
+/// With a `plan`, the medium is for writing.
+pub(super) fn open(place: &Place, retry: &Retry, plan: Option<&Plan>) -> Result<Arc<dyn Medium>> {
+    Ok(match (place, plan) {
+        (Place::File(path), None) => Arc::new(file::OneFile::open(path)?),
+        (Place::File(path), Some(plan)) => Arc::new(file::OneFile::create(path, plan)?),
+        (Place::Folder(path), None) => Arc::new(folder::Folder::open(path)?),
+        (Place::Folder(path), Some(plan)) => Arc::new(folder::Folder::create(path, plan)?),
+        (Place::Bucket { path, s3 }, _) => Arc::new(bucket::Bucket::open(path, s3, retry)?),
     })
 }
 

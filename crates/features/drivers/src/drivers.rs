@@ -134,7 +134,7 @@ impl Shared {
         Ok(Self {
             loader,
             permissions: Permissions::new(options.permission_file.clone()),
-            latest: Latest::new(options.node.clone()),
+            latest: Latest::default(),
             lights: Lights::new(Arc::clone(&options.board)),
             fan: Mutex::default(),
             options,

@@ -225,7 +225,7 @@ mod tests {
             node: "kitchen".into(),
             interval: Duration::from_secs(1),
             settings: Default::default(),
-            board: Arc::new(Simulated::new()),
+            board: Arc::new(Simulated::default()),
             board_kind: "simulated".into(),
             simulated: None,
         };

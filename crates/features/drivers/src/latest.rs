@@ -13,18 +13,13 @@ use std::{collections::BTreeMap, time::Duration};
 const INTERVALS_MISSED: u64 = 3;
 
 /// The newest reading of each series.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Latest {
-    node: String,
     /// By plugin and name.
     readings: Mutex<BTreeMap<String, BTreeMap<String, Measurement>>>,
 }
 
 impl Latest {
-    pub(crate) fn new(node: String) -> Self {
-        Self { node, readings: Mutex::default() }
-    }
-
     /// Takes the readings of one poll of `plugin`. If it has too many series, the oldest go.
     pub(crate) fn add(&self, plugin: &str, poll: &[Measurement]) {
         let mut readings = self.readings.lock();
@@ -46,11 +41,11 @@ impl Latest {
         self.readings.lock().remove(plugin);
     }
 
-    /// All of them, by plugin and name.
-    pub(crate) fn all(&self) -> Vec<Measured> {
+    /// All of them, by plugin and name, as those of the machine `node`.
+    pub(crate) fn all(&self, node: &str) -> Vec<Measured> {
         let now_us = now_us();
         let measured = |reading: &Measurement| Measured {
-            node: self.node.clone(),
+            node: node.into(),
             plugin: reading.plugin.clone(),
             simulated: reading.simulated,
             stale: now_us.saturating_sub(reading.time_us) > INTERVALS_MISSED * reading.interval_us,

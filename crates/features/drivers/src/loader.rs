@@ -7,13 +7,13 @@ use crate::{
     limits::FILE_BYTES_MAX,
     plan::Plan,
     reach::Reach,
-    world::linker,
+    world::{Of, PythonPlugin},
 };
 use althing_board::Board;
-use althing_plugins::{Engine, Program, State};
+use althing_plugins::{Engine, Program};
 use parking_lot::Mutex;
 use std::sync::Arc;
-use wasmtime::component::Linker;
+use wasmtime::component::{HasSelf, Linker};
 
 /// A plugin's file as it was loaded. Instances start from it, whatever becomes of the file.
 pub(crate) struct Version {
@@ -29,14 +29,18 @@ pub(crate) struct Version {
 /// Makes versions of plans.
 pub(crate) struct Loader {
     engine: Engine,
-    linker: Linker<State<InstanceHost>>,
+    linker: Linker<Of>,
     /// The interpreter for Python. The first plugin that needs it compiles it, and the others wait.
     python: Mutex<Option<(File, Program<InstanceHost>)>>,
 }
 
 impl Loader {
+    /// Fails if an interface is defined twice: a defect.
     pub(crate) fn new(engine: Engine) -> wasmtime::Result<Self> {
-        Ok(Self { linker: linker(&engine)?, engine, python: Mutex::default() })
+        let mut linker = engine.linker();
+        // The world of the interpreter imports each interface.
+        PythonPlugin::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
+        Ok(Self { linker, engine, python: Mutex::default() })
     }
 
     /// It may take long: a component that is new here is compiled first.

@@ -28,8 +28,8 @@ impl Drivers {
         let named = |error: Error| error.at(format_args!("plugin {name}"));
         let card = self.shared.told.lock().cards.get(&rank(name)).cloned();
         let card = card.ok_or_else(missing).map_err(named)?;
-        let readings: Vec<Value> = self.shared.latest.all().iter().map(shown).collect();
         let node = &self.shared.options.node;
+        let readings: Vec<Value> = self.shared.latest.all(node).iter().map(shown).collect();
         let json = json!({ "node": node, "now_us": now_us(), "readings": readings }).to_string();
         let (html, rendered) = mpsc::channel();
         card.order(Order::Render { json, until: Instant::now() + RENDER_MAX, html });

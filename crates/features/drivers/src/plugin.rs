@@ -194,7 +194,7 @@ impl Plugin {
     }
 
     fn update(&mut self) {
-        let readings = self.shared.latest.all();
+        let readings = self.shared.latest.all(&self.shared.options.node);
         if let Some(Ok(_)) = self.call(|instance| instance.update(readings)) {
             self.failures = 0;
         }

@@ -5,8 +5,7 @@ use crate::{
     permit::Access,
 };
 use althing_board::{self as board, Machine, Memory};
-use althing_plugins::{Engine, Level, State};
-use wasmtime::component::{HasSelf, Linker};
+use althing_plugins::{Level, State};
 
 wasmtime::component::bindgen!({
     path: "../../../wit/driver",
@@ -21,16 +20,6 @@ use althing::driver::{
 };
 
 pub(crate) type Of = State<InstanceHost>;
-
-/// A linker with all interfaces. The world of the interpreter imports each of them.
-///
-/// # Errors
-/// When an interface is defined twice: a defect.
-pub(crate) fn linker(engine: &Engine) -> wasmtime::Result<Linker<Of>> {
-    let mut linker = engine.linker();
-    PythonPlugin::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    Ok(linker)
-}
 
 pub(crate) fn fault(fault: board::Fault) -> Fault {
     match fault {
@@ -180,9 +169,10 @@ impl fan::Host for Of {
 impl sensors::Host for Of {
     fn latest(&mut self) -> Vec<Measured> {
         // The interface has no fault. The owner still sees the denial.
-        let may = InstanceHost::of(self, "sensors")
-            .and_then(|instance_host| instance_host.may(&Access::Sensors).map(drop));
-        may.map(|()| self.data.version.reach.shared.latest.all()).unwrap_or_default()
+        let may =
+            InstanceHost::of(self, "sensors").and_then(|it| it.may(&Access::Sensors).map(drop));
+        let shared = &self.data.version.reach.shared;
+        may.map(|()| shared.latest.all(&shared.options.node)).unwrap_or_default()
     }
 }
 

@@ -129,7 +129,7 @@ impl Board {
             BoardKind::Machine => (Arc::new(Machine::here()), None),
             BoardKind::Linux => (Arc::new(Linux::new(self.wiring()?)), None),
             BoardKind::Simulated => {
-                let simulated = Arc::new(Simulated::new());
+                let simulated = Arc::new(Simulated::default());
                 (simulated.clone(), Some(simulated))
             }
         }))

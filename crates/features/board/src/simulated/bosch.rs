@@ -118,19 +118,18 @@ pub(super) struct Settings {
 /// Turns air into the six data registers of pressure and temperature.
 pub(super) struct Converter {
     pub(super) trim: Trim,
-    memory_temperature: Option<f64>,
-    memory_pressure: Option<f64>,
+    /// The filter's last output for pressure and for temperature.
+    memory: [Option<f64>; 2],
 }
 
 impl Converter {
     pub(super) fn new(trim: Trim) -> Converter {
-        Converter { trim, memory_temperature: None, memory_pressure: None }
+        Converter { trim, memory: [None; 2] }
     }
 
     /// The next values go through the filter unchanged.
     pub(super) fn forget(&mut self) {
-        self.memory_temperature = None;
-        self.memory_pressure = None;
+        self.memory = [None; 2];
     }
 
     /// The registers after `cycles` measurements in this air.
@@ -151,10 +150,9 @@ impl Converter {
                 ((smooth as u32 >> spare_bits << spare_bits) << 4).to_be_bytes();
             [high, middle, low]
         };
-        let pressure = output(&mut self.memory_pressure, raw_pressure, settings.pressure);
-        let temperature =
-            output(&mut self.memory_temperature, raw_temperature, settings.temperature);
-        [pressure[0], pressure[1], pressure[2], temperature[0], temperature[1], temperature[2]]
+        let [a, b, c] = output(&mut self.memory[0], raw_pressure, settings.pressure);
+        let [d, e, f] = output(&mut self.memory[1], raw_temperature, settings.temperature);
+        [a, b, c, d, e, f]
     }
 }
 

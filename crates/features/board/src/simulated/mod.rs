@@ -78,11 +78,6 @@ pub struct Beep {
 }
 
 impl Simulated {
-    /// A board with all devices, in a room whose day follows this machine's clock.
-    pub fn new() -> Simulated {
-        Simulated::build(PARTS.iter().collect(), USUAL_SEED, Arc::new(Instant::now()))
-    }
-
     /// A board with these devices only. Boards with one `seed` stand in one room.
     ///
     /// # Errors
@@ -160,7 +155,8 @@ impl Simulated {
 }
 
 impl Default for Simulated {
+    /// A board with all devices, in a room whose day follows this machine's clock.
     fn default() -> Simulated {
-        Simulated::new()
+        Simulated::build(PARTS.iter().collect(), USUAL_SEED, Arc::new(Instant::now()))
     }
 }

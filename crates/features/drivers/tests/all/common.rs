@@ -97,7 +97,7 @@ impl Machine {
     }
 
     fn start(dir: TempDir, interval: Duration) -> Self {
-        let board = Arc::new(Simulated::new());
+        let board = Arc::new(Simulated::default());
         let host = fs::read_to_string(place(dir.path(), "host.toml")).unwrap_or_default();
         let options = Options {
             dir: dir.path().join("plugins"),

@@ -2,10 +2,10 @@
 
 use crate::{
     Mqtt, Trouble,
-    inbox::Inbox,
+    inbox::{self, Inbox},
     session,
     settings::Settings,
-    status::{self, LEASE, REPORT, Report},
+    status::{LEASE, REPORT, Report},
 };
 use althing_context::lease::{Lease, LeaseTerms};
 use althing_outbound::stored;
@@ -24,6 +24,13 @@ const LOOK: Duration = Duration::from_millis(500);
 /// The pause after a failure doubles, from the first of these times to the second.
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
 
+/// The things that outlast a connection while this node has the lease.
+pub(crate) struct Holder<'a> {
+    pub(crate) mqtt: &'a Mqtt,
+    pub(crate) settings: watch::Receiver<Settings>,
+    pub(crate) inbox: Inbox,
+}
+
 pub(crate) async fn run(mqtt: Arc<Mqtt>) {
     let mqtt = &mqtt;
     let work = |lease: Arc<Lease>, settings| async move { hold(mqtt, &lease, settings).await };
@@ -34,7 +41,7 @@ pub(crate) async fn run(mqtt: Arc<Mqtt>) {
 async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
     let Some(settings) = Settings::look(mqtt, Freshness::Local).await? else { return Ok(None) };
     let view = mqtt.node.realm.view(Freshness::Local).await?;
-    if status::obstacle(mqtt, &view).await.is_some() {
+    if mqtt.obstacle(&view).await.is_some() {
         return Ok(None);
     }
     let ttl = Duration::from_secs(settings.broker.lease_s.into());
@@ -46,11 +53,11 @@ async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
 async fn hold(mqtt: &Mqtt, lease: &Lease, first: Settings) {
     let (changes, settings) = watch::channel(first);
     let (reports, reported) = watch::channel(None);
-    let inbox = Inbox::default();
+    let holder = Holder { mqtt, settings, inbox: Inbox::default() };
     tokio::select! {
         () = follow(mqtt, lease, &changes) => {}
-        never = talk(mqtt, &settings, &inbox, &reports).boxed() => match never {},
-        never = inbox.record(mqtt, &settings).boxed() => match never {},
+        never = talk(&holder, &reports).boxed() => match never {},
+        never = inbox::record(&holder).boxed() => match never {},
         never = write_reports(lease, reported) => match never {},
     }
 }
@@ -68,12 +75,8 @@ async fn follow(mqtt: &Mqtt, lease: &Lease, changes: &watch::Sender<Settings>) {
 }
 
 /// Keeps a connection to the broker that the settings name.
-async fn talk(
-    mqtt: &Mqtt,
-    settings: &watch::Receiver<Settings>,
-    inbox: &Inbox,
-    reports: &watch::Sender<Option<Report>>,
-) -> Infallible {
+async fn talk(holder: &Holder<'_>, reports: &watch::Sender<Option<Report>>) -> Infallible {
+    let Holder { mqtt, settings, .. } = holder;
     loop {
         let (mut later, revision) = (settings.clone(), settings.borrow().revision);
         let tell = |is_connected: bool, trouble: Option<Trouble>| {
@@ -86,8 +89,7 @@ async fn talk(
             let mut backoff = PAUSES;
             loop {
                 let begun = Instant::now();
-                let Err(trouble) =
-                    session::run(mqtt, settings, inbox, |rest| tell(true, rest)).await;
+                let Err(trouble) = session::run(holder, |rest| tell(true, rest)).await;
                 tell(false, Some(trouble));
                 sleep(backoff.pause_after(begun.elapsed())).await;
             }

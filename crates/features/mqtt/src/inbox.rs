@@ -5,9 +5,9 @@
 
 use crate::{
     Mqtt, Trouble,
+    holder::Holder,
     input::{Input, Inputs, NODE},
     payload::{self, Fault, PAYLOAD_BYTES_MAX},
-    settings::Settings,
 };
 use althing_capsules::Change;
 use althing_outbound::stored::{self, quoted};
@@ -21,7 +21,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::{
-    sync::{Notify, watch},
+    sync::Notify,
     time::{sleep, timeout},
 };
 
@@ -88,25 +88,21 @@ impl Inbox {
         let remedy = "Let the device send less often, or remove its inputs.";
         (!reason.is_empty()).then(|| Trouble::lasting(reason, remedy))
     }
+}
 
-    /// Records the messages, cycle by cycle.
-    pub(crate) async fn record(
-        &self,
-        mqtt: &Mqtt,
-        settings: &watch::Receiver<Settings>,
-    ) -> Infallible {
-        let recorder = Recorder::under(mqtt.node.realm.clone(), mqtt.node.key.clone(), NODE.into());
-        let mut was_told = None;
-        loop {
-            let _ = timeout(IDLE_CYCLE, self.arrived.notified()).await;
-            let inputs = settings.borrow().inputs.clone();
-            let told = cycle(mqtt, &recorder, &inputs, self.take()).await.err();
-            if let Some(error) = told.as_ref().filter(|_| told != was_told) {
-                tracing::warn!(%error, "messages of the broker are not recorded as they should be");
-            }
-            was_told = told;
-            sleep(CYCLE).await;
+/// Records the messages, cycle by cycle.
+pub(crate) async fn record(Holder { mqtt, settings, inbox }: &Holder<'_>) -> Infallible {
+    let recorder = Recorder::under(mqtt.node.realm.clone(), mqtt.node.key.clone(), NODE.into());
+    let mut was_told = None;
+    loop {
+        let _ = timeout(IDLE_CYCLE, inbox.arrived.notified()).await;
+        let inputs = settings.borrow().inputs.clone();
+        let told = cycle(mqtt, &recorder, &inputs, inbox.take()).await.err();
+        if let Some(error) = told.as_ref().filter(|_| told != was_told) {
+            tracing::warn!(%error, "messages of the broker are not recorded as they should be");
         }
+        was_told = told;
+        sleep(CYCLE).await;
     }
 }
 

@@ -1,11 +1,9 @@
 //! The handle of MQTT on one node.
 
 use crate::{
-    Status,
     connection::{self, Message},
     holder, needs, operations,
     settings::Settings,
-    status,
     topic::check_topic,
 };
 use althing_capsules::Capsules;
@@ -47,14 +45,6 @@ impl Mqtt {
     /// `not-found`, with the command that sets a broker.
     pub async fn check_broker(&self) -> Result<()> {
         Settings::now(self).await.map(drop)
-    }
-
-    /// The broker and the state of the connection, whichever node has the lease.
-    ///
-    /// # Errors
-    /// `unavailable` when the state cannot be as fresh as `read`.
-    pub async fn status(&self, read: Freshness) -> Result<Status> {
-        status::read(self, read).await
     }
 }
 

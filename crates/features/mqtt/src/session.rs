@@ -1,12 +1,11 @@
 //! The work of the holder on one connection.
 
 use crate::{
-    Mqtt, Trouble,
+    Trouble,
     connection::{self, Message, Receiver, Sender},
     discovery::{OFFLINE, ONLINE, Topics},
-    inbox::Inbox,
+    holder::Holder,
     outbox::{Outbox, SERIES_MAX},
-    settings::Settings,
 };
 use parking_lot::Mutex;
 use rumqttc::Publish;
@@ -16,7 +15,7 @@ use std::{
     mem,
     time::Duration,
 };
-use tokio::{sync::watch, time::sleep};
+use tokio::time::sleep;
 
 /// Between two rounds of messages.
 const ROUND: Duration = Duration::from_millis(500);
@@ -31,26 +30,22 @@ struct Heard {
 }
 
 struct Session<'a> {
-    mqtt: &'a Mqtt,
-    settings: &'a watch::Receiver<Settings>,
-    inbox: &'a Inbox,
+    holder: &'a Holder<'a>,
     topics: Topics,
     heard: Mutex<Heard>,
 }
 
 /// Connects, and works until the connection fails. After each round, `well` gets the trouble that remains.
 pub(crate) async fn run(
-    mqtt: &Mqtt,
-    settings: &watch::Receiver<Settings>,
-    inbox: &Inbox,
+    holder: &Holder<'_>,
     well: impl Fn(Option<Trouble>),
 ) -> Result<Infallible, Trouble> {
-    let broker = settings.borrow().broker.clone();
+    let (mqtt, broker) = (holder.mqtt, holder.settings.borrow().broker.clone());
     let topics = Topics::new(&mqtt.node.realm.id(), &broker);
     let will = Message { topic: topics.status(), payload: OFFLINE.into() };
     // All holders have one id, so the broker itself ends the connection of a holder that hangs.
     let (sender, receiver) = connection::open(mqtt, &broker, &topics.id, Some(will)).await?;
-    let session = Session { mqtt, settings, inbox, topics, heard: Mutex::default() };
+    let session = Session { holder, topics, heard: Mutex::default() };
     tokio::select! {
         // If the connection fails, the receiving half knows why.
         biased;
@@ -75,13 +70,13 @@ impl Session<'_> {
             } else if says(&birth, ONLINE) || says(&status, OFFLINE) {
                 self.heard.lock().wants_all = true;
             } else if !payload.is_empty() && self.is_input(&topic) {
-                self.inbox.put(&topic, &payload);
+                self.holder.inbox.put(&topic, &payload);
             }
         }
     }
 
     fn is_input(&self, topic: &str) -> bool {
-        self.settings.borrow().inputs.values().any(|input| input.topic == topic)
+        self.holder.settings.borrow().inputs.values().any(|input| input.topic == topic)
     }
 
     async fn send(
@@ -89,7 +84,8 @@ impl Session<'_> {
         sender: &Sender,
         well: impl Fn(Option<Trouble>),
     ) -> Result<Infallible, Trouble> {
-        let (mut outbox, mut subscribed) = (Outbox::new(&self.mqtt.node.realm), BTreeMap::new());
+        let Holder { mqtt, settings, inbox } = self.holder;
+        let (mut outbox, mut subscribed) = (Outbox::new(&mqtt.node.realm), BTreeMap::new());
         self.heard.lock().wants_all = true;
         loop {
             let refused = self.subscribe(sender, &mut subscribed).await?;
@@ -103,7 +99,7 @@ impl Session<'_> {
             let online = Message { topic: self.topics.status(), payload: ONLINE.into() };
             messages.extend(wants_all.then_some(online));
             sender.send(&messages, true).await?;
-            well(refused.or_else(|| self.inbox.flood(&self.settings.borrow().inputs)));
+            well(refused.or_else(|| inbox.flood(&settings.borrow().inputs)));
             sleep(ROUND).await;
         }
     }
@@ -116,7 +112,8 @@ impl Session<'_> {
     ) -> Result<Option<Trouble>, Trouble> {
         let mut wanted =
             BTreeSet::from([self.topics.birth(), self.topics.status(), self.topics.configs()]);
-        wanted.extend(self.settings.borrow().inputs.values().map(|input| input.topic.clone()));
+        wanted
+            .extend(self.holder.settings.borrow().inputs.values().map(|input| input.topic.clone()));
         let unwanted: Vec<_> =
             subscribed.extract_if(.., |topic, _| !wanted.contains(topic)).collect();
         for (topic, _) in unwanted {

@@ -4,7 +4,7 @@ use crate::{
     Broker, Input, Mqtt,
     settings::{Revision, Settings},
 };
-use althing_context::{lease, words::said};
+use althing_context::{NodeContext, lease, words::said};
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking, kv};
 use schemars::JsonSchema;
@@ -120,45 +120,52 @@ impl Report {
     }
 }
 
-/// Why no node can take the lease and report, if the realm itself is the cause.
-pub(crate) async fn obstacle(mqtt: &Mqtt, view: &View) -> Option<Trouble> {
-    if let Err(error) = mqtt.node.realm.check_switched("leases", view).await {
-        return Some(error.into());
+impl Mqtt {
+    /// Why no node can take the lease and report, if the realm itself is the cause.
+    pub(crate) async fn obstacle(&self, view: &View) -> Option<Trouble> {
+        let NodeContext { realm, key, .. } = &self.node;
+        if let Err(error) = realm.check_switched("leases", view).await {
+            return Some(error.into());
+        }
+        let mut commands = althing_capsules::missing_grants(realm, &key.public());
+        commands.extend(lease::missing_grant(&self.node, LEASE));
+        Trouble::of_grants("hold the lease on the broker", &commands)
     }
-    let mut commands = althing_capsules::missing_grants(&mqtt.node.realm, &mqtt.node.key.public());
-    commands.extend(lease::missing_grant(&mqtt.node, LEASE));
-    Trouble::of_grants("hold the lease on the broker", &commands)
-}
 
-pub(crate) async fn read(mqtt: &Mqtt, read: Freshness) -> Result<Status> {
-    let view = mqtt.node.realm.view(read).await?;
-    let at = view.clone();
-    let (settings, report) =
-        blocking(move || Ok((Settings::read(&at), kv::get(&at, REPORT)?))).await?;
-    let Settings { broker, revision, inputs } = match settings.map_err(Trouble::from) {
-        Ok(Some(settings)) => settings,
-        failed => {
-            let state = if failed.is_ok() { State::Off } else { State::Failing };
-            return Ok(Status { state, trouble: failed.err(), ..Status::default() });
+    /// The broker and the state of the connection, whichever node has the lease.
+    ///
+    /// # Errors
+    /// `unavailable` when the state cannot be as fresh as `read`.
+    pub async fn status(&self, read: Freshness) -> Result<Status> {
+        let NodeContext { realm, key, .. } = &self.node;
+        let view = realm.view(read).await?;
+        let at = view.clone();
+        let (settings, report) =
+            blocking(move || Ok((Settings::read(&at), kv::get(&at, REPORT)?))).await?;
+        let Settings { broker, revision, inputs } = match settings.map_err(Trouble::from) {
+            Ok(Some(settings)) => settings,
+            failed => {
+                let state = if failed.is_ok() { State::Off } else { State::Failing };
+                return Ok(Status { state, trouble: failed.err(), ..Status::default() });
+            }
+        };
+        let mut status =
+            Status { state: State::Connecting, broker: Some(broker), inputs, ..Status::default() };
+        let report = report.and_then(|stored| serde_json::from_slice::<Report>(&stored.value).ok());
+        if let Some(report) = report.filter(|report| report.revision == revision) {
+            status.state = if report.is_connected { State::Connected } else { State::Failing };
+            (status.member, status.since_us) = (Some(report.member), Some(report.since_us));
+            status.trouble = report.trouble;
         }
-    };
-    let mut status =
-        Status { state: State::Connecting, broker: Some(broker), inputs, ..Status::default() };
-    let report = report.and_then(|stored| serde_json::from_slice::<Report>(&stored.value).ok());
-    if let Some(report) = report.filter(|report| report.revision == revision) {
-        status.state = if report.is_connected { State::Connected } else { State::Failing };
-        (status.member, status.since_us) = (Some(report.member), Some(report.since_us));
-        status.trouble = report.trouble;
-    }
-    // An observer has no grants of its own, so it cannot tell which grants the members lack.
-    if !mqtt.node.realm.observes() {
-        if let Some(trouble) = obstacle(mqtt, &view).await {
-            (status.state, status.trouble) = (State::Failing, Some(trouble));
-        } else if status.trouble.is_none() && !status.inputs.is_empty() {
-            let commands =
-                althing_readings::missing_grants(&mqtt.node.realm, &mqtt.node.key.public());
-            status.trouble = Trouble::of_grants("record the inputs", &commands);
+        // An observer has no grants of its own, so it cannot tell which grants the members lack.
+        if !realm.observes() {
+            if let Some(trouble) = self.obstacle(&view).await {
+                (status.state, status.trouble) = (State::Failing, Some(trouble));
+            } else if status.trouble.is_none() && !status.inputs.is_empty() {
+                let commands = althing_readings::missing_grants(realm, &key.public());
+                status.trouble = Trouble::of_grants("record the inputs", &commands);
+            }
         }
+        Ok(status)
     }
-    Ok(status)
 }

@@ -147,9 +147,8 @@ impl Actors {
         } else if program.active.is_none() {
             Some(Hindrance::new("the program alarm is staged, but not active", replace))
         } else {
-            program
-                .disabled
-                .map(|_| Hindrance::new("the program alarm is disabled", "althing enable alarm"))
+            let disabled = Hindrance::new("the program alarm is disabled", "althing enable alarm");
+            program.disabled.map(|_| disabled)
         })
     }
 

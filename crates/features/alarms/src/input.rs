@@ -94,11 +94,9 @@ impl SetInput {
         }
         webhooks.sort();
         webhooks.dedup();
-        if webhooks.len() > WEBHOOKS_MAX {
-            return refused(format!(
-                "has {} webhooks; the limit is {WEBHOOKS_MAX}",
-                webhooks.len()
-            ));
+        let count = webhooks.len();
+        if count > WEBHOOKS_MAX {
+            return refused(format!("has {count} webhooks; the limit is {WEBHOOKS_MAX}"));
         }
         let receivers = webhooks.iter().map(|credential| receivers::webhook(credential));
         Ok(Rule {

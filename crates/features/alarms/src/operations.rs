@@ -170,12 +170,8 @@ async fn unit(alarms: &Alarms, context: Context, series: Series) -> Result<Strin
     .await
 }
 
-async fn remove(
-    alarms: Arc<Alarms>,
-    context: Context,
-    NameInput { name }: NameInput,
-) -> Result<AlarmRemoved> {
-    let actors = &alarms.actors;
+async fn remove(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmRemoved> {
+    let (actors, name) = (&alarms.actors, input.name);
     check_is_member(&alarms)?;
     let _changing = alarms.changing.lock().await;
     if alarms.needs.all(Freshness::Linearizable).await?.contains_key(&name) {
@@ -241,11 +237,8 @@ async fn list(alarms: Arc<Alarms>, context: Context, _: Nothing) -> Result<Alarm
     Ok(list)
 }
 
-async fn show(
-    alarms: Arc<Alarms>,
-    context: Context,
-    NameInput { name }: NameInput,
-) -> Result<AlarmDetails> {
+async fn show(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmDetails> {
+    let name = input.name;
     if let Some(record) = alarms.needs.all(context.read).await?.get(&name) {
         return Ok(record.details());
     }

@@ -49,12 +49,9 @@ impl Server {
     /// # Errors
     /// `invalid` if the client does not begin as the protocol says.
     pub async fn serve_stdio(self) -> Result<bool> {
+        let failed = |error| Error::internal(format!("MCP: {error}"));
         match self.serve(rmcp::transport::stdio()).await {
-            Ok(running) => running
-                .waiting()
-                .await
-                .map(|_| true)
-                .map_err(|e| Error::internal(format!("MCP: {e}"))),
+            Ok(running) => running.waiting().await.map(|_| true).map_err(failed),
             Err(ServerInitializeError::ConnectionClosed(_)) => Ok(false),
             Err(ServerInitializeError::ExpectedInitializeRequest(_)) => Err(Error::invalid(
                 "standard input: does not begin with a request of MCP; send `initialize` first",

@@ -31,10 +31,8 @@ impl Store {
     pub(crate) async fn all(&self, read: Freshness) -> Result<BTreeMap<String, Record>> {
         let view = self.realm.view(read).await?;
         let all = blocking(move || kv::below(&view, FOLDER)).await?;
-        Ok(all
-            .iter()
-            .filter_map(|(name, it)| Some((name.clone(), self.record(name, it)?)))
-            .collect())
+        let record = |(name, it): (String, _)| self.record(&name, &it).map(|record| (name, record));
+        Ok(all.into_iter().filter_map(record).collect())
     }
 
     /// A value that somebody has spoilt counts as none. Setting the alarm replaces it.

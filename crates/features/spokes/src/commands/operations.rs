@@ -194,14 +194,11 @@ fn name(node: &str) -> Result<&str> {
 }
 
 fn colour(text: &str) -> Result<[u8; 3]> {
-    let digits = text.strip_prefix('#').unwrap_or(text);
+    let (digits, shown) = (text.strip_prefix('#').unwrap_or(text), on_one_line(text, 64));
     let is_hex = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
     match u32::from_str_radix(digits, 16).map(u32::to_be_bytes) {
         Ok([_, red, green, blue]) if is_hex => Ok([red, green, blue]),
-        _ => Err(Error::invalid(format!(
-            "colour {:?}: write it like #ff8000",
-            on_one_line(text, 64)
-        ))),
+        _ => Err(Error::invalid(format!("colour {shown:?}: write it like #ff8000"))),
     }
 }
 

@@ -297,6 +297,14 @@ impl Context {
     }
 }
 
+/// The `answer` of a node; none if the answer is an error of one of these `kinds`.
+pub(crate) fn none_if<T>(kinds: &[Kind], answer: Result<T>) -> Result<Option<T>> {
+    match answer {
+        Err(error) if kinds.contains(&error.kind) => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
 /// The realm that a data directory holds.
 fn realm_in(data: &Path) -> Option<RealmId> {
     std::fs::read_to_string(data.join("realm/id")).ok()?.lines().nth(1)?.parse().ok()

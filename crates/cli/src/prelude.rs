@@ -2,7 +2,7 @@
 
 pub(crate) use crate::{
     answer::Answer,
-    context::{Context, Remote},
+    context::{Context, Remote, none_if},
     exit::{Outcome, Stop, verdict},
     output::{
         self, Output, counted, fields, number, or_blank, preview, printable, short, size, table,

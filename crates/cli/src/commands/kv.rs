@@ -216,11 +216,8 @@ async fn delete(context: &Context, args: Del) -> Outcome {
     let (key, key_base64) = named(&args.key, args.base64);
     if args.dry_run {
         let input = KvGetInput { key, key_base64 };
-        let existed = match context.remote().await?.send(KV_GET, &input).await {
-            Ok(_) => true,
-            Err(e) if e.kind == althing_protocol::Kind::NotFound => false,
-            Err(e) => return Err(e.into()),
-        };
+        let found = context.remote().await?.send(KV_GET, &input).await;
+        let existed = none_if(&[Kind::NotFound], found)?.is_some();
         let output = json!({ "dry_run": true, "keys": u64::from(existed) });
         return context.out.show(&output, || {
             if existed { format!("would delete {}", args.key) } else { "nothing to delete".into() }

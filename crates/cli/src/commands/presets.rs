@@ -77,11 +77,9 @@ pub(super) async fn prepare(remote: &Remote, role: &str) -> Result<Option<String
 
 /// Whether the caller can see that `role` has no grant.
 pub(super) async fn lacks_grants(remote: &Remote, role: &str) -> Result<bool> {
-    match Rights::of(remote).await {
-        // `sys/role_add` alone is enough for `role add`, whatever the role is called.
-        Err(error) if error.kind == Kind::Denied => Ok(false),
-        rights => Ok(rights?.granted_to(format!("role:{role}")).next().is_none()),
-    }
+    // `sys/role_add` alone is enough for `role add`, whatever the role is called.
+    let rights = none_if(&[Kind::Denied], Rights::of(remote).await)?;
+    Ok(rights.is_some_and(|rights| rights.granted_to(format!("role:{role}")).next().is_none()))
 }
 
 /// The grants that give a token the present rights of `role` at `path`. They take nothing from anybody, and keep

@@ -79,10 +79,7 @@ impl Rights {
 
     /// No rights, if the caller may not see them. A caller that may give or revoke grants need not see them.
     pub(super) async fn if_shown(remote: &Remote) -> Result<Self> {
-        match Self::of(remote).await {
-            Err(error) if error.kind == Kind::Denied => Ok(Self::default()),
-            rights => rights,
-        }
+        Ok(none_if(&[Kind::Denied], Self::of(remote).await)?.unwrap_or_default())
     }
 
     pub(super) fn recovery_key(&self) -> Option<PublicKey> {

@@ -105,10 +105,8 @@ fn plan<'a>(items: &'a [Item], from: &str, to: &str) -> Result<Vec<(&'a Item, St
 }
 
 async fn check_are_free(remote: &Remote, folder: &str, jobs: &[(&Item, String)]) -> Result<()> {
-    let present = match starting_with(remote, folder).await {
-        Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => return Ok(()),
-        present => present?,
-    };
+    let present = none_if(&[Kind::Denied, Kind::NotFound], starting_with(remote, folder).await)?;
+    let Some(present) = present else { return Ok(()) };
     let targets = jobs.iter().map(|(_, to)| to.as_str());
     let taken = Vec::from_iter(targets.filter(|to| !is_mark(to) && has(&present, to)));
     if taken.is_empty() { Ok(()) } else { Err(in_the_way(&taken)) }

@@ -20,15 +20,11 @@ pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<()
     let meter = Meter::new(remote.out);
     let (mut last, mut since) = (None, Instant::now());
     loop {
-        let Drained { dependent, health } =
-            match remote.send(CAPSULE_DRAIN, &DrainInput { member }).await {
-                Ok(drained) => drained,
-                // An older node and an observer cannot drain. The caller learns of a missing grant in the next step.
-                Err(Error { kind: Kind::NotFound | Kind::Conflict | Kind::Denied, .. }) => {
-                    return Ok(());
-                }
-                Err(error) => return Err(error),
-            };
+        let drained = remote.send(CAPSULE_DRAIN, &DrainInput { member }).await;
+        // An older node and an observer cannot drain. The caller learns of a missing grant in the next step.
+
+        let drained = none_if(&[Kind::NotFound, Kind::Conflict, Kind::Denied], drained)?;
+        let Some(Drained { dependent, health }) = drained else { return Ok(()) };
         let is_away = |id| health.members.iter().any(|it| it.member == id && is_away(it.state));
         if member.is_some_and(is_away) {
             warn_of_loss(remote.out, &health);

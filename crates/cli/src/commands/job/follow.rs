@@ -84,10 +84,8 @@ impl<'a> Follower<'a> {
     }
 
     pub(super) async fn is_open(&self, id: u64) -> Result<bool> {
-        match self.ask(JOBS_SHOW, &IdInput { id }).await {
-            Err(error) if error.kind == Kind::NotFound => Ok(false),
-            job => Ok(job?.state.is_open()),
-        }
+        let job = none_if(&[Kind::NotFound], self.ask(JOBS_SHOW, &IdInput { id }).await)?;
+        Ok(job.is_some_and(|job| job.state.is_open()))
     }
 
     fn note_if_stuck(&self, job: &ShownJob) {

@@ -135,10 +135,8 @@ impl<'a> Run<'a> {
     async fn begin(follower: Follower<'a>, mapping: Mapping, endings: &[String]) -> Result<Self> {
         let unsent = mapping.sources(&follower, endings).await?;
         let (group, inputs) = (mapping.group.clone(), unsent.len() as u64);
-        let mut before = match follower.group(&group).await {
-            Err(error) if error.kind == Kind::NotFound => JobCounts::default(),
-            counts => counts?,
-        };
+        let counts = none_if(&[Kind::NotFound], follower.group(&group).await)?;
+        let mut before = counts.unwrap_or_default();
         let mut foreign = HashSet::new();
         if before.open() > 0 {
             foreign.extend(mapping.cancel_outdated(&follower, &unsent).await?);

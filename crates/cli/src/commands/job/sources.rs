@@ -1,11 +1,13 @@
 //! The capsules that `althing job map` works on, and the request for each of them.
 
 use super::{catalogue, follow::Follower};
-use crate::{commands::capsule::select::folder, prelude::*};
+use crate::{
+    commands::capsule::select::{folder, stat},
+    prelude::*,
+};
 use althing_capsules::{
-    api::{CAPSULE_LIST, CAPSULE_STAT, ListInput, StatInput},
+    api::{CAPSULE_LIST, ListInput},
     limits::PAGE_ITEMS_MAX,
-    operations::capsule::Stat,
     path::is_reserved,
 };
 use althing_operations::{
@@ -37,11 +39,9 @@ impl Code {
             return Ok(Self::default());
         }
         let path = package_path(name);
-        let code = match remote.send(CAPSULE_STAT, &StatInput { path: path.clone() }).await {
-            Ok(Stat { capsule, .. }) => Self { hash: capsule.hash, revision: capsule.revision },
-            Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => Self::default(),
-            Err(error) => return Err(error),
-        };
+        let found = none_if(&[Kind::Denied, Kind::NotFound], stat(remote, &path).await)?;
+        let code = found.map(|it| Self { hash: it.capsule.hash, revision: it.capsule.revision });
+        let code = code.unwrap_or_default();
         if code.hash.is_none() {
             out.note(&format!(
                 "map cannot read {path}, so it does not notice new code; after an install, name a \

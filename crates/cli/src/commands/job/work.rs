@@ -66,12 +66,9 @@ impl Work {
 
     /// Compares `work` with the catalogue. If `work` has no place, it gets the place of its type.
     pub(super) async fn check(&self, remote: &Remote, work: &mut JobWork) -> Result<()> {
-        let types = match catalogue::ask(remote).await {
-            Ok(answer) => answer.output.types,
-            // The grant for requests is enough to ask for a job.
-            Err(error) if error.kind == Kind::Denied => Vec::new(),
-            Err(error) => return Err(error),
-        };
+        // The grant for requests is enough to ask for a job.
+        let answer = none_if(&[Kind::Denied], catalogue::ask(remote).await)?;
+        let types = answer.map(|answer| answer.output.types).unwrap_or_default();
         if !self.unchecked {
             catalogue::check(&types, work)?;
         }

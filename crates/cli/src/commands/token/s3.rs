@@ -53,9 +53,6 @@ pub(super) async fn forget(remote: &Remote, key: &str) -> Result<()> {
         remote.send(KV_GET, &KvGetInput { key: key.clone(), key_base64: None }).await?;
         remote.send(KV_DELETE, &DeleteInput { key, ..Default::default() }).await
     };
-    match delete.await {
-        // Only the owner may delete there. A secret without grants opens nothing.
-        Err(error) if matches!(error.kind, Kind::NotFound | Kind::Denied) => Ok(()),
-        deleted => deleted.map(drop),
-    }
+    // Only the owner may delete there. A secret without grants opens nothing.
+    none_if(&[Kind::NotFound, Kind::Denied], delete.await).map(drop)
 }

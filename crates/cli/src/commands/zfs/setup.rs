@@ -21,11 +21,9 @@ use althing_protocol::{SYS, capsules::MOUNTS};
 const SEMANTICS_MIN: u32 = 2;
 
 pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
-    let (mounted, program) = match look(remote).await {
-        // This caller could not set anything up either.
-        Err(error) if error.kind == Kind::Denied => return Ok(()),
-        seen => seen?,
-    };
+    // This caller could not set anything up either.
+    let seen = none_if(&[Kind::Denied], look(remote).await)?;
+    let Some((mounted, program)) = seen else { return Ok(()) };
     if let Some(other) = mounted.as_deref().filter(|name| *name != PROGRAM.as_bytes()) {
         return Err(Error::conflict(format!(
             "folder {ROOT}: the key {MOUNTS}{PROGRAM} mounts the program {} there; use `althing \
@@ -61,10 +59,8 @@ pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
 /// The value of the mount's key, and the program.
 async fn look(remote: &Remote) -> Result<(Option<Vec<u8>>, Option<Program>)> {
     let input = KvGetInput { key: Some(format!("{MOUNTS}{PROGRAM}")), key_base64: None };
-    let mounted = match remote.send(KV_GET, &input).await {
-        Err(error) if error.kind == Kind::NotFound => None,
-        item => Some(item?.value_bytes()?),
-    };
+    let item = none_if(&[Kind::NotFound], remote.send(KV_GET, &input).await)?;
+    let mounted = item.map(|item| item.value_bytes()).transpose()?;
     let Programs { programs } = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     Ok((mounted, programs.into_iter().find(|row| row.program == PROGRAM)))
 }

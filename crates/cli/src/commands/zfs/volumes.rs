@@ -171,13 +171,11 @@ async fn destroy(remote: &Remote, name: String, recursive: bool, yes: bool) -> O
 /// Has the contract release the capsules that have lost their last name.
 async fn free(remote: &Remote, mut left: Freeing) -> Result<()> {
     while left.freeing {
-        left = match call(remote, "free", json!({})).await {
-            Err(error) if error.kind == Kind::Denied => {
-                remote.out.note("without the grant zfs/free, later writes release the old files");
-                return Ok(());
-            }
-            left => left?,
+        let Some(next) = none_if(&[Kind::Denied], call(remote, "free", json!({})).await)? else {
+            remote.out.note("without the grant zfs/free, later writes release the old files");
+            return Ok(());
         };
+        left = next;
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! `althing command`: the buzzer, the fan and the LEDs of a member or a spoke.
 
-use crate::{prelude::*, values};
+use crate::{commands::poll, prelude::*, values};
 use althing_node::{
     api::spokes::{
         BeepInput, COMMAND_BEEP, COMMAND_FAN, COMMAND_LED, COMMAND_LIST, COMMAND_SHOW, FanInput,
@@ -8,7 +8,7 @@ use althing_node::{
     },
     outputs::spokes::{CommandShown, CommandState, Commands},
 };
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Between two questions for the result.
 const LOOK: Duration = Duration::from_millis(100);
@@ -118,7 +118,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         return context.out.show(&sent, || format!("command {} waits for {}", sent.id, to.node));
     }
     let asked = ShowInput { node: to.node, device, id: sent.id };
-    let shown = result(&remote, &asked, to.within + GRACE).await?;
+    let ask = async || remote.answer(COMMAND_SHOW, &asked).await;
+    let shown = poll(LOOK, to.within + GRACE, ask, |shown| has_result(shown)).await?;
     context.out.show(&shown, || {
         let parts = [shown.node.clone(), shown.says.clone(), state(&shown)];
         let parts: Vec<_> = parts.into_iter().filter(|part| !part.is_empty()).collect();
@@ -144,20 +145,8 @@ async fn check_machine(remote: &Remote, node: &str) -> Result<()> {
     Err(Error::not_found(format!("machine {node:?}: takes no commands; {known}")))
 }
 
-async fn result(
-    remote: &Remote,
-    asked: &ShowInput,
-    patience: Duration,
-) -> Result<Answer<CommandShown>> {
-    let begun = Instant::now();
-    loop {
-        let shown = remote.answer(COMMAND_SHOW, asked).await?;
-        let passes = matches!(shown.state, CommandState::Waiting | CommandState::Taken);
-        if !passes || shown.reason.is_some() || begun.elapsed() > patience {
-            return Ok(shown);
-        }
-        tokio::time::sleep(LOOK).await;
-    }
+fn has_result(shown: &CommandShown) -> bool {
+    shown.reason.is_some() || !matches!(shown.state, CommandState::Waiting | CommandState::Taken)
 }
 
 fn list(listed: &Commands) -> String {

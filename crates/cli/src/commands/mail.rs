@@ -1,10 +1,9 @@
 //! `althing mail`: mailboxes whose messages become capsules.
 
-use super::grant;
+use super::{grant, poll};
 use crate::{
     prelude::*,
-    values::seconds,
-    values::{self, Source},
+    values::{self, Source, seconds},
 };
 use althing_mail::{
     Account, CERTIFICATES_BYTES_MAX, Fetched, State, WRITER_METHODS,
@@ -17,7 +16,7 @@ use althing_mail::{
 use althing_node::{api::realm::GRANT_LIST, outputs::admin::Grant};
 use althing_operations::{api::GRANT_REVOKE, sys::RevokeInput};
 use althing_protocol::{NODE_ROLE, SYS};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// `connect` waits this long for the first answer of the server.
 const CONNECT_WAIT: Duration = Duration::from_secs(40);
@@ -150,22 +149,17 @@ async fn connect(remote: &Remote, input: &ConnectInput) -> Outcome {
     let (name, before) = (&input.account, find(remote, &input.account).await?);
     let index = set(remote, input).await?;
     close_folder(remote, before).await?;
-    let begun = Instant::now();
-    while let Some(account) = find(remote, name).await? {
-        if account.state != State::Connecting || begun.elapsed() > CONNECT_WAIT {
-            return match account.trouble {
-                None => remote.out.show(&json!(account), || in_words(&[account])),
-                Some(trouble) => {
-                    let note = format!("the account {name} is kept, and the nodes try again");
-                    remote.out.note(&note);
-                    let kind = if account.may_pass { Kind::Unavailable } else { Kind::Conflict };
-                    Err(Error::new(kind, format!("account {name}: {trouble}")).into())
-                }
-            };
-        }
-        tokio::time::sleep(LOOK).await;
-    }
-    remote.out.show(&json!({ "index": index }), || format!("account {name}: set"))
+    let is_settled = |found: &Option<Account>| found.iter().all(|it| it.state != State::Connecting);
+    let found = poll(LOOK, CONNECT_WAIT, async || find(remote, name).await, is_settled).await?;
+    let Some(account) = found else {
+        return remote.out.show(&json!({ "index": index }), || format!("account {name}: set"));
+    };
+    let Some(trouble) = &account.trouble else {
+        return remote.out.show(&json!(account), || in_words(&[account]));
+    };
+    remote.out.note(&format!("the account {name} is kept, and the nodes try again"));
+    let kind = if account.may_pass { Kind::Unavailable } else { Kind::Conflict };
+    Err(Error::new(kind, format!("account {name}: {trouble}")).into())
 }
 
 async fn fetch(remote: &Remote, mailbox: &Mailbox, wait: Option<Duration>) -> Outcome {

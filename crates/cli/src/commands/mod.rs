@@ -84,7 +84,10 @@ pub(crate) mod worker;
 pub(crate) mod zfs;
 
 use crate::prelude::*;
-use std::io::{IsTerminal as _, Write as _, stderr, stdin};
+use std::{
+    io::{IsTerminal as _, Write as _, stderr, stdin},
+    time::{Duration, Instant},
+};
 
 /// A guest's JSON on one line: a text as it is, `null` as nothing.
 pub(crate) fn inline(value: &Value) -> String {
@@ -105,6 +108,23 @@ fn shown(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         other => serde_json::to_string_pretty(other).unwrap_or_default(),
+    }
+}
+
+/// Asks after each `pause`, until an answer is settled or `patience` is over. Gives the last answer.
+async fn poll<T>(
+    pause: Duration,
+    patience: Duration,
+    ask: impl AsyncFn() -> Result<T>,
+    is_settled: impl Fn(&T) -> bool,
+) -> Result<T> {
+    let begun = Instant::now();
+    loop {
+        let answer = ask().await?;
+        if is_settled(&answer) || begun.elapsed() > patience {
+            return Ok(answer);
+        }
+        tokio::time::sleep(pause).await;
     }
 }
 

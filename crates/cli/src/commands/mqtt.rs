@@ -1,9 +1,9 @@
 //! `althing mqtt`: the broker of the realm, and the topics that become series.
 
 use crate::{
+    commands::poll,
     prelude::*,
-    values::seconds,
-    values::{self, Source},
+    values::{self, Source, seconds},
 };
 use althing_mqtt::{
     CERTIFICATES_BYTES_MAX, Input, NODE, State, Status,
@@ -13,7 +13,7 @@ use althing_mqtt::{
     },
 };
 use althing_node::api::HOUSE_SHOW;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// `set` waits this long for the first answer of the broker.
 const CONNECT_WAIT: Duration = Duration::from_secs(15);
@@ -188,21 +188,11 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
     let lease_s = lease.map(seconds);
     let input = SetInput { address, user, credential, ca, topic, discovery, lease_s, sign: false };
     let index = remote.transact(MQTT_SET, &input).await?;
+    let ask = async || remote.answer(MQTT_SHOW, &Nothing {}).await;
     // The broker is set in any case, also for a caller who may not see its state.
-    match settled(remote).await {
+    match poll(LOOK, CONNECT_WAIT, ask, |status| status.state != State::Connecting).await {
         Ok(status) => show(remote, status).await,
         Err(_) => remote.out.show(&json!({ "index": index }), || "broker: set".to_owned()),
-    }
-}
-
-async fn settled(remote: &Remote) -> Result<Answer<Status>> {
-    let begun = Instant::now();
-    loop {
-        let status = remote.answer(MQTT_SHOW, &Nothing {}).await?;
-        if status.state != State::Connecting || begun.elapsed() > CONNECT_WAIT {
-            return Ok(status);
-        }
-        tokio::time::sleep(LOOK).await;
     }
 }
 

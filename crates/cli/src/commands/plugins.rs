@@ -3,6 +3,7 @@
 use super::build::{blocking, build_into, tools};
 use crate::{
     bundle,
+    commands::poll,
     output::printable_lines,
     plugins::{self, ENDINGS, Folder, INTERPRETER, Shipped},
     prelude::*,
@@ -14,11 +15,7 @@ use althing_node::{
     outputs::devices::{Devices, PluginShown},
 };
 use althing_operations::{api::KV_DELETE, sys::DeleteInput};
-use std::{
-    fs,
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::{fs, path::Path, time::Duration};
 
 /// How often the node is asked whether it has noticed that plugins are gone.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -228,29 +225,23 @@ async fn remove(context: &Context, names: &[String]) -> Outcome {
 
 /// Deletes the newest readings of plugins that are gone, or people would look for a sensor that is silent.
 async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
-    let begun = Instant::now();
-    loop {
-        let devices = remote.send(DEVICE_LIST, &Nothing {}).await?;
-        let is_gone = |plugin: &PluginShown| !names.contains(&plugin.name);
-        if !devices.plugins.iter().all(is_gone) {
-            // The node lets a poll end, and writes their readings until then.
-            if begun.elapsed() > PATIENCE {
-                return Err(Error::unavailable(
-                    "the files are removed, but the node still runs the plugins; see its log",
-                ));
-            }
-            tokio::time::sleep(PAUSE).await;
-            continue;
-        }
-        let node = devices.node;
-        for reading in &super::readings::read(remote, Some(&node)).await?.readings {
-            if reading.node == node && names.contains(&reading.plugin) {
-                let key = Some(format!("/readings/{}", reading.series));
-                remote.send(KV_DELETE, &DeleteInput { key, ..DeleteInput::default() }).await?;
-            }
-        }
-        return Ok(());
+    let are_gone = |devices: &Devices| devices.plugins.iter().all(|it| !names.contains(&it.name));
+    let ask = async || remote.send(DEVICE_LIST, &Nothing {}).await;
+    // The node lets a poll end, and writes their readings until then.
+    let devices = poll(PAUSE, PATIENCE, ask, are_gone).await?;
+    if !are_gone(&devices) {
+        return Err(Error::unavailable(
+            "the files are removed, but the node still runs the plugins; see its log",
+        ));
     }
+    let node = devices.node;
+    for reading in &super::readings::read(remote, Some(&node)).await?.readings {
+        if reading.node == node && names.contains(&reading.plugin) {
+            let key = Some(format!("/readings/{}", reading.series));
+            remote.send(KV_DELETE, &DeleteInput { key, ..DeleteInput::default() }).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Installs the shipped plugins that this machine never had, while the node serves: one that its owner

@@ -110,6 +110,29 @@ pub(crate) fn table(
     trimmed(&table.to_string())
 }
 
+/// A [`table`] with a row for each item. It is built by columns, so a title stands beside its cell.
+pub(crate) struct Columns<T> {
+    titles: Vec<&'static str>,
+    rows: Vec<(T, Vec<String>)>,
+}
+
+impl<T: Copy> Columns<T> {
+    pub(crate) fn of(items: impl Iterator<Item = T>) -> Self {
+        Self { titles: Vec::new(), rows: items.map(|item| (item, Vec::new())).collect() }
+    }
+
+    pub(crate) fn column<C: Display>(mut self, title: &'static str, cell: impl Fn(T) -> C) -> Self {
+        self.titles.push(title);
+        self.rows.iter_mut().for_each(|(item, cells)| cells.push(cell(*item).to_string()));
+        self
+    }
+
+    /// The table, or `none` if there are no items.
+    pub(crate) fn or(self, none: &str) -> String {
+        table(&self.titles, self.rows.into_iter().map(|(_, cells)| cells), none)
+    }
+}
+
 /// Names and values below each other, aligned.
 pub(crate) fn fields(pairs: &[(&str, String)]) -> String {
     let width = pairs.iter().map(|(name, _)| name.len()).max().unwrap_or(0);

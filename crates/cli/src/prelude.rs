@@ -5,8 +5,8 @@ pub(crate) use crate::{
     context::{Context, Remote, none_if},
     exit::{Outcome, Stop, verdict},
     output::{
-        self, Output, counted, fields, number, or_blank, preview, printable, short, size, table,
-        time,
+        self, Columns, Output, counted, fields, number, or_blank, preview, printable, short, size,
+        table, time,
     },
 };
 pub(crate) use althing_operations::Nothing;

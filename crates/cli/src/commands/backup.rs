@@ -103,22 +103,17 @@ async fn list(context: &Context, place: Place) -> Outcome {
     let (backups, damaged) = blocking(move || all_in(&place)).await?;
     damaged.iter().for_each(|damage| context.out.note(damage));
     context.out.show(&json!({ "backups": backups, "damaged": damaged }), || {
-        let yes = |holds: bool| if holds { "yes" } else { "no" }.to_owned();
-        let row = |backup: &Backup| {
-            vec![
-                backup.id.clone(),
-                output::time(backup.header.time_us),
-                backup.header.index.to_string(),
-                output::size(backup.bytes),
-                output::size(backup.added_bytes),
-                yes(backup.header.capsules),
-                yes(backup.recipient.is_some()),
-                yes(backup.gaps > 0),
-            ]
-        };
-        let titles = ["BACKUP", "TIME", "ENTRY", "SIZE", "ADDED", "CAPSULES", "ENCRYPTED", "GAPS"];
-        let none = "no backups in this place; check its path and its disk";
-        table(&titles, backups.iter().map(row), none)
+        let yes = |holds: bool| if holds { "yes" } else { "no" };
+        Columns::of(backups.iter())
+            .column("BACKUP", |it| &it.id)
+            .column("TIME", |it| time(it.header.time_us))
+            .column("ENTRY", |it| it.header.index)
+            .column("SIZE", |it| size(it.bytes))
+            .column("ADDED", |it| size(it.added_bytes))
+            .column("CAPSULES", |it| yes(it.header.capsules))
+            .column("ENCRYPTED", |it| yes(it.recipient.is_some()))
+            .column("GAPS", |it| yes(it.gaps > 0))
+            .or("no backups in this place; check its path and its disk")
     })
 }
 

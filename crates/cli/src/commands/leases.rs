@@ -29,20 +29,18 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         }
     };
     let names = Names::of(&remote).await;
-    let row = |lease: &ShownLease| {
-        vec![
-            lease.name.clone(),
-            names.or_short(&lease.holder),
-            lease.fence.to_string(),
-            output::duration(lease.ends_us.saturating_sub(now_us) / 1_000_000),
-            lease.note.clone(),
-        ]
-    };
+
     context.out.show(&json!({ "leases": leases, "now_us": now_us }), || {
         let none = match args.prefix.as_str() {
             "" => "no leases".to_owned(),
             prefix => format!("no leases begin with {prefix:?}"),
         };
-        table(&["NAME", "HOLDER", "FENCE", "ENDS IN", "NOTE"], leases.iter().map(row), &none)
+        Columns::of(leases.iter())
+            .column("NAME", |it| &it.name)
+            .column("HOLDER", |it| names.or_short(&it.holder))
+            .column("FENCE", |it| it.fence)
+            .column("ENDS IN", |it| output::duration(it.ends_us.saturating_sub(now_us) / 1_000_000))
+            .column("NOTE", |it| &it.note)
+            .or(&none)
     })
 }

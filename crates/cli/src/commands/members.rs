@@ -92,28 +92,21 @@ pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
 }
 
 fn listed(members: &[MemberShown], names: &Names) -> String {
-    let row = |member: &MemberShown| {
-        let role = match member.removed {
-            None => member.role.clone(),
+    let text = Columns::of(members.iter())
+        .column("ID", |it| it.id)
+        .column("NAME", |it| or_blank(names.find(&it.key)))
+        .column("ROLE", |it| match it.removed {
+            None => it.role.clone(),
             Some(index) => format!("removed at entry {index}"),
-        };
-        let live = member.live.as_ref();
-        vec![
-            member.id.to_string(),
-            names.find(&member.key).unwrap_or_default(),
-            role,
-            or_blank(live.map(state)),
-            or_blank(live.and_then(|live| live.behind)),
-            or_blank(live.map(heard)),
-            member.priority.to_string(),
-            or_blank(member.address.as_ref()),
-            output::labels(&member.labels),
-            short(&member.key).to_owned(),
-        ]
-    };
-    let titles =
-        ["ID", "NAME", "ROLE", "NOW", "BEHIND", "HEARD", "PRIORITY", "ADDRESS", "LABELS", "KEY"];
-    let text = table(&titles, members.iter().map(row), "no members");
+        })
+        .column("NOW", |it| or_blank(it.live.as_ref().map(state)))
+        .column("BEHIND", |it| or_blank(it.live.as_ref().and_then(|live| live.behind)))
+        .column("HEARD", |it| or_blank(it.live.as_ref().map(heard)))
+        .column("PRIORITY", |it| it.priority)
+        .column("ADDRESS", |it| or_blank(it.address.as_ref()))
+        .column("LABELS", |it| output::labels(&it.labels))
+        .column("KEY", |it| short(&it.key))
+        .or("no members");
     let unfit = Vec::from_iter(members.iter().filter_map(|member| {
         let why = member.live.as_ref()?.unfit.as_ref()?;
         Some(format!("member {} cannot lead: {why}", member.id))
@@ -147,15 +140,12 @@ fn heard(live: &MemberNow) -> String {
 }
 
 fn invited(invites: &[InviteShown], names: &Names) -> String {
-    let row = |invite: &InviteShown| {
-        vec![
-            short(&invite.invite).to_owned(),
-            invite.role.clone(),
-            time(invite.expires_us),
-            names.or_short(&invite.author),
-        ]
-    };
-    table(&["INVITATION", "ROLE", "EXPIRES", "BY"], invites.iter().map(row), "")
+    Columns::of(invites.iter())
+        .column("INVITATION", |it| short(&it.invite))
+        .column("ROLE", |it| &it.role)
+        .column("EXPIRES", |it| time(it.expires_us))
+        .column("BY", |it| names.or_short(&it.author))
+        .or("")
 }
 
 pub(crate) async fn promote(context: &Context, args: Promote) -> Outcome {

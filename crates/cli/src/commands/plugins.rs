@@ -93,18 +93,14 @@ async fn list(context: &Context) -> Outcome {
         "notices": devices.notices,
     });
     context.out.show(&document, || {
-        let row = |plugin: &PluginShown| {
-            vec![
-                plugin.name.clone(),
-                plugin.kinds.join(", "),
-                plugin.state.clone(),
-                plugin.polls.to_string(),
-                plugin.error.clone().unwrap_or_default(),
-            ]
-        };
         let none = if devices.board.is_some() { "no plugin runs here yet" } else { NO_BOARD };
-        let rows = devices.plugins.iter().map(row);
-        let mut parts = vec![table(&["PLUGIN", "KIND", "STATE", "CALLS", "ERROR"], rows, none)];
+        let table = Columns::of(devices.plugins.iter())
+            .column("PLUGIN", |it| &it.name)
+            .column("KIND", |it| it.kinds.join(", "))
+            .column("STATE", |it| &it.state)
+            .column("CALLS", |it| it.polls)
+            .column("ERROR", |it| or_blank(it.error.as_ref()));
+        let mut parts = vec![table.or(none)];
         parts.extend(needs(&devices).iter().map(|need| printable_lines(need)));
         if !others.is_empty() {
             parts.push(format!("`althing plugins install NAME` adds: {}", others.join(", ")));

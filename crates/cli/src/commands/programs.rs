@@ -94,24 +94,17 @@ pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
     }
     let output = remote.answer(PROGRAM_LIST, &Nothing {}).await?;
     context.out.show(&output, || {
-        let row = |program: &Program| {
-            let current = current(program);
-            let hash = |info: Option<&Image>| or_blank(info.map(|info| short(&info.image)));
-            vec![
-                program.program.clone(),
-                or_blank(current.map(|info| &info.kind)),
-                or_blank(current.map(|info| &info.manifest.version)),
-                hash(program.active.as_ref()),
-                hash(program.staged.as_ref()),
-                state(program).to_owned(),
-                or_blank((program.held_capsules > 0).then(|| output::size(program.held_bytes))),
-                or_blank(current.map(|info| &info.manifest.description)),
-            ]
-        };
-        let titles =
-            ["PROGRAM", "KIND", "VERSION", "ACTIVE", "STAGED", "STATE", "HOLDS", "DESCRIPTION"];
-        let none = "no programs; `althing deploy FILE` adds one, and `althing packages list` shows samples";
-table(&titles, output.programs.iter().map(row), none)
+        let hash = |info: Option<&Image>| or_blank(info.map(|info| short(&info.image)));
+        Columns::of(output.programs.iter())
+.column("PROGRAM", |it| &it.program)
+.column("KIND", |it| or_blank(current(it).map(|info| &info.kind)))
+.column("VERSION", |it| or_blank(current(it).map(|info| &info.manifest.version)))
+.column("ACTIVE", |it| hash(it.active.as_ref()))
+.column("STAGED", |it| hash(it.staged.as_ref()))
+.column("STATE", state)
+.column("HOLDS", |it| or_blank((it.held_capsules > 0).then(|| size(it.held_bytes))))
+.column("DESCRIPTION", |it| or_blank(current(it).map(|it| &it.manifest.description)))
+.or("no programs; `althing deploy FILE` adds one, and `althing packages list` shows samples")
     })
 }
 
@@ -150,21 +143,18 @@ fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> Str
         let capsules = output::counted(program.held_capsules, "capsule");
         pairs.push(("holds", format!("{} in {capsules}", output::size(program.held_bytes))));
     }
-    let image = |which: &str, info: &Image| {
-        vec![
-            which.to_owned(),
-            info.manifest.version.clone(),
-            short(&info.image).to_owned(),
-            info.staged_index.to_string(),
-            or_blank(info.activated_index),
-            or_blank(info.publisher.as_ref().map(|key| names.or_short(key))),
-        ]
-    };
     let own = [("active", &program.active), ("staged", &program.staged)].into_iter();
-    let own = own.filter_map(|(which, info)| Some(image(which, info.as_ref()?)));
-    let kept = program.versions.iter().map(|info| image("kept", info));
-    let titles = ["IMAGE", "VERSION", "HASH", "STAGED", "ACTIVATED", "SIGNED BY"];
-    format!("{}\n\n{}", fields(&pairs), table(&titles, own.chain(kept), "no images"))
+    let own = own.filter_map(|(which, info)| Some((which, info.as_ref()?)));
+    let images = Columns::of(own.chain(program.versions.iter().map(|info| ("kept", info))))
+        .column("IMAGE", |(which, _)| which)
+        .column("VERSION", |(_, it)| &it.manifest.version)
+        .column("HASH", |(_, it)| short(&it.image))
+        .column("STAGED", |(_, it)| it.staged_index)
+        .column("ACTIVATED", |(_, it)| or_blank(it.activated_index))
+        .column("SIGNED BY", |(_, it)| {
+            or_blank(it.publisher.as_ref().map(|key| names.or_short(key)))
+        });
+    format!("{}\n\n{}", fields(&pairs), images.or("no images"))
 }
 
 /// How many actors there are, and how they are with the versions of their program.

@@ -79,7 +79,7 @@ async fn show(context: &Context) -> Outcome {
         parts.extend(
             shown.unsettled.iter().map(|why| format!("This may be old: {}", printable(why))),
         );
-        parts.push(table(&["ID", "ROLE", "RUNS", "VERSION"], shown.members.iter().map(row), ""));
+        parts.push(listed(&shown.members));
         parts.join("\n\n")
     })
 }
@@ -109,13 +109,13 @@ fn advice(shown: &SemanticsShown) -> String {
     format!("The realm runs semantics {semantics}. {next}")
 }
 
-fn row(member: &MemberSemantics) -> Vec<String> {
-    vec![
-        member.id.to_string(),
-        if member.votes { "voter" } else { "learner" }.to_owned(),
-        member.runs.map_or_else(|| "does not answer".to_owned(), |runs| format!("up to {runs}")),
-        member.version.clone().unwrap_or_default(),
-    ]
+fn listed(members: &[MemberSemantics]) -> String {
+    Columns::of(members.iter())
+        .column("ID", |it| it.id)
+        .column("ROLE", |it| if it.votes { "voter" } else { "learner" })
+        .column("RUNS", |it| it.runs.map_or("does not answer".into(), |n| format!("up to {n}")))
+        .column("VERSION", |it| or_blank(it.version.as_ref()))
+        .or("")
 }
 
 fn report(switched: &Switched) -> String {

@@ -230,26 +230,22 @@ fn write_secret(path: &Path, secret: &str) -> Result<()> {
 async fn list(context: &Context) -> Outcome {
     let output = context.remote().await?.answer(TOKEN_LIST, &Nothing {}).await?;
     context.out.show(&output, || {
-        let row = |token: &Listed| {
-            let made = token.created_us;
-            let ends = match token.ends_us {
+        Columns::of(output.tokens.iter())
+            .column("NAME", |token| &token.name)
+            .column("KEY", |token| &token.key)
+            .column(
+                "TAKEN BY",
+                |token| if token.is_everywhere { "every node" } else { "this node" },
+            )
+            .column("MADE", |token| {
+                or_blank((token.created_us > 0).then(|| time(token.created_us)))
+            })
+            .column("GRANTS END", |token| match token.ends_us {
                 None => "may do nothing".to_owned(),
                 Some(0) => "never".to_owned(),
                 Some(ends) if token.has_ended => format!("ended {}", time(ends)),
                 Some(ends) => time(ends),
-            };
-            vec![
-                token.name.clone(),
-                token.key.clone(),
-                if token.is_everywhere { "every node" } else { "this node" }.to_owned(),
-                if made == 0 { String::new() } else { time(made) },
-                ends,
-            ]
-        };
-        table(
-            &["NAME", "KEY", "TAKEN BY", "MADE", "GRANTS END"],
-            output.tokens.iter().map(row),
-            "no tokens",
-        )
+            })
+            .or("no tokens")
     })
 }

@@ -69,13 +69,19 @@ pub(super) async fn history(context: &Context, args: History) -> Outcome {
         output.steps.reverse();
     }
     context.out.show(&json!(output), || {
-        let titles = ["STEP", "ENTRY", "TIME", "WHAT", "STATE", "RESULT"];
-        with_more(table(&titles, output.steps.iter().map(row), "no steps"), output.more)
+        let table = Columns::of(output.steps.iter())
+            .column("STEP", |step| number(step.step))
+            .column("ENTRY", |step| step.index)
+            .column("TIME", |step| time(step.timestamp_us))
+            .column("WHAT", what)
+            .column("STATE", |step| short(&step.after))
+            .column("RESULT", result);
+        with_more(table.or("no steps"), output.more)
     })
 }
 
-fn row(step: &ShownStep) -> Vec<String> {
-    let what = match &step.kind {
+fn what(step: &ShownStep) -> String {
+    match &step.kind {
         ShownStepKind::Begun => "begun".to_owned(),
         ShownStepKind::Message(mail) => {
             format!("{}  {}", sender(&mail.from), line(&mail.message, WIDTH))
@@ -85,20 +91,15 @@ fn row(step: &ShownStep) -> Vec<String> {
             format!("migrated from version {from_version}")
         }
         ShownStepKind::Unknown => "unknown".to_owned(),
-    };
-    let result = match (&step.failure, step.sends.len()) {
+    }
+}
+
+fn result(step: &ShownStep) -> String {
+    match (&step.failure, step.sends.len()) {
         (Some(failure), _) => why(failure),
         (None, 0) => "ok".to_owned(),
         (None, sent) => format!("ok, sent {sent}"),
-    };
-    vec![
-        output::number(step.step),
-        step.index.to_string(),
-        output::time(step.timestamp_us),
-        what,
-        short(&step.after).to_owned(),
-        result,
-    ]
+    }
 }
 
 /// Replays the steps from one to another, page by page: each page begins with the state that the one

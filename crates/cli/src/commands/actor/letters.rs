@@ -4,7 +4,7 @@ use super::{line, with_more};
 use crate::prelude::*;
 use althing_node::api::realm::{ACTOR_LETTERS, LettersInput};
 use althing_operations::{
-    actor::{RetryInput, ShownFailure, ShownLetter, ShownSender},
+    actor::{RetryInput, ShownFailure, ShownSender},
     api::ACTOR_RETRY,
 };
 
@@ -54,18 +54,14 @@ pub(super) async fn letters(context: &Context, args: Letters) -> Outcome {
     };
     let output = json!({ "letters": letters, "more": more });
     context.out.show(&output, || {
-        let row = |letter: &ShownLetter| {
-            vec![
-                letter.letter.to_string(),
-                letter.actor.clone(),
-                sender(&letter.mail.from),
-                line(&letter.mail.message, WIDTH),
-                letter.index.to_string(),
-                why(&letter.failure),
-            ]
-        };
-        let titles = ["LETTER", "FOR", "FROM", "MESSAGE", "ENTRY", "WHY"];
-        with_more(table(&titles, letters.iter().map(row), "no letters"), more)
+        let table = Columns::of(letters.iter())
+            .column("LETTER", |it| it.letter)
+            .column("FOR", |it| &it.actor)
+            .column("FROM", |it| sender(&it.mail.from))
+            .column("MESSAGE", |it| line(&it.mail.message, WIDTH))
+            .column("ENTRY", |it| it.index)
+            .column("WHY", |it| why(&it.failure));
+        with_more(table.or("no letters"), more)
     })
 }
 

@@ -96,18 +96,13 @@ pub(super) async fn list(context: &Context, args: List) -> Outcome {
     let input = ActorListInput { program, under, after, limit: Some(limit) };
     let output = context.remote().await?.answer(ACTOR_LIST, &input).await?;
     context.out.show(&output, || {
-        let row = |actor: &ShownActor| {
-            vec![
-                actor.actor.clone(),
-                actor.program.clone(),
-                actor.status.clone(),
-                output::number(actor.step),
-                output::number(actor.waiting),
-                output::size(actor.state_bytes),
-            ]
-        };
-        let titles = ["ACTOR", "PROGRAM", "STATUS", "STEP", "WAITING", "STATE"];
-        let none = "no actors; `althing actor spawn ID PROGRAM` makes one";
-        with_more(table(&titles, output.actors.iter().map(row), none), output.more)
+        let table = Columns::of(output.actors.iter())
+            .column("ACTOR", |it| &it.actor)
+            .column("PROGRAM", |it| &it.program)
+            .column("STATUS", |it| &it.status)
+            .column("STEP", |it| number(it.step))
+            .column("WAITING", |it| number(it.waiting))
+            .column("STATE", |it| size(it.state_bytes));
+        with_more(table.or("no actors; `althing actor spawn ID PROGRAM` makes one"), output.more)
     })
 }

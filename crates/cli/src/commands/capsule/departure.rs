@@ -22,7 +22,6 @@ pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<()
     loop {
         let drained = remote.send(CAPSULE_DRAIN, &DrainInput { member }).await;
         // An older node and an observer cannot drain. The caller learns of a missing grant in the next step.
-
         let drained = none_if(&[Kind::NotFound, Kind::Conflict, Kind::Denied], drained)?;
         let Some(Drained { dependent, health }) = drained else { return Ok(()) };
         let is_away = |id| health.members.iter().any(|it| it.member == id && is_away(it.state));

@@ -5,7 +5,7 @@ use crate::{commands::confirm, prelude::*, values};
 use althing_capsules::{
     api::{
         EmptyInput, TRASH_EMPTY, TRASH_LIST, TRASH_UNDELETE, TrashListInput, TrashPage, TrashStep,
-        TrashedVersion, UndeleteInput,
+        UndeleteInput,
     },
     limits::PAGE_ITEMS_MAX,
     path::{RESERVED, rooted},
@@ -63,20 +63,18 @@ pub(super) async fn list(context: &Context, args: &list::Args) -> Outcome {
     let input = TrashListInput { path, snapshot, ..TrashListInput::default() };
     let all = pages(&context.remote().await?, input, args.limit).await?;
     context.out.show(&all, || {
-        let row = |it: &TrashedVersion| {
-            let until = if args.snapshot.is_some() {
-                "the snapshot goes".into()
-            } else {
-                time(it.until_us)
-            };
-            let (fate, at) =
-                (if it.replaced { "replaced" } else { "deleted" }, time(it.deleted_us));
-            vec![it.path.clone(), name(&it.id), size(it.size), fate.into(), at, until]
-        };
+        let is_snapshot = args.snapshot.is_some();
+        let until = |us| if is_snapshot { "the snapshot goes".into() } else { time(us) };
         let none = format!("no deleted or replaced files in {}", printable(&args.folder));
         let more = if all.next.is_some() { "\n(there are more: --limit)" } else { "" };
-        let titles = ["PATH", "ID", "SIZE", "WAS", "AT", "KEPT UNTIL"];
-        table(&titles, all.versions.iter().map(row), &none) + more
+        let table = Columns::of(all.versions.iter())
+            .column("PATH", |it| &it.path)
+            .column("ID", |it| name(&it.id))
+            .column("SIZE", |it| size(it.size))
+            .column("WAS", |it| if it.replaced { "replaced" } else { "deleted" })
+            .column("AT", |it| time(it.deleted_us))
+            .column("KEPT UNTIL", |it| until(it.until_us));
+        table.or(&none) + more
     })
 }
 

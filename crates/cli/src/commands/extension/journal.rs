@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use althing_extensions::{
-    Called, LogLine, Logs,
+    LogLine, Logs,
     api::{EXTENSION_AUDIT, EXTENSION_LOGS, InstanceInput},
 };
 use std::time::Duration;
@@ -45,19 +45,15 @@ pub(super) async fn audit(context: &Context, args: &AuditArgs) -> Outcome {
     let input = InstanceInput { name: args.name.clone(), member: args.member };
     let mut audit = context.remote().await?.send(EXTENSION_AUDIT, &input).await?;
     audit.calls.drain(..audit.calls.len().saturating_sub(args.lines));
-    let row = |call: Called| {
-        vec![
-            time(call.time_us),
-            call.operation,
-            call.target.unwrap_or_default(),
-            call.count.to_string(),
-            call.index.map(|index| index.to_string()).unwrap_or_default(),
-            call.error.unwrap_or_else(|| "ok".to_owned()),
-        ]
-    };
-    let titles = ["TIME", "OPERATION", "TARGET", "CALLS", "ENTRY", "RESULT"];
     context.out.show(&audit, || {
-        table(&titles, audit.calls.iter().cloned().map(row), "no calls on this member")
+        Columns::of(audit.calls.iter())
+            .column("TIME", |call| time(call.time_us))
+            .column("OPERATION", |call| &call.operation)
+            .column("TARGET", |call| or_blank(call.target.as_ref()))
+            .column("CALLS", |call| call.count)
+            .column("ENTRY", |call| or_blank(call.index))
+            .column("RESULT", |call| call.error.as_deref().unwrap_or("ok"))
+            .or("no calls on this member")
     })
 }
 

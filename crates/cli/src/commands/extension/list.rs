@@ -3,7 +3,7 @@
 use super::{find, named, needs};
 use crate::{commands::word, prelude::*, shipped};
 use althing_extensions::{
-    Extension, Granted, InstanceShown, Lag, Limits, Placement, RequestShown, VersionShown,
+    Extension, Granted, Lag, Limits, Placement, VersionShown,
     api::{EXTENSION_LIST, ListInput},
 };
 
@@ -107,17 +107,13 @@ fn lag(Lag { events, entries, .. }: Lag) -> String {
 }
 
 fn instances(extension: &Extension) -> String {
-    let row = |instance: &InstanceShown| {
-        vec![
-            instance.member.to_string(),
-            format!("{:?}", instance.state).to_lowercase(),
-            instance.lag.map_or_else(|| "unknown".into(), lag),
-            instance.lag.and_then(|lag| lag.oldest_us).map(time).unwrap_or_default(),
-            preview(instance.trouble.as_deref().unwrap_or_default().as_bytes(), CELL_CHARS_MAX),
-        ]
-    };
-    let titles = ["MEMBER", "STATE", "LAG", "OLDEST EVENT", "TROUBLE"];
-    table(&titles, extension.instances.iter().map(row), "")
+    Columns::of(extension.instances.iter())
+        .column("MEMBER", |it| it.member)
+        .column("STATE", |it| format!("{:?}", it.state).to_lowercase())
+        .column("LAG", |it| it.lag.map_or_else(|| "unknown".into(), lag))
+        .column("OLDEST EVENT", |it| or_blank(it.lag.and_then(|lag| lag.oldest_us).map(time)))
+        .column("TROUBLE", |it| preview(or_blank(it.trouble.as_ref()).as_bytes(), CELL_CHARS_MAX))
+        .or("")
 }
 
 fn limits(limits: Limits) -> [(&'static str, String); 3] {
@@ -152,13 +148,12 @@ fn versions(extension: &Extension) -> String {
 /// The requests to which `althing extension grant NAME --grant N` answers.
 fn requests(extension: &Extension) -> String {
     let version = extension.staged.as_ref().or(extension.active.as_ref());
-    let row = |(number, request): (u32, &RequestShown)| {
-        let granted = if request.granted { "yes" } else { "no" };
-        let reason = preview(request.reason.as_bytes(), CELL_CHARS_MAX);
-        vec![number.to_string(), granted.to_owned(), request.words.join("; "), reason]
-    };
-    let rows = (1..).zip(version.iter().flat_map(|version| &version.requests)).map(row);
-    table(&["REQUEST", "GRANTED", "TO", "THE AUTHOR'S REASON"], rows, "")
+    Columns::of((1_u32..).zip(version.iter().flat_map(|version| &version.requests)))
+        .column("REQUEST", |(number, _)| number)
+        .column("GRANTED", |(_, it)| if it.granted { "yes" } else { "no" })
+        .column("TO", |(_, it)| it.words.join("; "))
+        .column("THE AUTHOR'S REASON", |(_, it)| preview(it.reason.as_bytes(), CELL_CHARS_MAX))
+        .or("")
 }
 
 pub(super) fn grants(extension: &Extension) -> String {

@@ -91,14 +91,14 @@ pub(super) async fn types(context: &Context, name: Option<&str>) -> Outcome {
 }
 
 fn listed(types: &[JobType]) -> String {
-    let row = |known: &JobType| {
-        let names = Vec::from_iter(arguments(known).map(|(name, _)| name.as_str())).join(", ");
-        let purpose = preview(known.description.as_bytes(), 60);
-        vec![known.name.clone(), known.kind.clone(), names, needs(known), workers(known), purpose]
-    };
-    let none = "no job types; `althing job install` adds a task, and a worker offers its commands";
-    let titles = ["TYPE", "KIND", "ARGUMENTS", "NEEDS", "WORKERS", "DESCRIPTION"];
-    table(&titles, types.iter().map(row), none)
+    Columns::of(types.iter())
+        .column("TYPE", |it| &it.name)
+        .column("KIND", |it| &it.kind)
+        .column("ARGUMENTS", |it| Vec::from_iter(arguments(it).map(|(name, _)| &**name)).join(", "))
+        .column("NEEDS", needs)
+        .column("WORKERS", workers)
+        .column("DESCRIPTION", |it| preview(it.description.as_bytes(), 60))
+        .or("no job types; `althing job install` adds a task, and a worker offers its commands")
 }
 
 fn described(known: &JobType) -> String {

@@ -3,7 +3,7 @@
 use super::{one_of, roughly, show};
 use crate::{commands::names::Names, prelude::*};
 use althing_node::api::realm::{JOBS_LIST, JOBS_OVERVIEW, Nothing};
-use althing_operations::jobs::{JobPage, JobState, JobsOverview, ListInput, ShownJob, ShownWorker};
+use althing_operations::jobs::{JobPage, JobState, JobsOverview, ListInput, ShownWorker};
 use althing_protocol::v1;
 use clap::builder::NonEmptyStringValueParser;
 use std::time::Duration;
@@ -60,21 +60,19 @@ pub(super) async fn run(context: &Context, Args { filter, limit }: Args) -> Outc
         all.jobs.extend(page.jobs);
         all.next = page.next;
     }
-    let row = |job: &ShownJob| {
-        vec![
-            job.id.to_string(),
-            job.work.job_type.clone(),
-            job.state.word().to_owned(),
-            roughly(Duration::from_micros(all.now_us.saturating_sub(job.changed_us))),
-            or_blank(job.worker.as_ref()),
-            or_blank(job.work.inputs.first()),
-            preview(show::detail(job).as_bytes(), 80),
-        ]
-    };
     context.out.show(&all, || {
-        let titles = ["ID", "TYPE", "STATE", "FOR", "WORKER", "INPUT", "DETAIL"];
         let more = if all.next.is_some() { "\n(there may be more: --limit)" } else { "" };
-        table(&titles, all.jobs.iter().map(row), "no jobs") + more
+        let table = Columns::of(all.jobs.iter())
+            .column("ID", |job| job.id)
+            .column("TYPE", |job| &job.work.job_type)
+            .column("STATE", |job| job.state.word())
+            .column("FOR", |job| {
+                roughly(Duration::from_micros(all.now_us.saturating_sub(job.changed_us)))
+            })
+            .column("WORKER", |job| or_blank(job.worker.as_ref()))
+            .column("INPUT", |job| or_blank(job.work.inputs.first()))
+            .column("DETAIL", |job| preview(show::detail(job).as_bytes(), 80));
+        table.or("no jobs") + more
     })
 }
 

@@ -66,8 +66,7 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Set(args) => set(&remote, *args).await,
         Command::List => {
             let all = all(&remote).await?;
-            let titles = ["NAME", "CRON", "ZONE", "TYPE", "NEXT (UTC)", "LAST JOB", "NOTE"];
-            context.out.show(&all, || table(&titles, all.schedules.iter().map(row), "no schedules"))
+            context.out.show(&all, || listed(&all.schedules))
         }
         Command::Show { name } => {
             let schedule = find(&remote, &name).await?;
@@ -122,17 +121,19 @@ async fn find(remote: &Remote, name: &str) -> Result<ShownSchedule> {
     })
 }
 
-fn row(schedule: &ShownSchedule) -> Vec<String> {
-    let obstacle = schedule.obstacle.as_ref().map(|waits| &waits.text);
-    vec![
-        schedule.name.clone(),
-        schedule.cron.clone(),
-        zone(schedule).into(),
-        schedule.work.job_type.clone(),
-        next(schedule),
-        last_job(schedule),
-        Vec::from_iter(schedule.skipped.iter().chain(obstacle).cloned()).join("; "),
-    ]
+fn listed(schedules: &[ShownSchedule]) -> String {
+    Columns::of(schedules.iter())
+        .column("NAME", |it| &it.name)
+        .column("CRON", |it| &it.cron)
+        .column("ZONE", zone)
+        .column("TYPE", |it| &it.work.job_type)
+        .column("NEXT (UTC)", next)
+        .column("LAST JOB", last_job)
+        .column("NOTE", |it| {
+            let obstacle = it.obstacle.as_ref().map(|waits| &waits.text);
+            Vec::from_iter(it.skipped.iter().chain(obstacle).cloned()).join("; ")
+        })
+        .or("no schedules")
 }
 
 fn described(schedule: &ShownSchedule) -> String {

@@ -96,17 +96,13 @@ impl From<Listed> for Row {
 fn list(context: &Context, outbox: &Outbox) -> Outcome {
     let rows = Vec::from_iter(outbox.list()?.map(Row::from));
     context.out.show(&json!({ "commands": rows }), || {
-        let cells = |row: &Row| {
-            vec![
-                row.command.to_string(),
-                row.state.to_owned(),
-                output::or_blank(row.signed_us.map(output::time)),
-                short(&row.realm).to_owned(),
-                output::or_blank(row.title.as_ref()),
-            ]
-        };
-        let titles = ["NUMBER", "STATE", "SIGNED", "REALM", "COMMAND"];
-        let mut text = table(&titles, rows.iter().map(cells), "the outbox is empty");
+        let mut text = Columns::of(rows.iter())
+            .column("NUMBER", |row| row.command)
+            .column("STATE", |row| row.state)
+            .column("SIGNED", |row| or_blank(row.signed_us.map(time)))
+            .column("REALM", |row| short(&row.realm))
+            .column("COMMAND", |row| or_blank(row.title.as_ref()))
+            .or("the outbox is empty");
         text.extend(rows.iter().filter_map(|row| {
             Some(format!("\ncommand {}: {}", row.command, printable(row.reason.as_ref()?)))
         }));

@@ -148,19 +148,14 @@ async fn test(context: &Context, proposal: &Proposal) -> Outcome {
 async fn list(context: &Context) -> Outcome {
     let all = context.remote().await?.send(POLICY_LIST, &Nothing {}).await?;
     context.out.show(&all, || {
-        let row = |Rule { prefix, policy, .. }: &Rule| {
-            vec![
-                prefix.clone(),
-                chain(policy, Trigger::OnWrite),
-                chain(policy, Trigger::OnRead),
-                word(policy.compression),
-                word(policy.encryption),
-                placer(policy).unwrap_or_default().to_owned(),
-            ]
-        };
-        let titles = ["PREFIX", "ON WRITE", "ON READ", "COMPRESSION", "ENCRYPTION", "PLACEMENT"];
-        let none = "no policies; set one with `althing policy set PREFIX FILE`";
-        table(&titles, all.policies.iter().map(row), none)
+        Columns::of(all.policies.iter())
+            .column("PREFIX", |rule| &rule.prefix)
+            .column("ON WRITE", |rule| chain(&rule.policy, Trigger::OnWrite))
+            .column("ON READ", |rule| chain(&rule.policy, Trigger::OnRead))
+            .column("COMPRESSION", |rule| word(rule.policy.compression))
+            .column("ENCRYPTION", |rule| word(rule.policy.encryption))
+            .column("PLACEMENT", |rule| or_blank(placer(&rule.policy)))
+            .or("no policies; set one with `althing policy set PREFIX FILE`")
     })
 }
 

@@ -95,8 +95,10 @@ enum Command {
     Plugins(plugins::Args),
     Board(board::Args),
     #[allow(clippy::enum_variant_names, reason = "people type this name")]
-    Command(command::Args),
-    Spokes(spokes::Args),
+    #[command(subcommand)]
+    Command(command::Command),
+    /// List the spokes of a hub, or say how a spoke reaches its hub
+    Spokes,
     Mqtt(mqtt::Args),
     Mail(mail::Args),
     Mcp(mcp::Args),
@@ -133,7 +135,8 @@ enum Command {
     Audit(audit::Args),
     Grant(grant::Grant),
     Revoke(grant::Revoke),
-    Grants(grant::Grants),
+    /// List the grants
+    Grants,
     Access(access::Args),
     #[command(subcommand)]
     Private(private::Command),
@@ -232,8 +235,8 @@ async fn run(cli: Cli) -> Outcome {
         Command::Alarm(command) => alarm::run(&context, command).await,
         Command::Readings(command) => readings::run(&context, command).await,
         Command::Plugins(args) => plugins::run(&context, args).await,
-        Command::Command(args) => command::run(&context, args).await,
-        Command::Spokes(args) => spokes::run(&context, args).await,
+        Command::Command(command) => command::run(&context, command).await,
+        Command::Spokes => spokes::run(&context).await,
         Command::Board(args) => board::run(&context, args).await,
         Command::Mail(args) => mail::run(&context, args).await,
         Command::Mqtt(args) => mqtt::run(&context, args).await,
@@ -266,7 +269,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Revoke(args) => grant::revoke(&context, args).await,
         Command::Access(args) => access::run(&context, args).await,
         Command::Private(command) => private::run(&context, command).await,
-        Command::Grants(args) => grant::grants(&context, args).await,
+        Command::Grants => grant::grants(&context).await,
         Command::Role(command) => role::run(&context, command).await,
         Command::Token(command) => token::run(&context, command).await,
         Command::Invite(args) => invite::invite(&context, args).await,
@@ -329,10 +332,8 @@ fn refuse(error: clap::Error) -> ExitCode {
 /// Diagnostics go to stderr: what `ALTHING_LOG` asks for, else what `-v` and the command suggest.
 fn trace(cli: &Cli, format: Format) {
     let level = match (cli.globals.verbose, &cli.command) {
-        (0, Command::Up(_) | Command::Observe(_)) => "info",
-        (0, Command::Worker(_)) => "info",
+        (0, Command::Up(_) | Command::Observe(_) | Command::Worker(_)) | (1, _) => "info",
         (0, _) => "warn",
-        (1, _) => "info",
         (2, _) => "debug",
         _ => "trace",
     };

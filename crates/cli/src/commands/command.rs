@@ -18,7 +18,7 @@ const GRACE: Duration = Duration::from_secs(45);
 const AUTO: &str = "auto";
 
 /// Sound the buzzer, or set the fan or an LED, of a member or a spoke
-#[derive(Debug, clap::Args)]
+#[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 Each command waits for its result. If the machine did not do it, the exit code is 1.
 The fan and an LED stay as they were set until `auto`, or until the machine's node starts again.
@@ -29,13 +29,7 @@ Examples:
   althing command fan kitchen 60%
   althing command led kitchen 3 ff8000
   althing command led kitchen 3 auto")]
-pub(crate) struct Args {
-    #[command(subcommand)]
-    command: Command,
-}
-
-#[derive(Debug, clap::Subcommand)]
-enum Command {
+pub(crate) enum Command {
     /// List the machines that take commands, and the last commands
     List {
         /// Only this machine
@@ -73,7 +67,7 @@ enum Command {
 }
 
 #[derive(Debug, clap::Args)]
-struct To {
+pub(crate) struct To {
     /// The machine, by the name with which its series begin
     node: String,
     /// The machine drops the command if it comes later; up to 1h
@@ -84,9 +78,9 @@ struct To {
     no_wait: bool,
 }
 
-pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
-    let (to, device, sent) = match args.command {
+    let (to, device, sent) = match command {
         Command::List { node } => {
             let listed = remote.answer(COMMAND_LIST, &ListInput { node }).await?;
             return context.out.show(&listed, || list(&listed));

@@ -50,10 +50,6 @@ pub(crate) struct Revoke {
     dry_run: bool,
 }
 
-/// List the grants
-#[derive(Debug, clap::Args)]
-pub(crate) struct Grants {}
-
 pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     let (program, method) = split(&args.method)?;
     let remote = context.remote().await?;
@@ -257,7 +253,7 @@ pub(super) async fn left(
     }))
 }
 
-pub(crate) async fn grants(context: &Context, _: Grants) -> Outcome {
+pub(crate) async fn grants(context: &Context) -> Outcome {
     let remote = context.remote().await?;
     let output = remote.answer(GRANT_LIST, &Nothing {}).await?;
     let names = Names::of(&remote).await;

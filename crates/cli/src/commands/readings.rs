@@ -25,34 +25,25 @@ Examples:
   althing readings import logger.csv --dry-run
   althing readings keep --raw 14 --minutes forever")]
 pub(crate) enum Command {
-    List(List),
-    Get(Get),
-    Watch(Watch),
+    /// List the newest reading of each series
+    List {
+        /// Only readings of this NODE or NODE/PLUGIN
+        prefix: Option<String>,
+    },
+    /// Print the newest reading of a series
+    Get {
+        /// The series, as `list` shows it
+        #[arg(value_name = "NODE/PLUGIN/NAME")]
+        series: String,
+    },
+    /// Print each new reading, until Ctrl-C
+    Watch {
+        /// Only readings of this NODE or NODE/PLUGIN
+        prefix: Option<String>,
+    },
     Export(export::Args),
     Import(import::Args),
     Keep(Keep),
-}
-
-/// List the newest reading of each series
-#[derive(Debug, clap::Args)]
-pub(crate) struct List {
-    /// Only readings of this NODE or NODE/PLUGIN
-    prefix: Option<String>,
-}
-
-/// Print each new reading, until Ctrl-C
-#[derive(Debug, clap::Args)]
-pub(crate) struct Watch {
-    /// Only readings of this NODE or NODE/PLUGIN
-    prefix: Option<String>,
-}
-
-/// Print the newest reading of a series
-#[derive(Debug, clap::Args)]
-pub(crate) struct Get {
-    /// The series, as `list` shows it
-    #[arg(value_name = "NODE/PLUGIN/NAME")]
-    series: String,
 }
 
 /// Show for how many days the history is kept, or change it
@@ -86,9 +77,9 @@ fn days(text: &str) -> std::result::Result<Days, String> {
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote();
     match command {
-        Command::List(args) => list(&remote.await?, args).await,
-        Command::Get(args) => get(&remote.await?, args).await,
-        Command::Watch(args) => watch(&remote.await?, args).await,
+        Command::List { prefix } => list(&remote.await?, prefix.as_deref()).await,
+        Command::Get { series } => get(&remote.await?, &series).await,
+        Command::Watch { prefix } => watch(&remote.await?, prefix.as_deref()).await,
         Command::Export(args) => export::run(&remote.await?, args).await,
         Command::Import(args) => import::run(context, args).await,
         Command::Keep(args) => keep(&remote.await?, args).await,
@@ -99,8 +90,8 @@ pub(super) async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Answer
     remote.answer(READINGS_LIST, &ListInput { prefix: prefix.map(Into::into) }).await
 }
 
-async fn list(remote: &Remote, args: List) -> Outcome {
-    let output = read(remote, args.prefix.as_deref()).await?;
+async fn list(remote: &Remote, prefix: Option<&str>) -> Outcome {
+    let output = read(remote, prefix).await?;
     remote.out.show(&output, || {
         let row = |reading: &Reading| {
             let time = output::time(reading.time_us);
@@ -111,22 +102,22 @@ async fn list(remote: &Remote, args: List) -> Outcome {
     })
 }
 
-async fn get(remote: &Remote, args: Get) -> Outcome {
-    let output = read(remote, Some(&args.series)).await?;
-    let found = output.readings.iter().find(|reading| reading.series == args.series);
+async fn get(remote: &Remote, series: &str) -> Outcome {
+    let output = read(remote, Some(series)).await?;
+    let found = output.readings.iter().find(|reading| reading.series == series);
     let reading = found.ok_or_else(|| {
         Error::not_found(format!(
             "series {}: has no reading; `althing readings list` shows all series",
-            output::printable(&args.series)
+            output::printable(series)
         ))
     })?;
     remote.out.show(&json!(reading), || line(reading))
 }
 
-async fn watch(remote: &Remote, args: Watch) -> Outcome {
+async fn watch(remote: &Remote, prefix: Option<&str>) -> Outcome {
     let mut seen: BTreeMap<String, (u64, bool)> = BTreeMap::new();
     loop {
-        let output = read(remote, args.prefix.as_deref()).await?;
+        let output = read(remote, prefix).await?;
         for reading in &output.readings {
             let state = (reading.time_us, reading.stale);
             let series = &reading.series;

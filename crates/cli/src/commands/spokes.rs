@@ -6,11 +6,7 @@ use althing_node::{
     outputs::spokes::{Link, LinkState, SpokeList, SpokeShown},
 };
 
-/// List the spokes of a hub, or say how a spoke reaches its hub
-#[derive(Debug, clap::Args)]
-pub(crate) struct Args {}
-
-pub(crate) async fn run(context: &Context, _: Args) -> Outcome {
+pub(crate) async fn run(context: &Context) -> Outcome {
     let remote = context.remote().await?;
     let standing = remote.answer(SPOKE_LIST, &Nothing {}).await?;
     context.out.show(&standing, || shown(&standing))

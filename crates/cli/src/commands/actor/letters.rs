@@ -28,15 +28,6 @@ pub(crate) struct Letters {
     limit: u64,
 }
 
-/// Send a dead letter again
-#[derive(Debug, clap::Args)]
-pub(crate) struct Retry {
-    /// The id of the actor that should have got the message
-    actor: String,
-    /// The number of the letter, as `althing actor letters` shows it
-    letter: u64,
-}
-
 pub(super) async fn letters(context: &Context, args: Letters) -> Outcome {
     let remote = context.remote().await?;
     let mut input = LettersInput { actor: args.actor, after: args.after, limit: None };
@@ -81,10 +72,8 @@ pub(super) fn why(failure: &ShownFailure) -> String {
     format!("{}: {}", failure.kind, preview(failure.message.as_bytes(), 2 * WIDTH))
 }
 
-pub(super) async fn retry(context: &Context, args: Retry) -> Outcome {
-    let input = RetryInput { actor: args.actor.clone(), letter: args.letter };
+pub(super) async fn retry(context: &Context, actor: String, letter: u64) -> Outcome {
+    let input = RetryInput { actor: actor.clone(), letter };
     let output = context.remote().await?.answer(ACTOR_RETRY, &input).await?;
-    context.out.show(&output, || {
-        format!("{}: letter {} sent, entry {}", args.actor, args.letter, output.index)
-    })
+    context.out.show(&output, || format!("{actor}: letter {letter} sent, entry {}", output.index))
 }

@@ -7,30 +7,6 @@ use althing_operations::{
     api::{ACTOR_REMOVE, ACTOR_SPAWN, ACTOR_STOP},
 };
 
-/// Make an actor of a program
-#[derive(Debug, clap::Args)]
-#[command(after_help = "\
-The program's `init` returns the first state. The program's state contract must accept it.
-
-Examples:
-  althing actor spawn bank/alice ledger")]
-pub(crate) struct Spawn {
-    /// The actor's id: 1 to 128 characters of a-z A-Z 0-9 . - _, in segments separated by /
-    actor: String,
-    /// The program that handles the actor's messages
-    program: String,
-}
-
-/// Stop an actor: it takes no more messages
-///
-/// Its state and its history stay until `althing actor remove` deletes them. Messages that wait for the
-/// actor become dead letters.
-#[derive(Debug, clap::Args)]
-pub(crate) struct Stop {
-    /// The actor's id
-    actor: String,
-}
-
 /// Delete a stopped actor with its state and its history
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -51,20 +27,19 @@ pub(crate) struct Remove {
     dry_run: bool,
 }
 
-pub(super) async fn spawn(context: &Context, args: Spawn) -> Outcome {
-    let input = SpawnInput { actor: args.actor, program: args.program };
+pub(super) async fn spawn(context: &Context, actor: String, program: String) -> Outcome {
+    let input = SpawnInput { actor, program };
     let output = context.perform(ACTOR_SPAWN, &input).await?;
     context.out.show(&output, || {
-        let entry = output.index;
-        format!("{}: an actor of {}, from entry {entry}", input.actor, input.program)
+        format!("{}: an actor of {}, from entry {}", input.actor, input.program, output.index)
     })
 }
 
-pub(super) async fn stop(context: &Context, args: Stop) -> Outcome {
-    let output = context.perform(ACTOR_STOP, &ActorInput { actor: args.actor.clone() }).await?;
-    context.out.show(&output, || {
-        format!("{}: takes no more messages, from entry {}", args.actor, output.index)
-    })
+pub(super) async fn stop(context: &Context, actor: String) -> Outcome {
+    let output = context.perform(ACTOR_STOP, &ActorInput { actor: actor.clone() }).await?;
+    context
+        .out
+        .show(&output, || format!("{actor}: takes no more messages, from entry {}", output.index))
 }
 
 pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {
@@ -80,13 +55,9 @@ pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {
     );
     if args.dry_run {
         let document = json!({ "dry_run": true, "info": info });
-        return context.out.show(&document, || match may {
-            true => format!("would delete {what}"),
-            false => format!(
-                "would delete {what}, once it is stopped: althing actor stop {}",
-                args.actor
-            ),
-        });
+        let when = format!(", once it is stopped: althing actor stop {}", args.actor);
+        let when = if may { "" } else { &when };
+        return context.out.show(&document, || format!("would delete {what}{when}"));
     }
     // One that runs is refused by the realm, which says what to do: nobody need be asked.
     if may {

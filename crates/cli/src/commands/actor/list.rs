@@ -1,8 +1,11 @@
-//! `althing actor list` and `state`.
+//! `althing actor list`, `state` and `describe`.
 
 use super::{shown, with_more};
 use crate::prelude::*;
-use althing_node::api::realm::{ACTOR_LIST, ACTOR_STATE, ActorListInput, StateInput, StateOutput};
+use althing_node::api::realm::{
+    ACTOR_DESCRIBE, ACTOR_LIST, ACTOR_STATE, ActorListInput, ActorProgramInput, StateInput,
+    StateOutput,
+};
 use althing_operations::actor::ShownActor;
 
 /// List actors, by id
@@ -89,6 +92,15 @@ fn not_kept(actor: &str, found: &StateOutput) -> Error {
         "state of actor {actor} after step {step}: is no longer kept; `althing actor replay {actor} \
          --from {from} --to {step}` computes it from the history"
     ))
+}
+
+pub(super) async fn describe(context: &Context, program: String) -> Outcome {
+    let input = ActorProgramInput { program };
+    let output = context.remote().await?.answer(ACTOR_DESCRIBE, &input).await?;
+    context.out.show(&output, || match &output.description {
+        Some(description) => shown(description),
+        None => format!("{}: does not describe its messages and states", input.program),
+    })
 }
 
 pub(super) async fn list(context: &Context, args: List) -> Outcome {

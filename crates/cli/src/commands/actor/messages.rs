@@ -10,37 +10,8 @@ use althing_operations::{
 /// Characters of a message on a line.
 const WIDTH: usize = 100;
 
-/// Put a message into an actor's mailbox
-///
-/// The command does not wait until the actor handles the message. If the actor refuses the message, it
-/// becomes a dead letter.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
-Examples:
-  althing actor send bank/alice '{\"open\": {\"account\": \"alice\"}}'
-  althing actor send home/heating @reading.json
-  althing actor letters bank/alice")]
-pub(crate) struct Send {
-    #[command(flatten)]
-    message: Message,
-}
-
-/// Deliver a message to an actor, and print its new state
-///
-/// If a contract refuses the message, the command fails and nothing changes. The message runs before
-/// waiting messages. It is refused if more than 64 messages wait, or if one of them is yours.
-#[derive(Debug, clap::Args)]
-#[command(after_help = "\
-Examples:
-  althing actor request bank/alice '{\"open\": {\"account\": \"alice\"}}'
-  althing actor request bank/alice '{\"open\": {\"account\": \"bob\"}}' -v")]
-pub(crate) struct Request {
-    #[command(flatten)]
-    message: Message,
-}
-
-#[derive(Debug, clap::Args)]
-struct Message {
+pub(crate) struct Message {
     /// The actor's id
     actor: String,
     #[arg(help = message_help(), allow_hyphen_values = true)]
@@ -53,18 +24,18 @@ impl Message {
     }
 }
 
-pub(super) async fn send(context: &Context, args: Send) -> Outcome {
-    let output = context.perform(ACTOR_SEND, &args.message.input()?).await?;
-    context.out.show(&output, || format!("{}: sent, entry {}", args.message.actor, output.index))
+pub(super) async fn send(context: &Context, args: Message) -> Outcome {
+    let output = context.perform(ACTOR_SEND, &args.input()?).await?;
+    context.out.show(&output, || format!("{}: sent, entry {}", args.actor, output.index))
 }
 
-pub(super) async fn request(context: &Context, args: Request) -> Outcome {
-    let output = context.perform(ACTOR_REQUEST, &args.message.input()?).await?;
+pub(super) async fn request(context: &Context, args: Message) -> Outcome {
+    let output = context.perform(ACTOR_REQUEST, &args.input()?).await?;
     context.out.show(&output, || match &output.state {
         Some(state) => shown(state),
         None => format!(
             "done; the new state is too long to show here: althing actor state {}",
-            args.message.actor
+            args.actor
         ),
     })?;
     if context.verbose() {

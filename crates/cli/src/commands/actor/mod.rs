@@ -1,7 +1,6 @@
 //! `althing actor`: JSON state behind contracts, what is sent to it, and where it has been.
 
 mod back;
-mod describe;
 mod history;
 mod letters;
 mod life;
@@ -33,34 +32,105 @@ Examples:
   althing actor rollback bank/alice --to 1
   althing actor replay bank/alice")]
 pub(crate) enum Command {
-    Spawn(life::Spawn),
-    Send(messages::Send),
-    Request(messages::Request),
+    /// Make an actor of a program
+    #[command(after_help = "\
+The program's `init` returns the first state. The program's state contract must accept it.
+
+Examples:
+  althing actor spawn bank/alice ledger")]
+    Spawn {
+        /// The actor's id: 1 to 128 characters of a-z A-Z 0-9 . - _, in segments separated by /
+        actor: String,
+        /// The program that handles the actor's messages
+        program: String,
+    },
+    /// Put a message into an actor's mailbox
+    ///
+    /// The command does not wait until the actor handles the message. If the actor refuses the message, it
+    /// becomes a dead letter.
+    #[command(after_help = "\
+Examples:
+  althing actor send bank/alice '{\"open\": {\"account\": \"alice\"}}'
+  althing actor send home/heating @reading.json
+  althing actor letters bank/alice")]
+    Send(messages::Message),
+    /// Deliver a message to an actor, and print its new state
+    ///
+    /// If a contract refuses the message, the command fails and nothing changes. The message runs before
+    /// waiting messages. It is refused if more than 64 messages wait, or if one of them is yours.
+    #[command(after_help = "\
+Examples:
+  althing actor request bank/alice '{\"open\": {\"account\": \"alice\"}}'
+  althing actor request bank/alice '{\"open\": {\"account\": \"bob\"}}' -v")]
+    Request(messages::Message),
     State(list::State),
     List(list::List),
     History(history::History),
     Replay(history::Replay),
     Rollback(back::Rollback),
-    Describe(describe::Describe),
+    /// Show what messages and states of a program's actors look like
+    #[command(after_help = "\
+The description comes from the active version. Programs made with an SDK give JSON schemas.
+
+Examples:
+  althing actor describe ledger")]
+    Describe {
+        /// The program
+        program: String,
+    },
     Upgrade(deploy::Upgrade),
-    Stop(life::Stop),
+    /// Stop an actor: it takes no more messages
+    ///
+    /// Its state and its history stay until `althing actor remove` deletes them. Messages that wait for the
+    /// actor become dead letters.
+    Stop {
+        /// The actor's id
+        actor: String,
+    },
     Remove(life::Remove),
     Letters(letters::Letters),
-    Retry(letters::Retry),
+    /// Send a dead letter again
+    Retry {
+        /// The id of the actor that should have got the message
+        actor: String,
+        /// The number of the letter, as `althing actor letters` shows it
+        letter: u64,
+    },
     SendAt(timers::SendAt),
     SendEvery(timers::SendEvery),
-    Cancel(timers::Cancel),
+    /// End a timer of an actor
+    Cancel {
+        /// The actor's id
+        actor: String,
+        /// The timer's name
+        timer: String,
+    },
     Timers(timers::Timers),
-    Subscribe(topics::Subscribe),
-    Unsubscribe(topics::Unsubscribe),
-    Subscriptions(topics::Subscriptions),
+    /// Send an actor a message for each event of a program, or for each key that changes
+    #[command(after_help = "\
+A message looks like {\"event\": {\"program\": .., \"topic\": .., \"index\": .., \"data\": ..}}.
+If a key changed, the data is {\"key\": .., \"value\": ..}. If it was deleted, the value is null.
+Bytes that are not text come in base64. Text that is not JSON comes as data_text. Data that is too
+long for a message comes without its value, and with \"truncated\": true. See docs/formats.md.
+
+Examples:
+  althing actor subscribe home/heating --keys /readings
+  althing actor subscribe shop/stats shop shop.sold")]
+    Subscribe(topics::Topic),
+    /// End a subscription of an actor
+    Unsubscribe(topics::Topic),
+    /// List the subscriptions of an actor
+    Subscriptions {
+        /// The actor's id
+        actor: String,
+    },
     Test(test::Test),
     New(new::Actor),
 }
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
-        Command::Spawn(args) => life::spawn(context, args).await,
+        Command::Spawn { actor, program } => life::spawn(context, actor, program).await,
         Command::Send(args) => messages::send(context, args).await,
         Command::Request(args) => messages::request(context, args).await,
         Command::State(args) => list::state(context, args).await,
@@ -68,19 +138,19 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::History(args) => history::history(context, args).await,
         Command::Replay(args) => history::replay(context, args).await,
         Command::Rollback(args) => back::rollback(context, args).await,
-        Command::Describe(args) => describe::describe(context, args).await,
+        Command::Describe { program } => list::describe(context, program).await,
         Command::Upgrade(args) => deploy::upgrade(context, args).await,
-        Command::Stop(args) => life::stop(context, args).await,
+        Command::Stop { actor } => life::stop(context, actor).await,
         Command::Remove(args) => life::remove(context, args).await,
         Command::Letters(args) => letters::letters(context, args).await,
-        Command::Retry(args) => letters::retry(context, args).await,
+        Command::Retry { actor, letter } => letters::retry(context, actor, letter).await,
         Command::SendAt(args) => timers::send_at(context, args).await,
         Command::SendEvery(args) => timers::send_every(context, args).await,
-        Command::Cancel(args) => timers::cancel(context, args).await,
+        Command::Cancel { actor, timer } => timers::cancel(context, actor, timer).await,
         Command::Timers(args) => timers::timers(context, args).await,
         Command::Subscribe(args) => topics::subscribe(context, args).await,
         Command::Unsubscribe(args) => topics::unsubscribe(context, args).await,
-        Command::Subscriptions(args) => topics::subscriptions(context, args).await,
+        Command::Subscriptions { actor } => topics::subscriptions(context, actor).await,
         Command::Test(args) => test::run(context, args).await,
         Command::New(args) => new::actor(context, args),
     }

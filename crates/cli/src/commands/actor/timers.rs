@@ -60,15 +60,6 @@ pub(crate) struct SendEvery {
     first: Option<SystemTime>,
 }
 
-/// End a timer of an actor
-#[derive(Debug, clap::Args)]
-pub(crate) struct Cancel {
-    /// The actor's id
-    actor: String,
-    /// The timer's name
-    timer: String,
-}
-
 /// List the timers of an actor
 #[derive(Debug, clap::Args)]
 pub(crate) struct Timers {
@@ -122,12 +113,11 @@ pub(super) async fn send_every(context: &Context, args: SendEvery) -> Outcome {
     })
 }
 
-pub(super) async fn cancel(context: &Context, args: Cancel) -> Outcome {
-    let input = CancelInput { actor: args.actor, timer: args.timer };
+pub(super) async fn cancel(context: &Context, actor: String, timer: String) -> Outcome {
+    let input = CancelInput { actor, timer };
     let output = context.perform(ACTOR_CANCEL, &input).await?;
     context.out.show(&output, || {
-        let entry = output.index;
-        format!("{}: timer {} ended, entry {entry}", input.actor, input.timer)
+        format!("{}: timer {} ended, entry {}", input.actor, input.timer, output.index)
     })
 }
 

@@ -13,38 +13,8 @@ use althing_protocol::SYS;
 /// The topic of `sys` that stands for changed keys.
 const KV: &str = "kv";
 
-/// Send an actor a message for each event of a program, or for each key that changes
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
-A message looks like {\"event\": {\"program\": .., \"topic\": .., \"index\": .., \"data\": ..}}.
-If a key changed, the data is {\"key\": .., \"value\": ..}. If it was deleted, the value is null.
-Bytes that are not text come in base64. Text that is not JSON comes as data_text. Data that is too
-long for a message comes without its value, and with \"truncated\": true. See docs/formats.md.
-
-Examples:
-  althing actor subscribe home/heating --keys /readings
-  althing actor subscribe shop/stats shop shop.sold")]
-pub(crate) struct Subscribe {
-    #[command(flatten)]
-    topic: Topic,
-}
-
-/// End a subscription of an actor
-#[derive(Debug, clap::Args)]
-pub(crate) struct Unsubscribe {
-    #[command(flatten)]
-    topic: Topic,
-}
-
-/// List the subscriptions of an actor
-#[derive(Debug, clap::Args)]
-pub(crate) struct Subscriptions {
-    /// The actor's id
-    actor: String,
-}
-
-#[derive(Debug, clap::Args)]
-struct Topic {
+pub(crate) struct Topic {
     /// The actor's id
     actor: String,
     /// The program that emits the events
@@ -62,9 +32,7 @@ impl Topic {
     fn input(&self) -> TopicInput {
         let (program, topic) = match &self.keys {
             Some(_) => (SYS.into(), KV.into()),
-            None => {
-                (self.program.clone().unwrap_or_default(), self.topic.clone().unwrap_or_default())
-            }
+            None => (or_blank(self.program.as_ref()), or_blank(self.topic.as_ref())),
         };
         let (actor, prefix) = (self.actor.clone(), self.keys.clone());
         TopicInput { actor, program, topic, prefix, prefix_base64: None }
@@ -78,8 +46,7 @@ impl Topic {
     }
 }
 
-pub(super) async fn subscribe(context: &Context, args: Subscribe) -> Outcome {
-    let topic = args.topic;
+pub(super) async fn subscribe(context: &Context, topic: Topic) -> Outcome {
     let output = context.perform(ACTOR_SUBSCRIBE, &topic.input()).await?;
     context.out.show(&output, || {
         let entry = output.index;
@@ -87,8 +54,7 @@ pub(super) async fn subscribe(context: &Context, args: Subscribe) -> Outcome {
     })
 }
 
-pub(super) async fn unsubscribe(context: &Context, args: Unsubscribe) -> Outcome {
-    let topic = args.topic;
+pub(super) async fn unsubscribe(context: &Context, topic: Topic) -> Outcome {
     let output = context.perform(ACTOR_UNSUBSCRIBE, &topic.input()).await?;
     context.out.show(&output, || {
         let entry = output.index;
@@ -96,8 +62,8 @@ pub(super) async fn unsubscribe(context: &Context, args: Unsubscribe) -> Outcome
     })
 }
 
-pub(super) async fn subscriptions(context: &Context, args: Subscriptions) -> Outcome {
-    let input = SubscriptionsInput { actor: args.actor, after: None, limit: None };
+pub(super) async fn subscriptions(context: &Context, actor: String) -> Outcome {
+    let input = SubscriptionsInput { actor, after: None, limit: None };
     let output = context.remote().await?.answer(ACTOR_SUBSCRIPTIONS, &input).await?;
     let rows = output.subscriptions.iter().cloned().map(row).collect::<Result<Vec<_>>>()?;
     let titles = ["PROGRAM", "TOPIC", "KEYS", "SINCE"];

@@ -9,12 +9,8 @@ use std::time::Duration;
 
 const ASK_EVERY: Duration = Duration::from_millis(300);
 
-/// Show the last calls of an extension, also the denied ones
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
-The node that runs the extension keeps this journal in memory. The extension's changes are in the
-realm's log too, at the index in the column ENTRY.")]
-pub(crate) struct AuditArgs {
+pub(crate) struct Journal {
     /// The extension
     name: String,
     /// The number of last lines to show
@@ -28,20 +24,14 @@ pub(crate) struct AuditArgs {
 /// Print the last lines that an extension has logged
 #[derive(Debug, clap::Args)]
 pub(crate) struct LogsArgs {
-    /// The extension
-    name: String,
     /// Wait for more
     #[arg(short, long)]
     follow: bool,
-    /// The number of last lines to show
-    #[arg(short = 'n', long, default_value_t = 100, value_name = "LINES")]
-    lines: usize,
-    /// Ask the instance on this member [default: any member that runs the extension]
-    #[arg(long, value_name = "ID")]
-    member: Option<u64>,
+    #[command(flatten)]
+    journal: Journal,
 }
 
-pub(super) async fn audit(context: &Context, args: &AuditArgs) -> Outcome {
+pub(super) async fn audit(context: &Context, args: &Journal) -> Outcome {
     let input = InstanceInput { name: args.name.clone(), member: args.member };
     let mut audit = context.remote().await?.send(EXTENSION_AUDIT, &input).await?;
     audit.calls.drain(..audit.calls.len().saturating_sub(args.lines));
@@ -57,7 +47,10 @@ pub(super) async fn audit(context: &Context, args: &AuditArgs) -> Outcome {
     })
 }
 
-pub(super) async fn logs(context: &Context, args: &LogsArgs) -> Outcome {
+pub(super) async fn logs(
+    context: &Context,
+    LogsArgs { follow, journal: args }: &LogsArgs,
+) -> Outcome {
     let remote = context.remote().await?;
     let mut tail = Tail { member: args.member, ..Tail::new(&remote, &args.name) };
     let lines = tail.news().await?;
@@ -65,7 +58,7 @@ pub(super) async fn logs(context: &Context, args: &LogsArgs) -> Outcome {
         context.out.note("no lines on this member");
     }
     print(remote.out, &lines[lines.len().saturating_sub(args.lines)..])?;
-    if !args.follow {
+    if !follow {
         return Ok(());
     }
     tokio::select! {

@@ -49,7 +49,11 @@ pub(crate) enum Command {
     Discard(Named),
     Grant(grants::Grant),
     Revoke(grants::Revoke),
-    Audit(journal::AuditArgs),
+    /// Show the last calls of an extension, also the denied ones
+    #[command(after_help = "\
+The node that runs the extension keeps this journal in memory. The extension's changes are in the
+realm's log too, at the index in the column ENTRY.")]
+    Audit(journal::Journal),
     Logs(journal::LogsArgs),
     /// Move all grants to the extensions' new keys, if a rotation of the realm keys could not
     Rekey,

@@ -105,28 +105,21 @@ impl Package {
 fn image(file: &Path) -> Result<Vec<u8>> {
     let image = file_head(file, limits::IMAGE_BYTES_MAX)?;
     if image.len() > limits::IMAGE_BYTES_MAX {
-        return Err(Error::invalid(format!(
-            "{}: larger than the limit of {} bytes",
-            file.display(),
-            limits::IMAGE_BYTES_MAX
-        )));
+        let fault = format!("larger than the limit of {} bytes", limits::IMAGE_BYTES_MAX);
+        return Err(Error::invalid(fault).at(file.display()));
     }
     if !image.starts_with(b"\0asm") {
         return Err(Error::invalid(format!("{}: is not a WebAssembly component", file.display())));
     }
-    if is_extension(&image) {
-        let file = shell_word(&file.to_string_lossy());
-        return Err(Error::invalid(format!(
-            "{file}: is an extension, and no program; run: althing extension install {file}"
-        )));
-    }
-    if is_task(&image) {
-        let file = shell_word(&file.to_string_lossy());
-        return Err(Error::invalid(format!(
-            "{file}: is a task, and no program; run: althing job install {file}"
-        )));
-    }
-    Ok(image)
+    let (kind, group) = match (is_extension(&image), is_task(&image)) {
+        (true, _) => ("an extension", "extension"),
+        (_, true) => ("a task", "job"),
+        _ => return Ok(image),
+    };
+    let file = shell_word(&file.to_string_lossy());
+    Err(Error::invalid(format!(
+        "{file}: is {kind}, and no program; run: althing {group} install {file}"
+    )))
 }
 
 #[cfg(test)]

@@ -167,9 +167,7 @@ fn shown(built: &Built, inspected: &Inspected) -> String {
         };
         pairs.push(("next", format!("althing {next} {component}")));
     }
-    let mut text = fields(&pairs);
-    text.push_str(&inspected.refusals());
-    text
+    fields(&pairs) + &inspected.refusals()
 }
 
 /// A path as short as it can be said from here.

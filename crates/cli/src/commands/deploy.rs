@@ -108,8 +108,17 @@ pub(crate) enum State {
 }
 
 impl Deployed {
-    /// `line`, with the note below. While actors migrate, the line stands alone.
-    fn with_note(&self, line: String) -> String {
+    /// The result in words: the `change` that was made, the `plan` of a dry run, or the active `version`.
+    fn text(&self, package: &Package, version: &str, change: &str, plan: &str) -> String {
+        let (program, size) = (&self.program, size(package.image.len() as u64));
+        let line = match self.activation {
+            Some(activation) => activation.line(program, change),
+            None if self.state == State::Unchanged => {
+                format!("{program}: {version} is active already")
+            }
+            None => return format!("{program}: would {plan}, {size}"),
+        };
+        // While actors migrate, the line stands alone.
         match &self.note {
             Some(note) if self.state != State::Upgrading => format!("{line}\n{note}"),
             _ => line,
@@ -128,19 +137,8 @@ pub(crate) async fn deploy(context: &Context, args: Deploy) -> Outcome {
     }
     context.out.show(&json!(deployed), || {
         let hash = package.hash.to_string();
-        let (program, hash) = (&deployed.program, short(&hash));
-        match deployed.activation {
-            Some(activation) => {
-                deployed.with_note(activation.line(program, &format!("{hash} is active")))
-            }
-            None if deployed.state == State::Unchanged => {
-                deployed.with_note(format!("{program}: {hash} is active already"))
-            }
-            None => format!(
-                "{program}: would activate {hash}, {}",
-                output::size(package.image.len() as u64)
-            ),
-        }
+        let hash = short(&hash);
+        deployed.text(&package, hash, &format!("{hash} is active"), &format!("activate {hash}"))
     })
 }
 
@@ -159,21 +157,10 @@ pub(crate) async fn upgrade(context: &Context, args: Upgrade) -> Outcome {
     let mut document = json!(upgraded);
     document["from"] = own.active.as_ref().map(version_json).into();
     context.out.show(&document, || {
-        let program = &upgraded.program;
         let to = named(&package.manifest.version, &package.hash.to_string());
         let from = running(&own);
-        match upgraded.activation {
-            Some(activation) => {
-                upgraded.with_note(activation.line(program, &format!("{from} -> {to},")))
-            }
-            None if upgraded.state == State::Unchanged => {
-                format!("{program}: {to} is active already")
-            }
-            None => format!(
-                "{program}: would go from {from} to {to}, {}",
-                output::size(package.image.len() as u64)
-            ),
-        }
+        let (change, plan) = (format!("{from} -> {to},"), format!("go from {from} to {to}"));
+        upgraded.text(&package, &to, &change, &plan)
     })
 }
 
@@ -207,10 +194,7 @@ pub(crate) async fn deploy_package(remote: &Remote, package: &Package) -> Result
 /// Sends the component, and then looks up the program as the realm has it. A node that lost the component
 /// of a program may answer nothing until it has it again, so the component comes first.
 async fn find(remote: &Remote, package: &Package, dry_run: bool) -> Result<Option<Program>> {
-    let uploaded = match dry_run {
-        true => Ok(()),
-        false => upload(remote, package).await,
-    };
+    let uploaded = if dry_run { Ok(()) } else { upload(remote, package).await };
     let programs = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let program = package.program.as_str();
     let own = programs.programs.iter().find(|row| row.program == program);

@@ -54,26 +54,23 @@ fn page(told: &ShownExplanation) -> String {
         lines.push(String::new());
         self::instruction(&mut lines, instruction);
     }
-    let deliveries = &told.deliveries;
-    if !deliveries.is_empty() {
-        lines.extend(["".to_owned(), "delivered to actors".to_owned()]);
-        lines.extend(deliveries.iter().map(delivery));
-    }
-    if !told.events.is_empty() {
-        lines.extend(["".to_owned(), "emitted by the tick".to_owned()]);
-        events(&mut lines, &told.events);
-    }
-    let logs = &told.logs;
-    if !logs.is_empty() {
-        lines.extend(["".to_owned(), "logged".to_owned()]);
-        lines.extend(logs.iter().map(|line| {
-            let writer = line.actor.as_ref().unwrap_or(&line.program);
-            format!("  {writer}  {:5}  {}", line.level, printable(&line.text))
-        }));
-    }
+    paragraph(&mut lines, "delivered to actors", told.deliveries.iter().map(delivery));
+    paragraph(&mut lines, "emitted by the tick", told.events.iter().map(event));
+    let logged = told.logs.iter().map(|line| {
+        let writer = line.actor.as_ref().unwrap_or(&line.program);
+        format!("  {writer}  {:5}  {}", line.level, printable(&line.text))
+    });
+    paragraph(&mut lines, "logged", logged);
     lines.push(String::new());
     comparison(&mut lines, told);
     lines.join("\n")
+}
+
+/// Adds the `items` below their `title`, if there are any.
+fn paragraph(lines: &mut Vec<String>, title: &str, items: impl ExactSizeIterator<Item = String>) {
+    if items.len() > 0 {
+        lines.extend([String::new(), title.to_owned()].into_iter().chain(items));
+    }
 }
 
 fn instruction(lines: &mut Vec<String>, told: &InstructionShown) {
@@ -83,12 +80,10 @@ fn instruction(lines: &mut Vec<String>, told: &InstructionShown) {
     lines.push(format!("  author   {author}  session {session}, number {sequence}"));
     for grant in &told.grants {
         let given = format!("{}/{}", grant.program, grant.method);
-        let prefix = match grant.prefix.as_str() {
-            "" => String::new(),
-            prefix => format!(" under {prefix}"),
-        };
+        let under = if grant.prefix.is_empty() { "" } else { " under " };
+        let prefix = &grant.prefix;
         let need = printable(&grant.need);
-        lines.push(format!("  granted  {need}  by {given}{prefix} for {}", grant.subject));
+        lines.push(format!("  granted  {need}  by {given}{under}{prefix} for {}", grant.subject));
     }
     if !told.ran {
         lines.push("  did not run: it was refused, or an earlier entry has decided it".to_owned());
@@ -188,15 +183,13 @@ fn outcome(lines: &mut Vec<String>, told: &ShownOutcome) {
     };
     lines.push(format!("  outcome  {done}"));
     lines.push(format!("  fuel     {}", output::number(told.fuel)));
-    events(lines, &told.events);
+    lines.extend(told.events.iter().map(event));
 }
 
-fn events(lines: &mut Vec<String>, events: &[ShownEvent]) {
-    for event in events {
-        let other = event.data_text.as_ref().or(event.data_base64.as_ref());
-        let (topic, data) = (printable(&event.topic), payload(event.data.as_ref(), other));
-        lines.push(format!("  event    {}  {topic}  {data}", event.program));
-    }
+fn event(event: &ShownEvent) -> String {
+    let other = event.data_text.as_ref().or(event.data_base64.as_ref());
+    let (topic, data) = (printable(&event.topic), payload(event.data.as_ref(), other));
+    format!("  event    {}  {topic}  {data}", event.program)
 }
 
 fn comparison(lines: &mut Vec<String>, told: &ShownExplanation) {

@@ -1,11 +1,8 @@
 //! `althing grant`, `revoke`, `grants`: who may do what, and where.
 
-use super::{doubts, names::Names, private, rights::Rights, token::lifetime};
+use super::{doubts, names::Names, private, programs, rights::Rights, token::lifetime};
 use crate::{prelude::*, values};
-use althing_node::{
-    api::realm::{GRANT_LIST, PROGRAM_SHOW, ProgramShowInput},
-    outputs::admin,
-};
+use althing_node::{api::realm::GRANT_LIST, outputs::admin};
 use althing_operations::{
     api::{GRANT_ADD, GRANT_REVOKE},
     sys::{AddInput, RevokeInput},
@@ -86,7 +83,7 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         exclusive: args.exclusive,
         expires_us: expires_us.unwrap_or(0),
     };
-    let mut output = remote.answer(GRANT_ADD, &input).await?;
+    let output = remote.answer(GRANT_ADD, &input).await?;
     doubts.iter().flatten().for_each(|doubt| context.out.note(doubt));
     if !has_program(&remote, program).await {
         notes.push(format!(
@@ -102,13 +99,15 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         let grant = v1::Grant { subject, program, method, prefix, exclusive: true, expires_us: 0 };
         notes.extend(private::reserve(&remote, &names, output.id, grant).await?);
     }
+    show_with_notes(context.out, output.json, format!("grant {}", output.output.id), notes)
+}
+
+/// Prints the answer to a change: `done` for people, with the `notes` below.
+fn show_with_notes(out: Output, mut answer: Value, done: String, notes: Vec<String>) -> Outcome {
     if !notes.is_empty() {
-        output.json["note"] = notes.join("\n").into();
+        answer["note"] = notes.join("\n").into();
     }
-    context.out.show(&output, || {
-        let grant = format!("grant {}", output.id);
-        std::iter::once(grant).chain(notes.iter().cloned()).collect::<Vec<_>>().join("\n")
-    })
+    out.show(&answer, || [vec![done], notes].concat().join("\n"))
 }
 
 /// The prefix of a new grant. A folder loses its final slash, because `/kid/` does not cover `/kid`.
@@ -171,13 +170,7 @@ pub(super) fn named(names: &Names, subject: &str) -> String {
 
 /// Whether the realm has that program. Who may not see the programs is not told that one is missing.
 async fn has_program(remote: &Remote, program: &str) -> bool {
-    let is_built_in = ["*", SYS, ACTOR, "node"].contains(&program);
-    let input = ProgramShowInput { program: program.into(), count_keys: false };
-    is_built_in
-        || !matches!(
-            remote.send(PROGRAM_SHOW, &input).await,
-            Err(error) if error.kind == Kind::NotFound
-        )
+    ["*", SYS, ACTOR, "node"].contains(&program) || !programs::is_missing(remote, program).await
 }
 
 pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
@@ -198,13 +191,8 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
         lifetime::keep_ended(&remote, &rights, &grant.subject).await?;
     }
     let notes = private::keep(&remote, &rights, &[args.id]).await;
-    let mut output = remote.answer(GRANT_REVOKE, &RevokeInput { id: args.id }).await?;
-    if !notes.is_empty() {
-        output.json["note"] = notes.join("\n").into();
-    }
-    context
-        .out
-        .show(&output, || [vec![format!("revoked grant {}", args.id)], notes].concat().join("\n"))
+    let output = remote.answer(GRANT_REVOKE, &RevokeInput { id: args.id }).await?;
+    show_with_notes(context.out, output.json, format!("revoked grant {}", args.id), notes)
 }
 
 /// Revokes the grants `ids`. Gives notes on their private paths, which stay closed.
@@ -264,11 +252,8 @@ pub(crate) async fn grants(context: &Context) -> Outcome {
 pub(super) fn listed(grants: &[admin::Grant], names: &Names) -> Result<String> {
     let row = |grant: &admin::Grant| {
         let prefix = prefix(grant)?;
-        let place = if prefix.is_empty() {
-            "everywhere".to_owned()
-        } else {
-            output::preview(&prefix, usize::MAX)
-        };
+        let place =
+            if prefix.is_empty() { "everywhere".into() } else { preview(&prefix, usize::MAX) };
         Ok(vec![
             grant.id.to_string(),
             named(names, &grant.subject),

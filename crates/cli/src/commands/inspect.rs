@@ -30,11 +30,9 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
             let file = shell_word(&args.file.to_string_lossy());
             pairs.push(("next", format!("althing {command} {file}")));
         }
-        let mut text = fields(&pairs);
-        text.push_str(&inspected.refusals());
-        text
+        fields(&pairs) + &inspected.refusals()
     })?;
-    if inspected.is_accepted() { Ok(()) } else { Err(Stop::Refuted) }
+    verdict(inspected.is_accepted())
 }
 
 /// What is to be said about the file `file`.
@@ -75,11 +73,8 @@ impl Inspected {
     /// For an extension or a task, the command that installs it.
     fn installer(&self) -> Option<&'static str> {
         let plugin = self.plugin.as_ref()?;
-        if plugin.is_task() {
-            Some("job install")
-        } else {
-            plugin.is_extension().then_some("extension install")
-        }
+        let extension = plugin.is_extension().then_some("extension install");
+        if plugin.is_task() { Some("job install") } else { extension }
     }
 
     pub(super) fn is_transform(&self) -> bool {
@@ -184,16 +179,10 @@ fn imports(imports: &[Import]) -> String {
     // What every runtime brings along is one line, unless there is something wrong with it.
     let is_wasi = |import: &&Import| import.offered && import.name.starts_with("wasi:");
     let (wasi, own): (Vec<_>, Vec<_>) = imports.iter().partition(is_wasi);
-    let mut names: Vec<String> = own.iter().map(|import| named(import)).collect();
-    if !wasi.is_empty() {
-        names.push(format!("{} interfaces of wasi", wasi.len()));
-    }
+    let refused = |import: &Import| if import.offered { "" } else { " (refused)" };
+    let mut names = Vec::from_iter(own.iter().map(|it| format!("{}{}", it.name, refused(it))));
+    names.extend((!wasi.is_empty()).then(|| format!("{} interfaces of wasi", wasi.len())));
     listed(names)
-}
-
-fn named(import: &Import) -> String {
-    let refused = if import.offered { "" } else { " (refused)" };
-    format!("{}{refused}", import.name)
 }
 
 fn listed(names: Vec<String>) -> String {

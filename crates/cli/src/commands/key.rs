@@ -70,12 +70,11 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             let list = Context::keystore()?.list()?;
             let documents: Vec<_> = list.iter().map(document).collect();
             context.out.show(&json!({ "keys": documents }), || {
-                let rows = list.iter().map(|info| {
-                    let public = match &info.public {
-                        Ok(key) => key.to_string(),
-                        Err(e) => format!("({e})"),
-                    };
-                    vec![info.name.clone(), public]
+                let rows = list.iter().map(|KeyInfo { name, public, .. }| {
+                    vec![
+                        name.clone(),
+                        public.as_ref().map_or_else(|e| format!("({e})"), PublicKey::to_string),
+                    ]
                 });
                 table(&["NAME", "KEY"], rows, "no keys; make one with `althing key new NAME`")
             })

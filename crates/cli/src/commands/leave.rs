@@ -78,10 +78,8 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
     }
     let Left { index } = remote.send(NODE_LEAVE, &Nothing {}).await?;
     let document = json!({ "member": id, "index": index });
-    context.out.show(&document, || match &index {
-        Some(index) => format!("member {id}: left, by entry {index}; the node stops"),
-        None => format!("member {id}: left; the node stops"),
-    })?;
+    let by = or_blank(index.map(|index| format!(", by entry {index}")));
+    context.out.show(&document, || format!("member {id}: left{by}; the node stops"))?;
     context
         .out
         .say("If the realm has capsules, run on a remaining member: althing realm-keys rotate")

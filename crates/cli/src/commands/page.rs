@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use althing_client::Endpoint;
-use althing_node::outputs::node::Identity;
+use althing_node::{Node, outputs::node::Identity};
 
 /// The answer of `/v1/identity`, in bytes.
 const IDENTITY_BYTES_MAX: usize = 64 << 10;
@@ -71,10 +71,7 @@ pub(super) fn qr(text: &str) -> Result<String> {
 }
 
 /// The address that a starting node prints. The address holds a token, so the journal gets none.
-pub(super) fn for_welcome(
-    node: &althing_node::Node,
-    endpoint: &Endpoint,
-) -> Result<Option<String>> {
+pub(super) fn for_welcome(node: &Node, endpoint: &Endpoint) -> Result<Option<String>> {
     let is_shown = node.has_page() && !crate::service::supervision::prints_to_journal();
     is_shown.then(|| address(endpoint)).transpose()
 }

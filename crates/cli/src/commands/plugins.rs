@@ -137,11 +137,8 @@ async fn install(context: &Context, args: Install) -> Outcome {
     let shipped = plugins::all();
     let mut interpreter = Interpreter::default();
     let mut installed = Vec::new();
-    let names = if args.all {
-        shipped.iter().map(|plugin| plugin.name.to_owned()).collect()
-    } else {
-        args.plugins
-    };
+    let all = || shipped.iter().map(|plugin| plugin.name.to_owned()).collect();
+    let names = if args.all { all() } else { args.plugins };
     // Only a running node knows its board: a flag or another file may set it.
     let devices = async { context.remote().await?.send(DEVICE_LIST, &Nothing {}).await };
     let lacks_board = devices.await.is_ok_and(|devices| devices.board.is_none());
@@ -310,10 +307,8 @@ async fn take(folder: &Folder, file: &Path, python: &mut Interpreter) -> Result<
 pub(super) async fn renew_interpreter(data: &Path) -> Result<()> {
     let Some(compiled) = bundle::compiled_interpreter()? else { return Ok(()) };
     let folder = Folder::of(data)?;
-    match folder.interpreter().is_some_and(|installed| installed != compiled) {
-        true => Interpreter::default().provide(&folder).await,
-        false => Ok(()),
-    }
+    let is_old = folder.interpreter().is_some_and(|installed| installed != compiled);
+    if is_old { Interpreter::default().provide(&folder).await } else { Ok(()) }
 }
 
 /// The interpreter for Python, which a command needs once at most.

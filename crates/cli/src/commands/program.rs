@@ -2,15 +2,14 @@
 
 use super::{
     arguments::{self, By},
-    inline, shown,
+    inline, programs, shown,
 };
 use crate::{
     prelude::*,
     values::{self, Source},
 };
 use althing_node::api::realm::{
-    ACTOR_LOGS, ActorLogsInput, PROGRAM_LOGS, PROGRAM_QUERY, PROGRAM_SHOW, ProgramLogsInput,
-    ProgramShowInput, QueryInput,
+    ACTOR_LOGS, ActorLogsInput, PROGRAM_LOGS, PROGRAM_QUERY, ProgramLogsInput, QueryInput,
 };
 use althing_operations::{api::PROGRAM_CALL, sys::CallInput, text::decode_base64};
 use althing_protocol::{Hash, ProgramId, limits};
@@ -109,7 +108,7 @@ pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
     let remote = context.remote().await?;
     arguments::check(&remote, By::Call, &input).await?;
     let Answer { output: called, json } = remote.answer(PROGRAM_CALL, &input).await?;
-    given(context, &json, called.output, called.output_base64)?;
+    given(context.out, &json, called.output, called.output_base64)?;
     if context.verbose() {
         let pairs = [("index", called.index.to_string()), ("fuel", output::number(called.fuel))];
         context.out.say(fields(&pairs))?;
@@ -134,22 +133,16 @@ pub(crate) async fn query(context: &Context, args: Query) -> Outcome {
     let CallInput { program, method, args, args_base64, .. } = input;
     let input = QueryInput { program, method, args, args_base64 };
     let Answer { output: answered, json } = remote.answer(PROGRAM_QUERY, &input).await?;
-    given(context, &json, answered.output, answered.output_base64)
+    given(context.out, &json, answered.output, answered.output_base64)
 }
 
 /// What a program gave: JSON for people, or its bytes as they are.
-fn given(
-    context: &Context,
-    document: &Value,
-    output: Option<Value>,
-    base64: Option<String>,
-) -> Outcome {
-    if context.out.json() {
-        return context.out.show(document, String::new);
-    }
+fn given(out: Output, document: &Value, output: Option<Value>, base64: Option<String>) -> Outcome {
     match &output {
-        Some(json) => context.out.show(document, || shown(json)),
-        None => context.out.bytes(&decode_base64("output_base64", &base64.unwrap_or_default())?),
+        None if !out.json() => {
+            out.bytes(&decode_base64("output_base64", &base64.unwrap_or_default())?)
+        }
+        _ => out.show(document, || or_blank(output.as_ref().map(shown))),
     }
 }
 
@@ -188,8 +181,6 @@ pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
 
 /// Whether `name` means an actor. If a program has the name too, it means the program.
 async fn is_actor(remote: &Remote, name: &str) -> bool {
-    let input = ProgramShowInput { program: name.into(), count_keys: false };
     // A reader of a program's log may lack the grant to see the programs.
-    ProgramId::new(name).is_err()
-        || remote.send(PROGRAM_SHOW, &input).await.is_err_and(|error| error.kind == Kind::NotFound)
+    ProgramId::new(name).is_err() || programs::is_missing(remote, name).await
 }

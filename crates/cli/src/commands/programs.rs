@@ -63,6 +63,11 @@ pub(super) async fn find(remote: &Remote, program: &str) -> Result<Program> {
     Ok(remote.send(PROGRAM_SHOW, &input).await?.program)
 }
 
+/// Whether the node says that the realm has no such program.
+pub(super) async fn is_missing(remote: &Remote, program: &str) -> bool {
+    find(remote, program).await.is_err_and(|error| error.kind == Kind::NotFound)
+}
+
 /// The program, and how many keys it has.
 pub(super) async fn find_counted(remote: &Remote, program: &str) -> Result<Answer<Shown>> {
     let input = ProgramShowInput { program: program.into(), count_keys: true };

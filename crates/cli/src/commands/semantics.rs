@@ -63,10 +63,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.patient_remote().await?;
     let input = SwitchInput { to, anyway: args.anyway };
     let checked = remote.send(SEMANTICS_CHECK, &input).await.map_err(name_old_node)?;
-    let index = match args.dry_run {
-        true => None,
-        false => Some(remote.send(SEMANTICS_RAISE, &input).await?.index),
-    };
+    let index =
+        if args.dry_run { None } else { Some(remote.send(SEMANTICS_RAISE, &input).await?.index) };
     let switched = Switched { checked, dry_run: args.dry_run, index };
     context.out.show(&switched, || report(&switched))
 }

@@ -66,10 +66,7 @@ fn house(house: &House) -> String {
 }
 
 fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> String {
-    let disk = match status.disk_free_bytes {
-        Some(bytes) => format!("{} free", size(bytes)),
-        None => "unknown".to_owned(),
-    };
+    let disk = status.disk_free_bytes.map_or("unknown".into(), |it| format!("{} free", size(it)));
     let (instructions, failures) = (number(status.instructions), number(status.failures));
     let too_little = if status.is_disk_low { ": too little, writes are refused" } else { "" };
     let mut pairs = vec![
@@ -103,12 +100,9 @@ fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> S
     }
     pairs.extend(mail);
     pairs.extend(status.went_light.clone().map(|reason| ("LIGHT", reason)));
-    for (title, reason) in [("WAITS FOR", &status.waits_for), ("STOPPED", &status.stopped)] {
-        if let Some(reason) = reason {
-            pairs.insert(0, (title, reason.clone()));
-        }
-    }
-    fields(&pairs)
+    let alerts = [("STOPPED", &status.stopped), ("WAITS FOR", &status.waits_for)].into_iter();
+    let alerts = alerts.filter_map(|(title, reason)| Some((title, reason.clone()?)));
+    fields(&Vec::from_iter(alerts.chain(pairs)))
 }
 
 /// The log's clock. Timers, grants and invitations follow it.

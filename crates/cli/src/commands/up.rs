@@ -249,12 +249,10 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
 
 /// A machine may have been removed while it was off.
 async fn tell_refusal(context: &Context, node: &Node) -> Outcome {
-    match node.refusal().await {
-        None => Ok(()),
-        Some(why) => context.out.say(format!(
-            "\nTHIS MACHINE IS NO MEMBER OF THE REALM ANY MORE. Another machine says: {why}"
-        )),
-    }
+    let Some(why) = node.refusal().await else { return Ok(()) };
+    context.out.say(format!(
+        "\nTHIS MACHINE IS NO MEMBER OF THE REALM ANY MORE. Another machine says: {why}"
+    ))
 }
 
 /// After a machine with a wrong clock has led, time is not what people think.
@@ -263,7 +261,7 @@ fn tell_clock(context: &Context, node: &Node) -> Outcome {
     if ahead.is_zero() {
         return Ok(());
     }
-    let ahead = humantime::format_duration(Duration::from_secs(ahead.as_secs()));
+    let ahead = output::duration(ahead.as_secs());
     context.out.say(format!(
         "\nThe log's clock is {ahead} ahead of this machine's clock. Timers, grants and invitations follow \
          the log's clock. If the machine's clock is wrong, set it right."

@@ -35,10 +35,7 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
-    let key = match args.base64 {
-        true => decode_base64("the key", &args.key)?,
-        false => args.key.into_bytes(),
-    };
+    let key = if args.base64 { decode_base64("the key", &args.key)? } else { args.key.into() };
     if key.ends_with(b"/") && !args.prefix {
         let key = preview(&key, usize::MAX);
         eprintln!("watching only the key {key} itself; for all keys below it, add --prefix");

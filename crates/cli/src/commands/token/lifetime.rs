@@ -57,10 +57,8 @@ pub(in crate::commands) async fn keep_ended(
 ) -> Result<()> {
     let Some((token, ends_us)) = ending(remote, subject).await? else { return Ok(()) };
     let key = token.key.parse()?;
-    match token.has_ended && end_roles(rights, &key).next().is_none() {
-        true => fix(remote, &key, ends_us).await,
-        false => Ok(()),
-    }
+    let lacks_own_end = end_roles(rights, &key).next().is_none();
+    if token.has_ended && lacks_own_end { fix(remote, &key, ends_us).await } else { Ok(()) }
 }
 
 /// Moves the token's own end to `ends_us`, if that is later. Gives a note if it did.

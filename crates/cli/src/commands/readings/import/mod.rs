@@ -62,10 +62,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let sheet =
         Sheet::read(&text, &choices).map_err(|fault| Error::invalid(format!("{name}: {fault}")))?;
     drop(text);
-    let imported = match dry_run {
-        true => None,
-        false => Some(send::all(context, &sheet.series).await?),
-    };
+    let imported = if dry_run { None } else { Some(send::all(context, &sheet.series).await?) };
     context.out.show(&document(&sheet, imported), || report(&sheet, imported))
 }
 

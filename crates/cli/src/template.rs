@@ -3,6 +3,7 @@
 //! A template is a whole project, whose name becomes the name of the new one.
 
 use crate::{
+    commands::word,
     plugins::INTERPRETER,
     values::{file_error, unless_missing},
 };
@@ -25,7 +26,8 @@ const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 pub(crate) const SKIPPED: [&str; 4] = ["tests", "__pycache__", "node_modules", "target"];
 
 /// What a project becomes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "lowercase")]
 pub(crate) enum Kind {
     Contract,
     Actor,
@@ -38,16 +40,8 @@ pub(crate) enum Kind {
 
 impl Kind {
     /// Its name, which is that of its folder in `templates/`.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Contract => "contract",
-            Self::Actor => "actor",
-            Self::Transform => "transform",
-            Self::Extension => "extension",
-            Self::Task => "task",
-            Self::Driver => "driver",
-            Self::Placement => "placement",
-        }
+    pub(crate) fn name(self) -> String {
+        word(self)
     }
 
     /// The name that its templates have.

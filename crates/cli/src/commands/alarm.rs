@@ -1,6 +1,6 @@
 //! `althing alarm`: be told when a reading leaves its limits or stops, or when the house needs you.
 
-use super::{packages, readings};
+use super::{packages, readings, word};
 use crate::{prelude::*, values};
 use althing_alarms::{
     AlarmDetails, AlarmNotice, AlarmShown, AlarmState, DeliveryShown, DeliveryState, INSTALL,
@@ -203,13 +203,7 @@ async fn remove(remote: &Remote, name: &str) -> Outcome {
 }
 
 fn state(alarm: &AlarmShown) -> String {
-    let mut state = match alarm.state {
-        AlarmState::Quiet => "quiet",
-        AlarmState::Waiting => "waiting",
-        AlarmState::On => "ON",
-        AlarmState::Removed => "removed",
-    }
-    .to_owned();
+    let mut state = if alarm.state == AlarmState::On { "ON".to_owned() } else { word(alarm.state) };
     if let Some((trouble, since_us)) = alarm.trouble.as_ref().zip(alarm.since_us) {
         state = format!("{state}: {trouble} since {}", output::time(since_us));
     }

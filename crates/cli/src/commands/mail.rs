@@ -1,6 +1,6 @@
 //! `althing mail`: mailboxes whose messages become capsules.
 
-use super::{grant, poll};
+use super::{grant, poll, word};
 use crate::{
     prelude::*,
     values::{self, Source, seconds},
@@ -266,18 +266,12 @@ fn in_words(accounts: &[Account]) -> String {
 
 fn row(account: &Account) -> Vec<String> {
     let Account { name, address, path, mails, last_mail_us, .. } = account.clone();
-    vec![name, state(account).into(), address, path, number(mails), last_seen(last_mail_us)]
+    vec![name, state(account), address, path, number(mails), last_seen(last_mail_us)]
 }
 
-fn state(account: &Account) -> &'static str {
-    match account.state {
-        State::Connecting => "connecting",
-        State::Connected if account.is_pushed => "connected",
-        State::Connected => "connected, polls",
-        State::Failing => "failing",
-        State::Reconnect => "reconnect",
-        State::Fetched => "fetched",
-    }
+fn state(account: &Account) -> String {
+    let polls = account.state == State::Connected && !account.is_pushed;
+    word(account.state) + if polls { ", polls" } else { "" }
 }
 
 fn last_seen(us: Option<u64>) -> String {

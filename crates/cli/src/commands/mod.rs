@@ -99,7 +99,7 @@ pub(crate) fn inline(value: &Value) -> String {
 }
 
 /// A choice as JSON and policy files spell it.
-fn word(choice: impl serde::Serialize) -> String {
+pub(crate) fn word(choice: impl serde::Serialize) -> String {
     shown(&json!(choice))
 }
 

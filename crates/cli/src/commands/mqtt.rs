@@ -1,7 +1,7 @@
 //! `althing mqtt`: the broker of the realm, and the topics that become series.
 
 use crate::{
-    commands::poll,
+    commands::{poll, word},
     prelude::*,
     values::{self, Source, seconds},
 };
@@ -206,12 +206,9 @@ async fn show(remote: &Remote, status: Answer<Status>) -> Outcome {
 }
 
 fn in_words(status: &Status, holder: Option<String>) -> String {
-    let state = match status.state {
-        State::Off => return "no broker; set one with `althing mqtt set mqtt://HOST`".to_owned(),
-        State::Connecting => "connecting",
-        State::Connected => "connected",
-        State::Failing => "failing",
-    };
+    if status.state == State::Off {
+        return "no broker; set one with `althing mqtt set mqtt://HOST`".to_owned();
+    }
     let since = status.since_us.map(|us| format!(" since {}", time(us))).unwrap_or_default();
     let (broker, trouble) = (status.broker.as_ref(), status.trouble.as_ref());
     let lines = [
@@ -221,7 +218,7 @@ fn in_words(status: &Status, holder: Option<String>) -> String {
         ("topic", broker.map(|broker| broker.topic.clone())),
         ("discovery", broker.map(|broker| broker.discovery.clone())),
         ("node", holder),
-        ("state", Some(format!("{state}{since}"))),
+        ("state", Some(word(status.state) + &since)),
         ("reason", trouble.map(|trouble| trouble.reason.clone())),
         ("remedy", trouble.map(|trouble| trouble.remedy.clone())),
         ("command", trouble.and_then(|trouble| trouble.command.clone())),

@@ -4,7 +4,7 @@ mod connect;
 mod loopback;
 pub(super) mod secret;
 
-use crate::prelude::*;
+use crate::{commands::word, prelude::*};
 use althing_outbound::credentials::{
     Credential, CredentialKind, CredentialList, CredentialState,
     api::{
@@ -135,13 +135,7 @@ fn show_done(context: &Context, name: &str, index: Option<u64>, done: &str) -> O
 
 fn row(credential: &Credential) -> Vec<String> {
     let Credential { name, kind, receivers, state, reason, command, .. } = credential;
-    let kind = match kind {
-        CredentialKind::Webhook => "webhook",
-        CredentialKind::Password => "password",
-        CredentialKind::ApiKey => "api-key",
-        CredentialKind::Oauth => "oauth",
-        CredentialKind::Unreadable => "unreadable; store it again",
-    };
+    let remedy = if *kind == CredentialKind::Unreadable { "; store it again" } else { "" };
     let state = match state {
         None => String::new(),
         Some(CredentialState::Connected) => "connected".into(),
@@ -152,5 +146,5 @@ fn row(credential: &Credential) -> Vec<String> {
             format!("reconnect: run `{}`", command.as_deref().unwrap_or_default())
         }
     };
-    vec![name.clone(), kind.into(), receivers.join(" "), printable(&state).into_owned()]
+    vec![name.clone(), word(kind) + remedy, receivers.join(" "), printable(&state).into_owned()]
 }

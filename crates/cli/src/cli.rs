@@ -112,8 +112,10 @@ enum Command {
     Deploy(deploy::Deploy),
     Upgrade(deploy::Upgrade),
     Rollback(lifecycle::Rollback),
-    Disable(lifecycle::Disable),
-    Enable(lifecycle::Enable),
+    /// Make a program refuse calls and queries; its keys stay
+    Disable(lifecycle::Named),
+    /// Make a disabled program run again
+    Enable(lifecycle::Named),
     #[command(subcommand)]
     Program(lifecycle::Command),
     #[command(hide = true)]

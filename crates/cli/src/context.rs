@@ -290,11 +290,6 @@ impl Context {
     pub(crate) async fn patient_remote(&self) -> Result<Remote> {
         self.connect(ANSWER_WAIT_LONG).await
     }
-
-    /// Where the node is, and the token to call it with.
-    pub(crate) fn endpoint(&self) -> Result<Endpoint> {
-        Ok(self.endpoints()?.remove(0))
-    }
 }
 
 /// The `answer` of a node; none if the answer is an error of one of these `kinds`.

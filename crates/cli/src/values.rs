@@ -1,5 +1,6 @@
 //! Values and args: from the command line, a file, or stdin.
 
+use crate::context::Remote;
 use althing_node::api::realm::{Nothing, REALM_STATUS};
 use althing_packaging::write_if_changed;
 use althing_protocol::{Error, Result, if_exists, parser_words, text_of};
@@ -11,7 +12,7 @@ use std::{
     io::{self, Read, stdin},
     path::Path,
     str::FromStr,
-    time::{SystemTime, UNIX_EPOCH},
+    time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 /// How arguments of this type are written, for the help texts.
@@ -123,29 +124,29 @@ pub(crate) fn pair(
 }
 
 /// A time on the command line: seconds, minutes, hours or days from now.
-pub(crate) fn duration(text: &str) -> Result<std::time::Duration, String> {
+pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     humantime::parse_duration(text)
         .map_err(|e| format!("{e}; write a duration like 90s, 12h or 30d"))
 }
 
+/// A time as operations have it; none before 1970, and beyond their range.
+pub(crate) fn time_us(time: SystemTime) -> Option<u64> {
+    time.duration_since(UNIX_EPOCH).ok()?.as_micros().try_into().ok()
+}
+
 /// Whole seconds, as the inputs of operations have them.
-pub(crate) fn seconds(duration: std::time::Duration) -> u32 {
+pub(crate) fn seconds(duration: Duration) -> u32 {
     duration.as_secs().try_into().unwrap_or(u32::MAX)
 }
 
 /// The time that is `lifetime` from now by the log's clock, in microseconds since the Unix epoch, if there
 /// is one. Grants and invitations end by that clock, which may differ from this machine's.
-pub(crate) async fn from_now_us(
-    remote: &crate::context::Remote,
-    lifetime: std::time::Duration,
-) -> Result<Option<u64>> {
+pub(crate) async fn from_now_us(remote: &Remote, lifetime: Duration) -> Result<Option<u64>> {
     let status = remote.send(REALM_STATUS, &Nothing {}).await?;
     // A node of an older version says only what time its last entry has.
-    let clock_us = if status.clock_us > 0 {
-        status.clock_us
-    } else {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        status.timestamp_us.max(u64::try_from(now.as_micros()).unwrap_or(u64::MAX))
+    let clock_us = match status.clock_us {
+        0 => status.timestamp_us.max(time_us(SystemTime::now()).unwrap_or(0)),
+        clock_us => clock_us,
     };
     let lifetime_us = u64::try_from(lifetime.as_micros()).ok();
     Ok(lifetime_us.and_then(|us| clock_us.checked_add(us)))

@@ -114,10 +114,15 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     (input.since, input.since_us) = When::resolve(args.since, &remote).await?;
     (input.before, input.before_us) = When::resolve(args.before, &remote).await?;
     let mut printer = Printer { context, names: &names, printed: 0, unknown: 0 };
-    let pages = match args.since {
-        Some(_) => all(&remote, input, &mut printer).await?,
-        None => last(&remote, input, args.lines as usize, &mut printer).await?,
-    };
+    let mut pages = Pages::new(&remote, input, args.since.is_none());
+    if args.since.is_some() {
+        while let Some(records) = pages.next(PAGE_RECORDS).await? {
+            printer.print(&records, &pages.grants)?;
+        }
+    } else {
+        let records = pages.last(args.lines as usize).await?;
+        printer.print(&records, &pages.grants)?;
+    }
     context.out.say(match printer.printed {
         0 => NOTHING.to_owned(),
         _ => legend(pages.grants.values(), &names),
@@ -135,37 +140,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     Ok(())
 }
 
-/// Prints all records, page by page.
-async fn all(remote: &Remote, input: AuditInput, printer: &mut Printer<'_>) -> Result<Pages, Stop> {
-    let mut pages = Pages::new(input, false);
-    while let Some(records) = pages.next(remote, PAGE_RECORDS).await? {
-        printer.print(&records, &pages.grants)?;
-    }
-    Ok(pages)
-}
-
-/// Prints the last `count` records, oldest first.
-async fn last(
-    remote: &Remote,
-    input: AuditInput,
-    count: usize,
-    printer: &mut Printer<'_>,
-) -> Result<Pages, Stop> {
-    let (mut pages, mut records) = (Pages::new(input, true), Vec::new());
-    while records.len() < count
-        && let Some(page) = pages.next(remote, count - records.len()).await?
-    {
-        records.extend(page.into_iter().rev());
-    }
-    records.truncate(count);
-    records.reverse();
-    pages.keep_grants_of(&records);
-    printer.print(&records, &pages.grants)?;
-    Ok(pages)
-}
-
 /// A search, as a row of questions.
-struct Pages {
+struct Pages<'a> {
+    remote: &'a Remote,
     /// None after the last page.
     input: Option<AuditInput>,
     /// The first entry that the user asked for.
@@ -175,18 +152,18 @@ struct Pages {
     grants: BTreeMap<u64, AuditGrant>,
 }
 
-impl Pages {
-    fn new(mut input: AuditInput, is_backwards: bool) -> Self {
+impl<'a> Pages<'a> {
+    fn new(remote: &'a Remote, mut input: AuditInput, is_backwards: bool) -> Self {
         input.backwards = Some(is_backwards);
         let since = input.since.unwrap_or(0);
-        Self { input: Some(input), since, first_kept: 0, grants: BTreeMap::new() }
+        Self { remote, input: Some(input), since, first_kept: 0, grants: BTreeMap::new() }
     }
 
-    async fn next(&mut self, remote: &Remote, limit: usize) -> Result<Option<Vec<AuditRecord>>> {
+    async fn next(&mut self, limit: usize) -> Result<Option<Vec<AuditRecord>>> {
         let Some(mut input) = self.input.take() else { return Ok(None) };
         input.limit = Some(limit as u64);
-        let mut page = remote.send(AUDIT_LIST, &input).await?;
-        name_receivers(remote, &mut page.records).await?;
+        let mut page = self.remote.send(AUDIT_LIST, &input).await?;
+        name_receivers(self.remote, &mut page.records).await?;
         self.first_kept = page.first_kept;
         self.grants.extend(page.grants.into_iter().map(|named| (named.grant.id, named)));
         if let Some(next) = page.next {
@@ -198,6 +175,20 @@ impl Pages {
             self.input = Some(input);
         }
         Ok(Some(page.records))
+    }
+
+    /// The last `count` records of a search that goes backwards, oldest first.
+    async fn last(&mut self, count: usize) -> Result<Vec<AuditRecord>> {
+        let mut records = Vec::new();
+        while records.len() < count
+            && let Some(page) = self.next(count - records.len()).await?
+        {
+            records.extend(page.into_iter().rev());
+        }
+        records.truncate(count);
+        records.reverse();
+        self.keep_grants_of(&records);
+        Ok(records)
     }
 
     fn keep_grants_of(&mut self, records: &[AuditRecord]) {
@@ -283,13 +274,13 @@ pub(super) async fn changes_of(remote: &Remote, key: &PublicKey, since: u64) -> 
         upkeep: Some(true),
         ..Default::default()
     };
-    let (mut pages, mut records) = (Pages::new(input, false), Vec::new());
+    let (mut pages, mut records) = (Pages::new(remote, input, false), Vec::new());
     let is_change = |record: &AuditRecord| {
         let is_session = record.program == SYS && record.method.starts_with("session_");
         record.failure.is_none() && !is_session
     };
     while records.len() < LISTING_RECORDS_MAX
-        && let Some(page) = pages.next(remote, PAGE_RECORDS).await?
+        && let Some(page) = pages.next(PAGE_RECORDS).await?
     {
         records.extend(page.into_iter().filter(is_change));
     }

@@ -52,22 +52,18 @@ fn in_file(file: &Path) -> Result<(String, Option<Value>)> {
 }
 
 fn shown(name: &str, program: &str, kind: &str, description: Option<Value>) -> String {
-    let description = match &description {
-        Some(description) if !description.is_null() => description,
-        _ if kind == "placement" => {
-            return format!(
-                "{name}: is a placement program, and has no calls; a policy names it with `placement`"
-            );
-        }
-        _ if kind == "actor" => {
-            return format!("{name}: does not describe its messages and states");
-        }
-        _ => {
-            return format!(
-                "{name}: does not describe its calls and queries; if an older version of althing built it, \
+    let Some(description) = description.as_ref().filter(|it| !it.is_null()) else {
+        let lack = match kind {
+            "placement" => {
+                "is a placement program, and has no calls; a policy names it with `placement`"
+            }
+            "actor" => "does not describe its messages and states",
+            _ => {
+                "does not describe its calls and queries; if an older version of althing built it, \
                  build it again"
-            );
-        }
+            }
+        };
+        return format!("{name}: {lack}");
     };
     if kind == "actor" {
         return super::shown(description);

@@ -88,8 +88,9 @@ fn instruction(lines: &mut Vec<String>, told: &InstructionShown) {
     if !told.ran {
         lines.push("  did not run: it was refused, or an earlier entry has decided it".to_owned());
     }
-    section(lines, "calls to the host", &told.calls, told.calls_dropped, |l, c| call(l, c, 2));
-    section(lines, "changed", &told.writes, told.writes_dropped, change);
+    let calls = told.calls.iter().map(|it| call(it, 2)).collect();
+    section(lines, "calls to the host", calls, told.calls_dropped);
+    section(lines, "changed", told.writes.iter().map(change).collect(), told.writes_dropped);
     if let Some(told) = &told.instruction.outcome {
         outcome(lines, told);
     }
@@ -124,24 +125,18 @@ fn payload(json: Option<&Value>, other: Option<&String>) -> String {
     preview(text.as_bytes(), WIDTH)
 }
 
-fn section<T>(
-    lines: &mut Vec<String>,
-    title: &str,
-    items: &[T],
-    dropped: u64,
-    show: fn(&mut Vec<String>, &T),
-) {
+fn section(lines: &mut Vec<String>, title: &str, items: Vec<String>, dropped: u64) {
     if items.is_empty() {
         return;
     }
     lines.push(format!("  {title}"));
-    items.iter().for_each(|item| show(lines, item));
+    lines.extend(items);
     if dropped > 0 {
         lines.push(format!("    and {} more", output::number(dropped)));
     }
 }
 
-fn call(lines: &mut Vec<String>, told: &CallShown, depth: usize) {
+fn call(told: &CallShown, depth: usize) -> String {
     let args = told.args.iter().map(|(name, value)| format!("{name}={value}"));
     let args = args.collect::<Vec<_>>().join(", ");
     let result = match told.result.as_str() {
@@ -151,15 +146,15 @@ fn call(lines: &mut Vec<String>, told: &CallShown, depth: usize) {
     let granted =
         told.granted_to.as_ref().map_or_else(String::new, |grant| format!("  granted by {grant}"));
     let (indent, args, fuel) = ("  ".repeat(depth), printable(&args), number(told.fuel));
-    lines.push(format!("{indent}{}({args}){result}  fuel {fuel}{granted}", told.function));
-    told.calls.iter().for_each(|inner| call(lines, inner, depth + 1));
+    let line = format!("{indent}{}({args}){result}  fuel {fuel}{granted}", told.function);
+    told.calls.iter().fold(line, |lines, inner| lines + "\n" + &call(inner, depth + 1))
 }
 
-fn change(lines: &mut Vec<String>, told: &ChangeShown) {
+fn change(told: &ChangeShown) -> String {
     let side =
         |side: &Option<BytesShown>| side.as_ref().map_or_else(|| "nothing".to_owned(), bytes);
     let (key, old, new) = (bytes(&told.key), side(&told.old), side(&told.new));
-    lines.push(format!("    {} {key}: {old} -> {new}", told.keyspace));
+    format!("    {} {key}: {old} -> {new}", told.keyspace)
 }
 
 /// Bytes on a line: text in quotes, or base64, and how many there are.

@@ -5,7 +5,7 @@ use crate::{prelude::*, values};
 use althing_node::{api::realm::GRANT_LIST, outputs::admin};
 use althing_operations::{
     api::{GRANT_ADD, GRANT_REVOKE},
-    sys::{AddInput, RevokeInput},
+    sys::{AddInput, AddOutput, RevokeInput},
     text::{encode_base64, optional_bytes},
 };
 use althing_protocol::{ACTOR, SYS, grant::NOBODY, prefix, v1};
@@ -74,16 +74,9 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
             notes.push(format!("it ends with the token: {}", output::time(*ends_us)));
         }),
     };
-    let input = AddInput {
-        subject: subject.clone(),
-        program: program.into(),
-        method: method.into(),
-        prefix: None,
-        prefix_base64: Some(encode_base64(prefix.as_bytes())),
-        exclusive: args.exclusive,
-        expires_us: expires_us.unwrap_or(0),
-    };
-    let output = remote.answer(GRANT_ADD, &input).await?;
+    let (exclusive, draft) = (args.exclusive, draft(&subject, program, method));
+    let wanted = admin::Grant { prefix: Some(prefix.clone()), exclusive, expires_us, ..draft };
+    let output = add(&remote, &wanted).await?;
     doubts.iter().flatten().for_each(|doubt| context.out.note(doubt));
     if !has_program(&remote, program).await {
         notes.push(format!(
@@ -128,12 +121,12 @@ pub(super) fn draft(subject: &str, program: &str, method: &str) -> admin::Grant 
 }
 
 /// Adds a copy of `grant` to the realm, which chooses the id.
-pub(super) async fn add(remote: &Remote, grant: &admin::Grant) -> Result<()> {
+pub(super) async fn add(remote: &Remote, grant: &admin::Grant) -> Result<Answer<AddOutput>> {
     let admin::Grant { subject, program, method, exclusive, .. } = grant.clone();
     let (prefix, prefix_base64) = (None, Some(encode_base64(&prefix(grant)?)));
     let expires_us = grant.expires_us.unwrap_or(0);
     let input = AddInput { subject, program, method, prefix, prefix_base64, exclusive, expires_us };
-    remote.send(GRANT_ADD, &input).await.map(drop)
+    remote.answer(GRANT_ADD, &input).await
 }
 
 /// The path of `grant`; empty if the grant holds everywhere.

@@ -334,12 +334,8 @@ async fn txn(context: &Context, args: Txn) -> Outcome {
     let op = Op::<Value, TxnOutput>::new(KV_TXN.name());
     let output = context.perform(op, &args.lease.add_to(document)?).await?;
     context.out.show(&output, || {
-        let branch = if output.succeeded {
-            "conditions held: success"
-        } else {
-            "conditions did not hold: failure"
-        };
+        let branch = if output.succeeded { "held: success" } else { "did not hold: failure" };
         let lines = output.results.iter().map(|result| json!(result).to_string());
-        std::iter::once(branch.to_owned()).chain(lines).collect::<Vec<_>>().join("\n")
+        std::iter::once(format!("conditions {branch}")).chain(lines).collect::<Vec<_>>().join("\n")
     })
 }

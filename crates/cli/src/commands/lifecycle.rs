@@ -43,16 +43,8 @@ pub(crate) struct Rollback {
     no_wait: bool,
 }
 
-/// Make a program refuse calls and queries; its keys stay
 #[derive(Debug, clap::Args)]
-pub(crate) struct Disable {
-    /// The program
-    program: String,
-}
-
-/// Make a disabled program run again
-#[derive(Debug, clap::Args)]
-pub(crate) struct Enable {
+pub(crate) struct Named {
     /// The program
     program: String,
 }
@@ -181,11 +173,11 @@ fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
     }
 }
 
-pub(crate) async fn disable(context: &Context, args: Disable) -> Outcome {
+pub(crate) async fn disable(context: &Context, args: Named) -> Outcome {
     switch(context, &args.program, PROGRAM_DISABLE, "refuses calls and queries").await
 }
 
-pub(crate) async fn enable(context: &Context, args: Enable) -> Outcome {
+pub(crate) async fn enable(context: &Context, args: Named) -> Outcome {
     switch(context, &args.program, PROGRAM_ENABLE, "runs").await
 }
 

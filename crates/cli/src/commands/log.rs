@@ -55,14 +55,14 @@ async fn tail(context: &Context, lines: u64, from: Option<u64>, follow: bool) ->
     let (last, first) = (status.index, status.first_kept);
     let from = from.unwrap_or_else(|| (last + 1).saturating_sub(lines)).max(first);
     let names = Names::of(&remote).await;
-    let next = print(&remote, &names, from, last).await?;
+    let mut next = print(&remote, &names, from, last).await?;
     if !follow {
         return Ok(());
     }
     // The stream says that there is something; what it is, the operation shows.
     let news = remote.client.log(next, true).await?;
     let mut news = news.ready_chunks(PAGE_ENTRIES);
-    let mut next = next;
+
     while let Some(entries) = news.next().await {
         let last = entries.into_iter().next_back().transpose()?.map_or(0, |entry| entry.index);
         next = print(&remote, &names, next, last).await?;
@@ -114,9 +114,7 @@ fn line(entry: &ShownEntry, names: &Names) -> String {
         }
         ([], _) => format!("{}  {}", entry.kind, emitted(entry)).trim_end().to_owned(),
         // A node of an older version has no words for it.
-        (_, "") => {
-            format!("{}  {}", author(entry, names), calls(instructions))
-        }
+        (_, "") => format!("{}  {}", author(entry, names), calls(instructions)),
         (_, words) => format!("{}  {}", author(entry, names), output::printable(words)),
     };
     let mut outcomes = instructions.iter().filter_map(|instruction| instruction.outcome.as_ref());

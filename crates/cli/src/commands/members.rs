@@ -225,8 +225,7 @@ async fn end_membership(remote: &Remote, member: &MemberShown, with_grants: bool
 
 fn voters_without(members: &[MemberShown], id: u64) -> usize {
     let voter = v1::MemberRole::Voter.to_string();
-    let votes = |member: &&MemberShown| member.role == voter && member.id != id;
-    members.iter().filter(votes).count()
+    members.iter().filter(|member| member.role == voter && member.id != id).count()
 }
 
 fn named(member: &MemberShown) -> String {

@@ -119,10 +119,7 @@ async fn list(remote: &Remote) -> Outcome {
         json!({ "packages": document, "transforms": transforms, "tasks": shipped::TASKS });
     remote.out.show(&document, || {
         let row = |package: &Shipped| {
-            let state = match active.get(package.name) {
-                Some(version) => format!("{version}, installed"),
-                None => String::new(),
-            };
+            let state = or_blank(active.get(package.name).map(|it| format!("{it}, installed")));
             let Shipped { name, manifest } = package;
             vec![(*name).to_owned(), manifest.version.clone(), state, manifest.description.clone()]
         };

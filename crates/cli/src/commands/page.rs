@@ -26,7 +26,7 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
-    let mut endpoint = context.endpoint()?;
+    let mut endpoint = context.endpoints()?.remove(0);
     // The node says if its page is switched off. An address is of use even while the node is away.
     if let Err(error) = endpoint.get_range("/", None, PAGE_WAIT).await
         && error.kind == Kind::NotFound
@@ -50,10 +50,8 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     }
     let address = address(&endpoint)?;
     let code = args.qr.then(|| qr(&address)).transpose()?;
-    context.out.show(&json!({ "address": address }), || match code {
-        Some(code) => format!("{code}\n{address}"),
-        None => address.clone(),
-    })
+    let code = or_blank(code.map(|code| code + "\n"));
+    context.out.show(&json!({ "address": address }), || code + &address)
 }
 
 /// Where other machines reach the node, if they do.

@@ -144,13 +144,9 @@ fn value(reading: &Reading) -> String {
 
 /// What a person has to know beside the value.
 fn notes(reading: &Reading) -> String {
-    let quality = match reading.quality {
-        QualityShown::Good => None,
-        QualityShown::Uncertain => Some("uncertain"),
-        QualityShown::Bad => Some("bad"),
-    };
+    let quality = (reading.quality != QualityShown::Good).then(|| super::word(reading.quality));
     let quality = quality.map(|quality| match reading.reason.as_deref() {
-        None | Some("") => quality.to_owned(),
+        None | Some("") => quality,
         Some(reason) => format!("{quality}: {reason}"),
     });
     let stale = reading.stale.then(|| "stale".to_owned());

@@ -82,11 +82,10 @@ fn sign_transform(context: &Context, image: &[u8], out: Option<&Path>) -> Outcom
 
 fn sign_package(context: &Context, args: &Sign, image: &[u8]) -> Outcome {
     let (file, manifest, name) = (&args.file, args.manifest.as_deref(), args.program.as_deref());
-    match is_extension(image) {
-        true => {
-            sign_claim(context, args, extension::Package::unsigned(file, manifest, name)?.claim())
-        }
-        false => sign_claim(context, args, Package::unsigned(file, manifest, name)?.claim()),
+    if is_extension(image) {
+        sign_claim(context, args, extension::Package::unsigned(file, manifest, name)?.claim())
+    } else {
+        sign_claim(context, args, Package::unsigned(file, manifest, name)?.claim())
     }
 }
 

@@ -158,10 +158,9 @@ async fn new(context: &Context, args: New) -> Outcome {
 /// Makes a token for a machine that reads along, and prints the command that uses it.
 pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> Outcome {
     let list = remote.send(TOKEN_LIST, &Nothing {}).await?;
-    let taken: Vec<String> = list.tokens.iter().map(|token| token.name.clone()).collect();
-    let names =
-        std::iter::once("observer".to_owned()).chain((2..).map(|n| format!("observer-{n}")));
-    let name = names.into_iter().find(|name| !taken.contains(name)).unwrap_or_default();
+    let mut names =
+        ["observer".to_owned()].into_iter().chain((2..).map(|n| format!("observer-{n}")));
+    let name = names.find(|name| list.tokens.iter().all(|it| it.name != *name)).unwrap_or_default();
     let args = New { name, grant: vec![format!("{SYS}/log_read|status")], ttl, ..New::default() };
     let issued = issue::issue(remote, &args, issue::Names::Voters).await?;
     if issued.token.nodes().is_empty() {

@@ -35,32 +35,28 @@ pub(crate) enum Command {
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
-    match command {
+    let (key, index, done) = match command {
         Command::Add { publisher, name } => {
             let key = context.public_key(&publisher)?.to_string();
             let name = name.or((!publisher.eq_ignore_ascii_case(&key)).then_some(publisher));
             let input =
                 TrustAddInput { key: key.clone(), name: name.unwrap_or_default(), sign: false };
-            let index = remote.transact(TRUST_ADD, &input).await?;
-            context.out.show(&json!({ "key": key, "index": index }), || {
-                format!("publisher {key}: trusted")
-            })
+            (key, remote.transact(TRUST_ADD, &input).await?, "trusted")
         }
         Command::List => {
             let all = list(&remote).await?;
             let rows = all.publishers.iter().map(|each| vec![each.name.clone(), each.key.clone()]);
             let none = "no publishers; add one with `althing trust add KEY`";
-            context.out.show(&all, || table(&["NAME", "KEY"], rows, none))
+            return context.out.show(&all, || table(&["NAME", "KEY"], rows, none));
         }
         Command::Remove { publisher } => {
             let key = key_of(&remote, &publisher).await?;
             let input = TrustRemoveInput { key: key.clone(), sign: false };
             let index = remote.transact(TRUST_REMOVE, &input).await?;
-            context.out.show(&json!({ "key": key, "index": index }), || {
-                format!("publisher {key}: removed; policies with its signature no longer run")
-            })
+            (key, index, "removed; policies with its signature no longer run")
         }
-    }
+    };
+    context.out.show(&json!({ "key": key, "index": index }), || format!("publisher {key}: {done}"))
 }
 
 async fn list(remote: &Remote) -> Result<Trusted> {

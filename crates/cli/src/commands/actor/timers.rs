@@ -10,7 +10,7 @@ use althing_operations::{
     actor::{CancelInput, SendAtInput, SendEveryInput, ShownTimer},
     api::{ACTOR_CANCEL, ACTOR_SEND_AT, ACTOR_SEND_EVERY},
 };
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 
 /// Characters of a message on a line.
 const WIDTH: usize = 60;
@@ -83,10 +83,8 @@ fn moment(text: &str) -> Result<SystemTime, String> {
 }
 
 fn us(moment: SystemTime) -> Result<u64> {
-    let since = moment.duration_since(UNIX_EPOCH).ok();
-    since
-        .and_then(|since| u64::try_from(since.as_micros()).ok())
-        .ok_or_else(|| Error::invalid("time: is before 1970, or too far in the future"))
+    let fault = "time: is before 1970, or too far in the future";
+    values::time_us(moment).ok_or_else(|| Error::invalid(fault))
 }
 
 pub(super) async fn send_at(context: &Context, args: SendAt) -> Outcome {

@@ -5,9 +5,12 @@ use super::{
     select::{Selected, empty, select, starting_with},
     trash,
 };
-use crate::{commands::confirm, prelude::*};
+use crate::{
+    commands::{confirm, policy},
+    prelude::*,
+};
 use althing_capsules::{
-    api::{CAPSULE_REMOVE, EmptyInput, POLICY_GET, PolicyGetInput, RemoveInput},
+    api::{CAPSULE_REMOVE, EmptyInput, RemoveInput},
     path::rooted,
 };
 use althing_operations::text::shell_word;
@@ -69,8 +72,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 /// Says whether the removed files can come back.
 async fn fate(remote: &Remote, path: &str) -> String {
     let undelete = format!("`althing capsule undelete {}`", printable(&shell_word(path)));
-    let rule = remote.send(POLICY_GET, &PolicyGetInput { path: path.into() }).await;
-    match rule.and_then(|rule| rule.policy.trash_time()) {
+    match policy::rule(remote, path).await.and_then(|rule| rule.policy.trash_time()) {
         Ok(time) if time.is_zero() => {
             "The policy of this folder switches the trash off.".to_owned()
         }

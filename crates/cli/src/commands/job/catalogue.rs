@@ -17,14 +17,12 @@ pub(super) async fn ask(remote: &Remote) -> Result<Answer<JobTypes>> {
 /// passes, because its worker may start later.
 pub(super) fn check(types: &[JobType], work: &JobWork) -> Result<()> {
     let name = &work.job_type;
-    let mut objection = None;
-    for known in types.iter().filter(|known| known.name == *name) {
-        match compare(known, work) {
-            Err(reason) => objection = Some(reason),
-            Ok(()) => return Ok(()),
-        }
+    let named = types.iter().filter(|known| known.name == *name);
+    let verdict = named.map(|known| compare(known, work)).reduce(Result::or);
+    if verdict == Some(Ok(())) {
+        return Ok(());
     }
-    if let Some(reason) = objection {
+    if let Some(Err(reason)) = verdict {
         return Err(Error::invalid(format!(
             "{}; see `althing job types {}`",
             printable(&reason),

@@ -84,19 +84,17 @@ pub(super) async fn workers(context: &Context) -> Outcome {
     let remote = context.remote().await?;
     let overview = overview(&remote).await?;
     let names = Names::of(&remote).await;
-    let row = |worker: &ShownWorker| {
-        let busy = format!("{} of {}", worker.running.len(), worker.slots);
-        let types = worker.types.iter().map(String::as_str);
-        vec![
-            worker.name.clone(),
-            names.or_short(&worker.key),
-            if worker.is_away { "away".to_owned() } else { busy },
-            Vec::from_iter(types.chain(worker.runs_tasks.then_some("all tasks"))).join(", "),
-            output::labels(&worker.labels),
-        ]
-    };
+    let jobs = |it: &ShownWorker| format!("{} of {}", it.running.len(), it.slots);
     context.out.show(&json!({ "workers": overview.json["workers"] }), || {
-        let titles = ["WORKER", "KEY", "JOBS", "RUNS", "LABELS"];
-        table(&titles, overview.workers.iter().map(row), "no workers; `althing worker` runs one")
+        Columns::of(overview.workers.iter())
+            .column("WORKER", |it| &it.name)
+            .column("KEY", |it| names.or_short(&it.key))
+            .column("JOBS", |it| if it.is_away { "away".to_owned() } else { jobs(it) })
+            .column("RUNS", |it| {
+                let types = it.types.iter().map(String::as_str);
+                Vec::from_iter(types.chain(it.runs_tasks.then_some("all tasks"))).join(", ")
+            })
+            .column("LABELS", |it| output::labels(&it.labels))
+            .or("no workers; `althing worker` runs one")
     })
 }

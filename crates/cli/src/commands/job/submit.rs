@@ -4,14 +4,12 @@ use super::{
     duration_us, follow, show,
     work::{Files, Work, note_no_place},
 };
-use crate::{commands::capsule::select::is_folder, prelude::*};
-use althing_capsules::api::{CAPSULE_STAT, StatInput};
+use crate::{commands::capsule::select, prelude::*, values};
 use althing_node::api::realm::JOBS_LIST;
 use althing_operations::{
     api::JOBS_DISPATCH,
     jobs::{DispatchInput, ListInput},
 };
-use std::time::UNIX_EPOCH;
 
 /// Ask for one job
 #[derive(Debug, clap::Args)]
@@ -51,9 +49,7 @@ pub(crate) struct Args {
 
 /// A time without a zone is refused, because the user may mean local time.
 fn time_us(text: &str) -> Result<u64, &'static str> {
-    let since =
-        humantime::parse_rfc3339(text).ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
-    let us = since.and_then(|since| u64::try_from(since.as_micros()).ok());
+    let us = humantime::parse_rfc3339(text).ok().and_then(values::time_us);
     us.ok_or("is no time in UTC; write it like 2030-12-24T18:00:00Z, or use --in")
 }
 
@@ -108,15 +104,12 @@ async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput
         return;
     }
     for path in &input.work.inputs {
-        let found = remote.send(CAPSULE_STAT, &StatInput { path: path.clone() }).await;
-        if found.is_err_and(|error| error.kind == Kind::NotFound) {
-            out.note(&if is_folder(remote, path.trim_end_matches('/')).await == Some(true) {
-                format!(
-                    "input {path} is a folder; `althing job map --over` makes a job for each file"
-                )
-            } else {
-                format!("input {path} is not in the realm; `althing capsule put` adds a file")
-            });
+        if select::stat(remote, path).await.is_err_and(|error| error.kind == Kind::NotFound) {
+            let fault = match select::is_folder(remote, path.trim_end_matches('/')).await {
+                Some(true) => "is a folder; `althing job map --over` makes a job for each file",
+                _ => "is not in the realm; `althing capsule put` adds a file",
+            };
+            out.note(&format!("input {path} {fault}"));
         }
     }
 }

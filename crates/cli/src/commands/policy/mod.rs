@@ -81,7 +81,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-async fn rule(remote: &Remote, path: &str) -> Result<Rule> {
+pub(super) async fn rule(remote: &Remote, path: &str) -> Result<Rule> {
     remote.send(POLICY_GET, &PolicyGetInput { path: path.into() }).await
 }
 

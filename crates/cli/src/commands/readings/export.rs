@@ -4,7 +4,7 @@ use super::{csv, read};
 use crate::{prelude::*, values};
 use althing_node::outputs::readings::HistoryOutput;
 use althing_readings::api::{HistoryInput, READINGS_HISTORY};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 
 /// Values of one answer.
 const PAGE_VALUES: u64 = 5_000;
@@ -42,8 +42,7 @@ fn moment(text: &str) -> std::result::Result<u64, String> {
             .into_iter()
             .find_map(|time| humantime::parse_rfc3339_weak(time).ok()),
     };
-    let since = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    let us = since.and_then(|since| u64::try_from(since.as_micros()).ok());
+    let us = time.and_then(values::time_us);
     us.ok_or_else(|| "wants a time like 2026-09-21T14:00:00Z, or how long ago, like 7d".into())
 }
 

@@ -7,10 +7,10 @@ use crate::{
         select::{Item, empty, folder, is_folder, starting_with, stat},
         users::left_behind,
     },
-    commands::confirm,
+    commands::{confirm, policy::rule},
     prelude::*,
 };
-use althing_capsules::api::{CAPSULE_MOVE, CopyInput, POLICY_GET, PolicyGetInput};
+use althing_capsules::api::{CAPSULE_MOVE, CopyInput};
 use std::collections::BTreeSet;
 
 /// Move the capsules of a folder into a dataset, without copying their bytes
@@ -92,9 +92,7 @@ async fn take(remote: &Remote, from: &str, to: &str) -> Result<Option<u64>> {
 
 /// Under another policy, a node may store the bytes anew, and readers may see bytes that a transform hid.
 async fn check_policies(remote: &Remote, from: &str, to: &str) -> Result<()> {
-    let rule =
-        async |path: &str| remote.send(POLICY_GET, &PolicyGetInput { path: path.into() }).await;
-    if rule(from).await?.policy == rule(to).await?.policy {
+    if rule(remote, from).await?.policy == rule(remote, to).await?.policy {
         return Ok(());
     }
     Err(Error::conflict(format!(

@@ -69,11 +69,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let read = |text: &Source| text.read_text(FILE_FACTOR * TEXT_BYTES_MAX);
     match command {
         Command::Classify { text, labels } => {
-            let input = ClassifyInput {
-                text: read(&text)?,
-                labels: Some(labels),
-                ..ClassifyInput::default()
-            };
+            let (text, labels) = (read(&text)?, Some(labels));
+            let input = ClassifyInput { text, labels, ..ClassifyInput::default() };
             show_labels(context, &remote.send(AI_CLASSIFY_TEXT, &input).await?)
         }
         Command::Ask(args) => ask(&remote, read(&args.text)?, args).await,

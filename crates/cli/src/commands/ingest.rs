@@ -87,7 +87,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         return Err(Error::invalid(format!("{}: is not a directory", args.dir.display())).into());
     }
     let remote = context.remote().await?;
-    let tags = tags(context, &args, &remote).await?;
+    let tags = tags(&args, &remote).await?;
     let options = Options {
         prefix: Prefix::new(&args.prefix)?,
         without: context.find_data()?.canonicalize().ok(),
@@ -130,7 +130,7 @@ impl CapsuleWriter for Remote {
 }
 
 /// Whether tagger gets its batches: it does where it runs, and what it misses is said.
-async fn tags(context: &Context, args: &Args, remote: &Remote) -> Result<bool> {
+async fn tags(args: &Args, remote: &Remote) -> Result<bool> {
     if args.no_tag || args.contents {
         return Ok(false);
     }
@@ -142,9 +142,8 @@ async fn tags(context: &Context, args: &Args, remote: &Remote) -> Result<bool> {
             "program tagger: is not active; deploy it first, or leave --retag out",
         ));
     }
-    if !runs && !context.out.json() {
-        let note = "note: the program tagger is not deployed, so the files get no tags; deploy it, then add --retag";
-        eprintln!("{note}");
+    if !runs {
+        remote.out.note("the program tagger is not deployed, so the files get no tags; deploy it, then add --retag");
     }
     Ok(runs)
 }

@@ -39,7 +39,14 @@ Examples:
   echo '{\"success\": [{\"put\": {\"key\": \"/a\", \"value\": \"1\"}}]}' | althing kv txn -")]
 pub(crate) enum Command {
     Put(Put),
-    Get(Get),
+    /// Print the value of a key, byte for byte
+    Get {
+        /// The key
+        key: String,
+        /// KEY is in base64, for a key that is not text
+        #[arg(long)]
+        base64: bool,
+    },
     Del(Del),
     List(List),
     Txn(Txn),
@@ -67,16 +74,6 @@ pub(crate) struct Put {
     /// Keep the key when the lease ends [default: the key disappears with the lease]
     #[arg(long, requires = "lease")]
     keep: bool,
-    /// KEY is in base64, for a key that is not text
-    #[arg(long)]
-    base64: bool,
-}
-
-/// Print the value of a key, byte for byte
-#[derive(Debug, clap::Args)]
-pub(crate) struct Get {
-    /// The key
-    key: String,
     /// KEY is in base64, for a key that is not text
     #[arg(long)]
     base64: bool,
@@ -142,7 +139,7 @@ pub(crate) struct Txn {
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
         Command::Put(args) => put(context, args).await,
-        Command::Get(args) => get(context, args).await,
+        Command::Get { key, base64 } => get(context, &key, base64).await,
         Command::Del(args) if args.prefix => delete_prefix(context, args).await,
         Command::Del(args) => delete(context, args).await,
         Command::List(args) => list(context, args).await,
@@ -194,15 +191,15 @@ fn named(key: &str, is_base64: bool) -> (Option<String>, Option<String>) {
     if is_base64 { (None, Some(key.into())) } else { (Some(key.into()), None) }
 }
 
-async fn get(context: &Context, args: Get) -> Outcome {
-    let (key, key_base64) = named(&args.key, args.base64);
+async fn get(context: &Context, typed: &str, is_base64: bool) -> Outcome {
+    let (key, key_base64) = named(typed, is_base64);
     let output = context.remote().await?.answer(KV_GET, &KvGetInput { key, key_base64 }).await?;
     if context.out.json() {
         return context.out.show(&output, String::new);
     }
     // A file with the record in it would pass for a copy of the capsule.
     if let Some(bytes) = output.capsule_bytes {
-        let (key, size) = (shell_word(&args.key), output::size(bytes));
+        let (key, size) = (shell_word(typed), output::size(bytes));
         return Err(Error::invalid(format!(
             "key {key}: holds a capsule of {size}; read it with `althing capsule get {key}`, or its \
              record with --json"

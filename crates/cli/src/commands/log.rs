@@ -62,7 +62,6 @@ async fn tail(context: &Context, lines: u64, from: Option<u64>, follow: bool) ->
     // The stream says that there is something; what it is, the operation shows.
     let news = remote.client.log(next, true).await?;
     let mut news = news.ready_chunks(PAGE_ENTRIES);
-
     while let Some(entries) = news.next().await {
         let last = entries.into_iter().next_back().transpose()?.map_or(0, |entry| entry.index);
         next = print(&remote, &names, next, last).await?;

@@ -31,25 +31,22 @@ enum Command {
         #[arg(long)]
         all: bool,
     },
-    Pick(Pick),
-}
-
-/// Pick the tools that the realm offers; replaces the earlier picks
-#[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("picks").required(true))]
-struct Pick {
-    /// Names like kv_get, or patterns like 'vdfs_*' and '*'
-    #[arg(value_name = "TOOL", group = "picks")]
-    tools: Vec<String>,
-    /// Pick the tools of a new realm
-    #[arg(long, group = "picks")]
-    default: bool,
-    /// Offer no tool
-    #[arg(long, group = "picks")]
-    none: bool,
-    /// Of the picked tools, offer only the reading ones
-    #[arg(long)]
-    read_only: bool,
+    /// Pick the tools that the realm offers; replaces the earlier picks
+    #[command(group = clap::ArgGroup::new("picks").required(true))]
+    Pick {
+        /// Names like kv_get, or patterns like 'vdfs_*' and '*'
+        #[arg(value_name = "TOOL", group = "picks")]
+        tools: Vec<String>,
+        /// Pick the tools of a new realm
+        #[arg(long, group = "picks")]
+        default: bool,
+        /// Offer no tool
+        #[arg(long, group = "picks")]
+        none: bool,
+        /// Of the picked tools, offer only the reading ones
+        #[arg(long)]
+        read_only: bool,
+    },
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
@@ -60,7 +57,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
                 context.remote().await?.answer(MCP_TOOLS, &ToolsInput { name: None, all }).await?;
             context.out.show(&listed, || shown(&listed))
         }
-        Some(Command::Pick(Pick { tools, default, none, read_only })) => {
+        Some(Command::Pick { tools, default, none, read_only }) => {
             let input = PickInput { tools: (!default).then_some(tools), read_only, sign: false };
             let index = context.remote().await?.transact(MCP_PICK, &input).await?;
             context.out.show(&json!({ "index": index }), || match none {

@@ -48,7 +48,15 @@ pub(crate) struct Args {
 enum Command {
     /// List the plugins of this machine, and those that althing brings along
     List,
-    Install(Install),
+    /// Put plugins on this machine. A plugin with the same name is replaced
+    Install {
+        /// Names of plugins that althing brings along, or files NAME.py and NAME.wasm
+        #[arg(required_unless_present = "all")]
+        plugins: Vec<String>,
+        /// Install every plugin that althing brings along
+        #[arg(long, conflicts_with = "plugins")]
+        all: bool,
+    },
     /// Print the last lines of a plugin's log: what it printed, and why it failed
     Log {
         /// Name of the plugin
@@ -62,21 +70,10 @@ enum Command {
     },
 }
 
-/// Put plugins on this machine. A plugin with the same name is replaced
-#[derive(Debug, clap::Args)]
-struct Install {
-    /// Names of plugins that althing brings along, or files NAME.py and NAME.wasm
-    #[arg(required_unless_present = "all")]
-    plugins: Vec<String>,
-    /// Install every plugin that althing brings along
-    #[arg(long, conflicts_with = "plugins")]
-    all: bool,
-}
-
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     match args.command {
         None | Some(Command::List) => list(context).await,
-        Some(Command::Install(args)) => install(context, args).await,
+        Some(Command::Install { plugins, all }) => install(context, plugins, all).await,
         Some(Command::Log { name }) => log(context, &name).await,
         Some(Command::Remove { names }) => remove(context, &names).await,
     }
@@ -131,14 +128,14 @@ fn needs(devices: &Devices) -> Vec<String> {
     needs
 }
 
-async fn install(context: &Context, args: Install) -> Outcome {
+async fn install(context: &Context, named: Vec<String>, takes_all: bool) -> Outcome {
     let data = context.data()?;
     let folder = Folder::of(&data)?;
     let shipped = plugins::all();
     let mut interpreter = Interpreter::default();
     let mut installed = Vec::new();
     let all = || shipped.iter().map(|plugin| plugin.name.to_owned()).collect();
-    let names = if args.all { all() } else { args.plugins };
+    let names = if takes_all { all() } else { named };
     // Only a running node knows its board: a flag or another file may set it.
     let devices = async { context.remote().await?.send(DEVICE_LIST, &Nothing {}).await };
     let lacks_board = devices.await.is_ok_and(|devices| devices.board.is_none());

@@ -38,7 +38,13 @@ pub(crate) enum Command {
     /// List the tokens
     List,
     /// End a token at every node, and revoke its grants
-    Revoke(Revoke),
+    Revoke {
+        /// Name of the token
+        name: String,
+        /// Revoke the grants of its key too, if only this node takes the token; others always lose them
+        #[arg(long)]
+        grants: bool,
+    },
 }
 
 #[derive(Debug, Default, clap::Args)]
@@ -68,20 +74,11 @@ pub(crate) struct New {
     out: Option<PathBuf>,
 }
 
-#[derive(Debug, clap::Args)]
-pub(crate) struct Revoke {
-    /// Name of the token
-    name: String,
-    /// Revoke the grants of its key too, if only this node takes the token; others always lose them
-    #[arg(long)]
-    grants: bool,
-}
-
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
         Command::New(args) => new(context, args).await,
         Command::List => list(context).await,
-        Command::Revoke(args) => revoke(context, args).await,
+        Command::Revoke { name, grants } => revoke(context, &name, grants).await,
     }
 }
 
@@ -91,23 +88,22 @@ async fn named(remote: &Remote, name: &str) -> Result<Vec<Listed>> {
     Ok(list.tokens.into_iter().filter(|token| token.name == name).collect())
 }
 
-async fn revoke(context: &Context, args: Revoke) -> Outcome {
+async fn revoke(context: &Context, name: &str, with_grants: bool) -> Outcome {
     let remote = context.remote().await?;
-    let found = named(&remote, &args.name).await?;
+    let found = named(&remote, name).await?;
     let (everywhere, here): (Vec<_>, Vec<_>) = found.iter().partition(|token| token.is_everywhere);
     let mut notes = Vec::new();
     for token in &everywhere {
         notes.extend(issue::end(&remote, &token.key).await?);
     }
     if everywhere.is_empty() || !here.is_empty() {
-        remote.send(TOKEN_REVOKE, &TokenInput { name: args.name.clone() }).await?;
+        remote.send(TOKEN_REVOKE, &TokenInput { name: name.into() }).await?;
         let keys: Vec<String> = here.iter().map(|token| token.key.clone()).collect();
-        notes.extend(grant::left(&remote, &keys, args.grants).await?);
+        notes.extend(grant::left(&remote, &keys, with_grants).await?);
     }
     let left = (!notes.is_empty()).then(|| notes.join("\n"));
-    context.out.show(&json!({ "name": args.name, "note": left }), || {
-        let done = format!("revoked the token of {}", args.name);
-        left.map_or_else(|| done.clone(), |left| format!("{done}\n{left}"))
+    context.out.show(&json!({ "name": name, "note": left }), || {
+        [vec![format!("revoked the token of {name}")], notes].concat().join("\n")
     })
 }
 

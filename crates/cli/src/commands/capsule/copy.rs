@@ -6,8 +6,7 @@ use super::{
     users::left_behind,
 };
 use crate::{commands::private::slips, prelude::*};
-use althing_capsules::api::{CAPSULE_COPY, CAPSULE_MOVE, Concluded, CopyInput};
-use althing_operations::Op;
+use althing_capsules::api::{CAPSULE_COPY, CAPSULE_MOVE, CopyInput};
 
 /// Paths that a refusal names.
 const NAMED_MAX: usize = 5;
@@ -30,23 +29,19 @@ pub(crate) struct MoveArgs {
 }
 
 pub(super) async fn copy(context: &Context, args: &Args) -> Outcome {
-    run(context, args, (CAPSULE_COPY, "copied"), true).await
+    run(context, args, false, true).await
 }
 
 pub(super) async fn rename(context: &Context, args: &MoveArgs) -> Outcome {
-    run(context, &args.paths, (CAPSULE_MOVE, "moved"), args.replace).await
+    run(context, &args.paths, true, args.replace).await
 }
 
-async fn run(
-    context: &Context,
-    args: &Args,
-    (operation, verb): (Op<CopyInput, Concluded>, &str),
-    replaces: bool,
-) -> Outcome {
+async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> Outcome {
     // If the new path has another policy, the node may store all bytes anew.
     let remote = context.patient_remote().await?;
     let selected = select(&remote, &args.from).await?;
-    let is_move = operation.name() == CAPSULE_MOVE.name();
+    let (operation, verb) =
+        if is_move { (CAPSULE_MOVE, "moved") } else { (CAPSULE_COPY, "copied") };
     let note;
     let jobs = match &selected {
         Selected::One(item) => {

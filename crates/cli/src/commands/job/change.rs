@@ -89,9 +89,8 @@ async fn select(remote: &Remote, filter: &Filter, change: Change) -> Result<Vec<
     let (mut ids, mut next) = (Vec::new(), None);
     loop {
         let page = filter.page(remote, next, PAGE_JOBS).await?;
-        ids.extend(
-            page.jobs.iter().filter(|job| change.suits(job.state, filter)).map(|job| job.id),
-        );
+        let suited = page.jobs.iter().filter(|job| change.suits(job.state, filter));
+        ids.extend(suited.map(|job| job.id));
         next = page.next;
         if next.is_none() {
             // A job waits only for older jobs, and dies if one of them is dead or cancelled.

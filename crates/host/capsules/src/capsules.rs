@@ -1,18 +1,21 @@
 //! The handle of the capsules on one node.
 
 use crate::{
-    BucketOptions, care,
+    BucketOptions,
+    care::{self, Care},
     change::Pending,
     decide::Decisions,
     derive::{Chains, Results},
     keys::Keyring,
+    operations,
     records::Records,
     store::Store,
     tasks::Tasks,
     trash::Trash,
     uploads::Uploads,
 };
-use althing_context::NodeContext;
+use althing_context::{Feature, NodeContext};
+use althing_operations::Operation;
 use althing_protocol::Result;
 use althing_realm::{Freshness, Realm, View};
 use std::{path::PathBuf, sync::Arc, time::Duration};
@@ -52,7 +55,7 @@ pub struct Capsules {
     pub(crate) keyring: Arc<Keyring>,
     pub(crate) store: Arc<Store>,
     pub(crate) records: Arc<Records>,
-    pub(crate) care: Arc<care::Care>,
+    pub(crate) care: Arc<Care>,
     pub(crate) chains: Arc<Chains>,
     pub(crate) decisions: Arc<Decisions>,
     pub(crate) results: Arc<Results>,
@@ -74,28 +77,16 @@ impl Capsules {
     pub fn start(context: NodeContext, options: Options) -> Result<Arc<Self>> {
         let (realm, node) = (&Arc::clone(&context.realm), context.key.clone());
         let tasks = Tasks(context);
-        let store = Arc::new(Store::open(Arc::clone(realm), tasks.clone(), &options)?);
+        let store = Arc::new(Store::open(tasks.clone(), &options)?);
         let spare = store.local_chunks.disk.spare_keys();
-        let keyring = Arc::new(Keyring::new(Arc::clone(realm), node.clone(), spare));
-        let records =
-            Arc::new(Records::new(Arc::clone(realm), Arc::clone(&keyring), node, tasks.clone()));
+        let keyring = Arc::new(Keyring::new(Arc::clone(realm), node, spare));
+        let records = Arc::new(Records::new(tasks.clone(), Arc::clone(&keyring)));
         let decisions = Arc::new(Decisions::new(Arc::clone(&records), Arc::clone(&store.counters)));
-        let chains = Arc::new(Chains::new(records.clone(), store.clone(), tasks.clone(), &options));
-        let results = Arc::new(Results::new(
-            records.clone(),
-            store.clone(),
-            tasks.clone(),
-            chains.clone(),
-            options.cache_bytes,
-        ));
+        let chains = Arc::new(Chains::new(records.clone(), store.clone(), &options));
+        let results = Arc::new(Results::new(chains.clone(), options.cache_bytes));
         let trash = Arc::new(Trash::new(records.clone(), store.ledger.clone()));
-        let care = care::Care::new(
-            records.clone(),
-            store.clone(),
-            trash.clone(),
-            decisions.clone(),
-            &options,
-        );
+        let care =
+            Care::new(records.clone(), store.clone(), trash.clone(), decisions.clone(), &options);
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
             care: Arc::new(care),
@@ -135,5 +126,16 @@ impl Capsules {
         look: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         self.records.look_with(self, read, look).await
+    }
+}
+
+/// The node's house asks for the needs of capsules by itself.
+impl Feature for Capsules {
+    fn name(&self) -> &'static str {
+        "capsules"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        operations::all(&self)
     }
 }

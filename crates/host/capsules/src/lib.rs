@@ -35,7 +35,6 @@ mod copy;
 mod counters;
 mod decide;
 mod derive;
-mod feature;
 mod get;
 mod json;
 mod kept;

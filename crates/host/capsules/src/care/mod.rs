@@ -98,10 +98,8 @@ impl Care {
         let pace = Arc::new(Pace::new(options.background_bytes_per_second));
         let (reads, steady_for) = (Arc::<ReadCounts>::default(), options.steady_for);
         let surplus = Surplus::new(records.clone(), store.clone(), pace.clone());
-        let repair = Repair::new(records.clone(), store.clone(), surplus.clone(), pace.clone());
-        let dirs = options.snapshot_dirs.clone();
-        let collector =
-            Collector::new(records.clone(), store.clone(), trash, surplus.clone(), dirs);
+        let repair = Repair::new(surplus.clone());
+        let collector = Collector::new(surplus.clone(), trash, options);
         let reviewer =
             Reviewer::new(records.clone(), store.clone(), decisions, reads.clone(), steady_for);
         let disk = DiskWatch::new(records.clone(), store.clone(), options.clone());

@@ -34,13 +34,8 @@ struct Slot<T> {
     work: T,
 }
 
+#[derive(Default)]
 pub(super) struct Queue<T>(BTreeMap<Uuid, Slot<T>>);
-
-impl<T> Default for Queue<T> {
-    fn default() -> Self {
-        Self(BTreeMap::new())
-    }
-}
 
 impl<T> Queue<T> {
     pub(super) fn push(&mut self, id: Uuid, work: T) {

@@ -79,7 +79,7 @@ impl Care {
         };
         let left_bytes = census.to_obtain.iter().map(|(_, job)| job.left_bytes).sum();
         let is_stuck = census.to_obtain.iter().any(|(_, job)| job.is_stuck);
-        let progress = self.repair.progress();
+        let progress = self.repair.progress.lock().clone();
         let seen = progress.done_bytes as f64 / progress.began.elapsed().as_secs_f64();
         let limit = self.pace.bytes_per_second.map(|limit| limit as f64);
         let rate = if progress.done_bytes > 0 { Some(seen) } else { limit }.filter(|_| !is_stuck);

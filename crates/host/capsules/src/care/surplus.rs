@@ -32,9 +32,9 @@ use uuid::Uuid;
 const PAUSE_FACTOR: u32 = 20;
 
 pub(super) struct Surplus {
-    records: Arc<Records>,
-    store: Arc<Store>,
-    pace: Arc<Pace>,
+    pub(super) records: Arc<Records>,
+    pub(super) store: Arc<Store>,
+    pub(super) pace: Arc<Pace>,
     /// The parts that may be surplus.
     parts: Mutex<Parts>,
     /// One pass runs at a time. The value is the earliest time for the next pass.

@@ -7,7 +7,7 @@ use crate::{
     keys::Keys,
     records::Records,
     store::Store,
-    tasks::{Tasks, in_time, turn},
+    tasks::{in_time, turn},
 };
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, blocking};
@@ -23,9 +23,8 @@ const COMPILED_MAX: usize = 32;
 const PIECES_MAX: usize = 16;
 
 pub(crate) struct Chains {
-    records: Arc<Records>,
-    store: Arc<Store>,
-    tasks: Tasks,
+    pub(super) records: Arc<Records>,
+    pub(super) store: Arc<Store>,
     /// The folder for compiled code.
     dir: PathBuf,
     /// Made at the first use: most nodes never run a transform.
@@ -37,15 +36,10 @@ pub(crate) struct Chains {
 }
 
 impl Chains {
-    pub(crate) fn new(
-        records: Arc<Records>,
-        store: Arc<Store>,
-        tasks: Tasks,
-        options: &Options,
-    ) -> Self {
+    pub(crate) fn new(records: Arc<Records>, store: Arc<Store>, options: &Options) -> Self {
         let room = || Arc::new(Semaphore::new(options.chains_max.min(Semaphore::MAX_PERMITS)));
         let (dir, (engine, compiled)) = (options.dir.join("compiled"), Default::default());
-        Self { records, store, tasks, dir, engine, compiled, reading: room(), writing: room() }
+        Self { records, store, dir, engine, compiled, reading: room(), writing: room() }
     }
 
     fn slot(&self, transforms: &[Transform]) -> Arc<OnceCell<Chain>> {
@@ -108,7 +102,7 @@ impl Chains {
     /// Keeps `place` while `body` is read. A reader that stalls loses the place, and gets an error.
     pub(super) fn lend(&self, place: OwnedSemaphorePermit, mut body: Body) -> Body {
         let (sender, mut pieces) = mpsc::channel(PIECES_MAX);
-        let pump = self.tasks.spawn(async move {
+        let pump = self.records.tasks.spawn(async move {
             let _place = place;
             loop {
                 let piece = tokio::select! {

@@ -111,7 +111,7 @@ impl Results {
             let sealed = found.keys.seal(key.as_bytes(), &json::encode(&measured))?;
             let (this, change) = (Arc::clone(self), Change::default().put(&key, sealed));
             // If the realm takes no write now, the measure is right all the same.
-            drop(self.tasks.spawn(async move { this.records.commit(change).await }).await);
+            drop(self.records.tasks.spawn(async move { this.records.commit(change).await }).await);
         }
         found.measure_of(measured)
     }

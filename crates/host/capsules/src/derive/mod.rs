@@ -20,7 +20,7 @@ use crate::{
     get::started,
     records::Records,
     store::Store,
-    tasks::{Tasks, turn},
+    tasks::turn,
     wire::{Line, Request},
 };
 use althing_protocol::{Error, Hash, Kind, Result};
@@ -38,23 +38,17 @@ const ELSEWHERE_MAX: usize = 32;
 pub(crate) struct Results {
     records: Arc<Records>,
     store: Arc<Store>,
-    tasks: Tasks,
     chains: Arc<Chains>,
     cache: Arc<Cache>,
     elsewhere: Arc<Semaphore>,
 }
 
 impl Results {
-    pub(crate) fn new(
-        records: Arc<Records>,
-        store: Arc<Store>,
-        tasks: Tasks,
-        chains: Arc<Chains>,
-        cache_bytes: u64,
-    ) -> Self {
+    pub(crate) fn new(chains: Arc<Chains>, cache_bytes: u64) -> Self {
+        let (records, store) = (Arc::clone(&chains.records), Arc::clone(&chains.store));
         let cache = Arc::new(Cache::new(Arc::clone(&store.local_chunks.disk), cache_bytes));
         let elsewhere = Arc::new(Semaphore::new(ELSEWHERE_MAX));
-        Self { records, store, tasks, chains, cache, elsewhere }
+        Self { records, store, chains, cache, elsewhere }
     }
 
     pub(crate) fn cached_bytes(&self) -> u64 {
@@ -135,9 +129,10 @@ impl Results {
             return self.compute(found, range);
         }
         let (entry, is_new) = self.cache.open(result);
-        match is_new {
-            true => drop(self.tasks.spawn(entry.clone().fill(self.compute(found, WHOLE)).map(Ok))),
-            false => self.store.counters.cache_hits.add(1),
+        if is_new {
+            drop(self.records.tasks.spawn(entry.clone().fill(self.compute(found, WHOLE)).map(Ok)));
+        } else {
+            self.store.counters.cache_hits.add(1);
         }
         let (this, found) = (Arc::clone(self), found.clone());
         // Transforms have no clock and no chance, so a second run goes on where the cache ends.

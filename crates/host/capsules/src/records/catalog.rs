@@ -15,7 +15,6 @@ use althing_context::{Followed, Follower};
 use althing_machine::capsules as holds;
 use althing_protocol::{Hash, Result, is_prefix};
 use althing_realm::{Freshness, LogEntry, View, blocking_with, changed_keys, kv};
-use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::{Bound, ControlFlow},
@@ -26,13 +25,6 @@ use uuid::Uuid;
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
 
 pub(crate) type Path = Arc<str>;
-
-#[derive(Default)]
-pub(super) struct Catalog {
-    /// The last entry that the index includes, and the number of realm keys that opened its records.
-    position: tokio::sync::Mutex<(u64, usize)>,
-    pub(super) index: Mutex<Index>,
-}
 
 #[derive(Default)]
 pub(crate) struct Index {
@@ -150,7 +142,7 @@ impl Records {
     }
 
     async fn advance(self: &Arc<Self>) -> Result<()> {
-        let mut position = self.catalog.position.lock().await;
+        let mut position = self.position.lock().await;
         let known = position.1;
         let now = self.look(Freshness::Local, move |this, view| {
             let Some(keys) = this.keyring.get(view)? else { return Ok(None) };

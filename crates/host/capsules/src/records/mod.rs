@@ -5,33 +5,30 @@ mod catalog;
 pub(crate) use catalog::Path;
 
 use crate::{Change, Found, Rule, keys::Keyring, mount, record::Record, tasks::Tasks};
-use althing_protocol::{Error, Result, SecretKey, limits::TXN_OPS_MAX};
+use althing_protocol::{Error, Result, limits::TXN_OPS_MAX};
 use althing_realm::{Freshness, Realm, View, blocking_with, kv};
-use catalog::{Catalog, Index};
-use parking_lot::MutexGuard;
+use catalog::Index;
+use parking_lot::{Mutex, MutexGuard};
 use std::sync::Arc;
 
 pub(crate) struct Records {
     pub(crate) realm: Arc<Realm>,
     pub(crate) keyring: Arc<Keyring>,
-    node: SecretKey,
-    tasks: Tasks,
-    catalog: Catalog,
+    pub(crate) tasks: Tasks,
+    /// The last entry that the catalog includes, and the number of realm keys that opened its records.
+    position: tokio::sync::Mutex<(u64, usize)>,
+    index: Mutex<Index>,
 }
 
 impl Records {
-    pub(crate) fn new(
-        realm: Arc<Realm>,
-        keyring: Arc<Keyring>,
-        node: SecretKey,
-        tasks: Tasks,
-    ) -> Self {
-        Self { realm, keyring, node, tasks, catalog: Catalog::default() }
+    pub(crate) fn new(tasks: Tasks, keyring: Arc<Keyring>) -> Self {
+        let realm = Arc::clone(&tasks.0.realm);
+        Self { realm, keyring, tasks, position: Default::default(), index: Mutex::default() }
     }
 
     /// The catalog, as of the last [`catch_up`](Self::catch_up).
     pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
-        self.catalog.index.lock()
+        self.index.lock()
     }
 
     /// Reads a state that is as fresh as `read`, off the reactor.
@@ -90,7 +87,7 @@ impl Records {
 
     /// Makes a change in the name of this node.
     pub(crate) async fn commit(&self, change: Change) -> Result<()> {
-        change.submit_as(&self.realm, &self.node).await
+        change.submit_as(&self.realm, &self.tasks.0.key).await
     }
 
     /// Deletes `keys` in the name of this node, in as many transactions as they need.

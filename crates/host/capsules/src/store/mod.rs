@@ -102,7 +102,8 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    pub(crate) fn open(realm: Arc<Realm>, tasks: Tasks, options: &Options) -> Result<Self> {
+    pub(crate) fn open(tasks: Tasks, options: &Options) -> Result<Self> {
+        let realm = Arc::clone(&tasks.0.realm);
         let local_chunks = LocalChunks::open(options, &realm.id(), realm.me())?;
         local_chunks.disk.clear_scratch()?;
         // A folder without parts may be a bare mount point, so it gets its id only with its first part.

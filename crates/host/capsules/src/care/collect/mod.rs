@@ -7,6 +7,7 @@ pub(super) mod witness;
 
 use super::{known::each_record, surplus::Surplus};
 use crate::{
+    Options,
     chunk::Link,
     derive::prune_measures,
     record::Record,
@@ -54,13 +55,9 @@ pub(crate) struct Collector {
 }
 
 impl Collector {
-    pub(super) fn new(
-        records: Arc<Records>,
-        store: Arc<Store>,
-        trash: Arc<Trash>,
-        surplus: Arc<Surplus>,
-        snapshot_dirs: Vec<PathBuf>,
-    ) -> Arc<Self> {
+    pub(super) fn new(surplus: Arc<Surplus>, trash: Arc<Trash>, options: &Options) -> Arc<Self> {
+        let (records, store) = (surplus.records.clone(), surplus.store.clone());
+        let snapshot_dirs = options.snapshot_dirs.clone();
         let (collecting, making_room) = Default::default();
         Arc::new(Self { records, store, trash, surplus, snapshot_dirs, collecting, making_room })
     }

@@ -59,22 +59,15 @@ pub(crate) struct Repair {
     surplus: Arc<Surplus>,
     pace: Arc<Pace>,
     obtains: Semaphore,
-    progress: Mutex<Progress>,
+    pub(super) progress: Mutex<Progress>,
 }
 
 impl Repair {
-    pub(super) fn new(
-        records: Arc<Records>,
-        store: Arc<Store>,
-        surplus: Arc<Surplus>,
-        pace: Arc<Pace>,
-    ) -> Arc<Self> {
+    pub(super) fn new(surplus: Arc<Surplus>) -> Arc<Self> {
+        let (records, store, pace) =
+            (surplus.records.clone(), surplus.store.clone(), surplus.pace.clone());
         let (obtains, progress) = (Semaphore::new(OBTAINS_MAX), Mutex::default());
         Arc::new(Self { records, store, surplus, pace, obtains, progress })
-    }
-
-    pub(super) fn progress(&self) -> Progress {
-        self.progress.lock().clone()
     }
 
     /// Learns the prints of new capsules, and finds out which parts this node lacks or has too many.

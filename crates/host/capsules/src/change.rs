@@ -68,7 +68,8 @@ impl Change {
         self
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    /// Whether the change writes nothing.
+    pub fn is_empty(&self) -> bool {
         self.writes.is_empty()
     }
 
@@ -119,8 +120,11 @@ impl Change {
         )))
     }
 
-    /// Makes the change in the name of this node.
+    /// Makes the change in the name of this node. An empty change takes no entry.
     pub(crate) async fn submit_as(self, realm: &Realm, node: &SecretKey) -> Result<()> {
+        if self.is_empty() {
+            return Ok(());
+        }
         self.entry(realm.submit_as(node, self.instructions(false)).await?).map(drop)
     }
 }
@@ -211,6 +215,9 @@ impl Capsules {
         change: Change,
         client_signs: bool,
     ) -> Result<Concluded> {
+        if change.is_empty() {
+            return Ok(Concluded::default());
+        }
         if !client_signs {
             let index = Some(self.commit(context, change).await?);
             return Ok(Concluded { index, unsigned: None });

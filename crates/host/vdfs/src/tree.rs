@@ -81,35 +81,21 @@ impl Tree {
     }
 
     /// Commits the change that `prepare` makes, and gives the index of the log entry with the other half of the pair.
-    pub(crate) async fn change<T, F>(
+    /// An empty change takes no entry, and has the index 0.
+    pub(crate) async fn change<T, F: Future<Output = Result<(Change, T)>>>(
         &self,
         context: &Context,
         prepare: impl Fn() -> F,
-    ) -> Result<(u64, T)>
-    where
-        F: Future<Output = Result<(Change, T)>>,
-    {
-        let some = || async { prepare().await.map(|(change, made)| (Some(change), made)) };
-        let (index, made) = self.change_if_any(context, some).await?;
-        Ok((index.unwrap_or_default(), made))
-    }
-
-    /// Like [`change`](Self::change), for a `prepare` that may find nothing to change.
-    pub(crate) async fn change_if_any<T, F>(
-        &self,
-        context: &Context,
-        prepare: impl Fn() -> F,
-    ) -> Result<(Option<u64>, T)>
-    where
-        F: Future<Output = Result<(Option<Change>, T)>>,
-    {
+    ) -> Result<(u64, T)> {
         let mut races = 0;
         loop {
             let (change, made) = prepare().await?;
-            let Some(change) = change else { return Ok((None, made)) };
+            if change.is_empty() {
+                return Ok((0, made));
+            }
             match self.capsules.commit(context, change).await {
                 Err(error) if error.kind == Kind::Conflict && races < RACES_MAX => races += 1,
-                committed => return Ok((Some(committed?), made)),
+                committed => return Ok((committed?, made)),
             }
             // Writers that try again in step would meet again.
             tokio::time::sleep(Duration::from_millis(rand::random_range(0..10 * races))).await;

@@ -97,17 +97,14 @@ impl Keyring {
     pub(crate) async fn share(self: &Arc<Self>) -> Result<()> {
         let view = self.realm.view(Freshness::Local).await?;
         let change = blocking_with(self, move |this| {
-            let Ok(Some(keys)) = this.get(&view) else { return Ok(None) };
+            let Ok(Some(keys)) = this.get(&view) else { return Ok(Change::default()) };
             let Some((modify, mut wrapped)) = stored(&view)? else {
-                return this.replace(0, &keys).map(Some);
+                return this.replace(0, &keys);
             };
             let is_more = wrapped.add(&this.realm.id(), &keys, &this.members()?)?;
-            Ok(is_more.then(|| written(modify, &wrapped)))
+            Ok(if is_more { written(modify, &wrapped) } else { Change::default() })
         });
-        match change.await? {
-            Some(change) => self.offer(change).await,
-            None => Ok(()),
-        }
+        self.offer(change.await?).await
     }
 
     /// All nodes may try the same change. The first one wins.

@@ -52,10 +52,8 @@ async fn rotate(
     input: RotateInput,
 ) -> Result<Concluded> {
     let rotate = |this: &Capsules, view: &_| this.keyring.rotate(view, Vec::new());
-    match capsules.look(Freshness::Linearizable, rotate).await? {
-        Some(change) => capsules.conclude(&context, change, input.sign).await,
-        None => Ok(Concluded::default()),
-    }
+    let change = capsules.look(Freshness::Linearizable, rotate).await?;
+    capsules.conclude(&context, change.unwrap_or_default(), input.sign).await
 }
 
 /// The realm keys in the clear.

@@ -192,7 +192,7 @@ async fn undelete(
         .trash
         .undelete(&context, filter, Choice { snapshot, version, since_us, replace })
         .await?;
-    let change = conclude(&capsules, &context, plan.change, sign).await?;
+    let change = capsules.conclude(&context, plan.change, sign).await?;
     // A version that stays does no harm: lists hide it while its path has the same capsule.
     if change.index.is_some()
         && let Err(error) = capsules.trash.remove(&plan.spent).await
@@ -277,18 +277,5 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
         Ok((step, change))
     });
     let (step, change) = planned.await?;
-    Ok(TrashStep { change: conclude(&capsules, &context, change, input.sign).await?, ..step })
-}
-
-async fn conclude(
-    capsules: &Arc<Capsules>,
-    context: &Context,
-    change: Change,
-    sign: bool,
-) -> Result<Concluded> {
-    if change.is_empty() {
-        Ok(Concluded::default())
-    } else {
-        capsules.conclude(context, change, sign).await
-    }
+    Ok(TrashStep { change: capsules.conclude(&context, change, input.sign).await?, ..step })
 }

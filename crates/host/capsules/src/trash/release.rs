@@ -153,9 +153,6 @@ impl Trash {
         for version in versions {
             let look = move |records: &Records, view: &View| released(records, view, &version);
             let change = self.records.look(Freshness::Local, look).await?;
-            if change.is_empty() {
-                continue;
-            }
             match self.records.commit(change).await {
                 // Another node has released or destroyed the version.
                 Err(error) if error.kind == Kind::Conflict => {}

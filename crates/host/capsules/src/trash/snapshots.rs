@@ -175,9 +175,7 @@ impl Trash {
                 .collect::<Result<Vec<_>>>()
         });
         for change in steps.await? {
-            if !change.is_empty() {
-                self.records.commit(change).await?;
-            }
+            self.records.commit(change).await?;
         }
         Ok(())
     }

@@ -110,12 +110,9 @@ pub async fn remove_of(capsules: &Arc<Capsules>, extension: &str) -> Result<()> 
     let change = capsules.look(Freshness::Linearizable, move |_, view| {
         let all = stored::below(view, &folder, usize::MAX)?;
         let delete = |change: Change, (name, _): &(_, _)| change.delete(&format!("{folder}{name}"));
-        Ok((!all.is_empty()).then(|| all.iter().fold(Change::default(), delete)))
+        Ok(all.iter().fold(Change::default(), delete))
     });
-    match change.await? {
-        Some(change) => capsules.commit_as_node(change).await,
-        None => Ok(()),
-    }
+    capsules.commit_as_node(change.await?).await
 }
 
 /// `to` is in its normal form.

@@ -152,9 +152,9 @@ impl Tree {
             for (guard, path, head) in heads {
                 change = change.and(guard).and(head.write(&self.capsules, &path).await?);
             }
-            Ok(((count > 0).then_some(change), count))
+            Ok((change, count))
         };
-        Ok(self.change_if_any(context, prepare).await?.1)
+        Ok(self.change(context, prepare).await?.1)
     }
 }
 

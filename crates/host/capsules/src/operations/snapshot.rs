@@ -63,17 +63,15 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     ]
 }
 
-/// Concludes the change that `plan` makes for `folder` in a fresh state.
-async fn change(
+/// The change that `plan` makes for `folder` in a fresh state.
+async fn planned(
     capsules: &Arc<Capsules>,
-    context: &Context,
-    (folder, sign): (&str, bool),
+    folder: &str,
     plan: impl FnOnce(&Capsules, &View, String) -> Result<Change> + Send + 'static,
-) -> Result<Concluded> {
+) -> Result<Change> {
     let folder = path::prefix(folder)?;
     capsules.records.catch_up(Freshness::Linearizable).await?;
-    let change = capsules.look(Freshness::Local, |this, view| plan(this, view, folder)).await?;
-    capsules.conclude(context, change, sign).await
+    capsules.look(Freshness::Local, |this, view| plan(this, view, folder)).await
 }
 
 /// Refuses a folder whose snapshots would protect nothing, such as a mistyped one. Blocks.
@@ -116,11 +114,11 @@ async fn take(capsules: Arc<Capsules>, context: Context, input: TakeInput) -> Re
             "name: wants 1 to {NAME_BYTES_MAX} bytes without a slash, like monday"
         )));
     }
-    let changed = change(&capsules, &context, (&input.folder, input.sign), |this, view, folder| {
+    let change = planned(&capsules, &input.folder, |this, view, folder| {
         check_folder(this, view, &folder)?;
         Snapshots::of(view)?.add(&FolderSnapshot::new(folder, input.name, false))
     });
-    changed.await
+    capsules.conclude(&context, change.await?, input.sign).await
 }
 
 /// The snapshot to remove.
@@ -141,14 +139,13 @@ async fn remove(
     context: Context,
     input: RemoveInput,
 ) -> Result<Concluded> {
-    let changed =
-        change(&capsules, &context, (&input.folder, input.sign), move |_, view, folder| {
-            match Snapshots::of(view)?.of_folder(&folder).find(|it| it.name == input.name) {
-                Some(snapshot) => Ok(Change::default().delete(&snapshot.key())),
-                None => Err(Snapshots::missing(&folder, &input.name)),
-            }
-        });
-    changed.await
+    let change = planned(&capsules, &input.folder, move |_, view, folder| {
+        match Snapshots::of(view)?.of_folder(&folder).find(|it| it.name == input.name) {
+            Some(snapshot) => Ok(Change::default().delete(&snapshot.key())),
+            None => Err(Snapshots::missing(&folder, &input.name)),
+        }
+    });
+    capsules.conclude(&context, change.await?, input.sign).await
 }
 
 /// The schedule of a folder.
@@ -171,28 +168,25 @@ async fn schedule(
     context: Context,
     input: ScheduleInput,
 ) -> Result<Concluded> {
-    let changed = change(
-        &capsules,
-        &context,
-        (&input.folder, input.sign),
-        move |this, view, folder| {
-            let (key, all) = (SnapshotSchedule::key(&folder), SnapshotSchedule::all(view)?);
-            let before = all.iter().find(|it| it.folder == folder).map(|it| it.keep);
-            let Some(every_seconds) = input.every_seconds else {
-                return before.map(|_| Change::default().delete(&key)).ok_or_else(|| {
-                Error::not_found(format!("folder {folder}: has no schedule; `althing capsule snapshot list` shows all"))
+    let change = planned(&capsules, &input.folder, move |this, view, folder| {
+        let (key, all) = (SnapshotSchedule::key(&folder), SnapshotSchedule::all(view)?);
+        let before = all.iter().find(|it| it.folder == folder).map(|it| it.keep);
+        let Some(every_seconds) = input.every_seconds else {
+            return before.map(|_| Change::default().delete(&key)).ok_or_else(|| {
+                Error::not_found(format!(
+                    "folder {folder}: has no schedule; `althing capsule snapshot list` shows all"
+                ))
             });
-            };
-            check_folder(this, view, &folder)?;
-            let every_seconds = within("every_seconds", every_seconds, 1..=u32::MAX.into())?;
-            let others: usize = all.iter().filter(|it| it.folder != folder).map(|it| it.keep).sum();
-            let keep = input.keep.or(before).unwrap_or(KEEP_DEFAULT);
-            let keep = within("keep", keep, 1..=SNAPSHOTS_MAX.saturating_sub(others))?;
-            Ok(Change::default()
-                .put(&key, json::encode(&SnapshotSchedule { folder, every_seconds, keep })))
-        },
-    );
-    changed.await
+        };
+        check_folder(this, view, &folder)?;
+        let every_seconds = within("every_seconds", every_seconds, 1..=u32::MAX.into())?;
+        let others: usize = all.iter().filter(|it| it.folder != folder).map(|it| it.keep).sum();
+        let keep = input.keep.or(before).unwrap_or(KEEP_DEFAULT);
+        let keep = within("keep", keep, 1..=SNAPSHOTS_MAX.saturating_sub(others))?;
+        let schedule = SnapshotSchedule { folder, every_seconds, keep };
+        Ok(Change::default().put(&key, json::encode(&schedule)))
+    });
+    capsules.conclude(&context, change.await?, input.sign).await
 }
 
 /// A place in the tree.

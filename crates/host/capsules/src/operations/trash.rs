@@ -101,7 +101,7 @@ async fn list(
     let limit = Selection::limit(input.limit)?;
     let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
     capsules.trash.catch_up(context.read).await?;
-    let check = capsules.trash.read_check(&context, "list", &filter).await?;
+    let check = capsules.trash.read_check(&context, "list", &filter.path).await?;
     let page = capsules.look(Freshness::Local, move |this, view| {
         let (mut versions, mut last, mut listed) = (Visible::default(), None, HashSet::new());
         let all = this.trash.restorable(view, &filter, input.snapshot.as_deref(), &check)?;
@@ -117,18 +117,16 @@ async fn list(
                 return Ok(TrashPage { versions, next: last });
             }
             last = Some(version.cursor());
-            versions.push(
-                clearance,
-                TrashedVersion {
-                    path: version.path.to_string(),
-                    id: version.id.to_string(),
-                    size: version.size,
-                    modified_us: version.modified_us,
-                    deleted_us: version.dropped_us,
-                    until_us: version.until_us,
-                    replaced: present.is_some() || kv::get(view, &version.path)?.is_some(),
-                },
-            );
+            let shown = TrashedVersion {
+                path: version.path.to_string(),
+                id: version.id.to_string(),
+                size: version.size,
+                modified_us: version.modified_us,
+                deleted_us: version.dropped_us,
+                until_us: version.until_us,
+                replaced: present.is_some() || kv::get(view, &version.path)?.is_some(),
+            };
+            versions.push(clearance, shown);
         }
         Ok(TrashPage { versions, next: None })
     });
@@ -188,10 +186,8 @@ async fn undelete(
     let UndeleteInput { path, replace, version, since_us, snapshot, after, sign } = input;
     let filter = Filter { path: rooted(&path), exact: version.is_some(), after };
     context.allow(&need("get", &filter.path)).await?;
-    let plan = capsules
-        .trash
-        .undelete(&context, filter, Choice { snapshot, version, since_us, replace })
-        .await?;
+    let choice = Choice { snapshot, version, since_us, replace };
+    let plan = capsules.trash.undelete(&context, filter, choice).await?;
     let change = capsules.conclude(&context, plan.change, sign).await?;
     // A version that stays does no harm: lists hide it while its path has the same capsule.
     if change.index.is_some()
@@ -256,10 +252,8 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
                 // The version itself goes last, because it leads the next call to the rest.
                 for other in places.into_iter().flatten().filter(|it| *it != version.position) {
                     if change.is_full() {
-                        return Ok((
-                            TrashStep { next: Some(version.cursor_of_path()), ..step },
-                            change,
-                        ));
+                        step.next = Some(version.cursor_of_path());
+                        return Ok((step, change));
                     }
                     change = change.delete(&other.key());
                 }

@@ -34,10 +34,8 @@ impl Trash {
     /// Removes versions before their time, and tells the house.
     pub(crate) async fn cut(&self, positions: &[Position]) -> Result<()> {
         if !positions.is_empty() {
-            tracing::warn!(
-                versions = positions.len(),
-                "trash: room is short, so the oldest versions go"
-            );
+            let versions = positions.len();
+            tracing::warn!(versions, "trash: room is short, so the oldest versions go");
             self.records.commit(Change::default().put(CUT, json::encode(&now_us()))).await?;
         }
         self.remove(positions).await

@@ -29,11 +29,8 @@ impl Trash {
         let last = self.records.realm.view(read).await?.applied().index;
         let (_alone, mut read) = (self.filling.lock().await, Freshness::Local);
         let mut refused = None;
-        while let Some((revision, change)) = self
-            .records
-            .look_with(self, read, move |this, view| this.next_filling(view, last))
-            .await?
-        {
+        let next = move |this: &Self, view: &View| this.next_filling(view, last);
+        while let Some((revision, change)) = self.records.look_with(self, read, next).await? {
             match self.records.commit(change).await {
                 // Another node came first.
                 Err(error)
@@ -108,9 +105,8 @@ impl Trash {
     pub(crate) fn new_links(&self, view: &View, index: u64) -> Result<HashSet<Link>> {
         let (mut links, mut next) = (HashSet::new(), self.cursor(view)?.0.index);
         while let Some((at, dropped)) = self.records.realm.dropped_from(view, next)? {
-            links.extend(
-                dropped.old.iter().filter_map(|old| Record::claimed_links(&old.value)).flatten(),
-            );
+            let records = dropped.old.iter().filter_map(|old| Record::claimed_links(&old.value));
+            links.extend(records.flatten());
             next = at + 1;
         }
         kv::each(view, VERSIONS, None, |_, stored| {

@@ -1,6 +1,6 @@
 //! Reads the history of a path under versioning: its present capsule, its old versions and its delete markers.
 
-use super::{Filter, Position, Trash, Version, VersionId, Versioning, record};
+use super::{Position, Trash, Version, VersionId, Versioning, record};
 use crate::{Capsules, Found, Rule, Selection, path};
 use althing_operations::Context;
 use althing_protocol::{Kind, Result};
@@ -65,17 +65,6 @@ impl Trash {
         let old = self.kept(path).filter(move |it| it.position.index <= last);
         let all = present.map(Version::present).into_iter().chain(old);
         all.filter(move |it| ids.insert(it.version_id))
-    }
-
-    /// The check for a caller that wants to use `method` on the versions at `path`, or below it.
-    pub(super) async fn check_at(
-        &self,
-        context: &Context,
-        method: &str,
-        path: &str,
-    ) -> Result<ReadCheck> {
-        let filter = Filter { path: path.into(), exact: false, after: None };
-        self.read_check(context, method, &filter).await
     }
 
     /// An old version under the policy that its path has now. None if it has just left the trash. Blocks.
@@ -170,7 +159,7 @@ impl Capsules {
             opened => Some(opened?),
         };
         self.trash.catch_up(context.read).await?;
-        let check = self.trash.check_at(context, "get", &path).await?;
+        let check = self.trash.read_check(context, "get", &path).await?;
         let shown = self.records.look_with(&self.trash, Freshness::Local, move |trash, view| {
             let history = trash.history(&path, present.as_ref()).map(|it| it.version_id);
             let after = history.take_while(|it| id.is_some_and(|id| id != *it)).last();
@@ -208,7 +197,7 @@ impl Capsules {
             items.extend(resumed.await?.map(|present| (after.clone(), present)));
         }
         self.trash.catch_up(context.read).await?;
-        let check = self.trash.check_at(context, "list", &selection.prefix).await?;
+        let check = self.trash.read_check(context, "list", &selection.prefix).await?;
         let (is_raw, end) = (selection.raw, present.next);
         let page = self.records.look_with(&self.trash, Freshness::Local, move |trash, view| {
             for item in trash.kept_items(&selection, &check).take(selection.limit + 1) {

@@ -100,7 +100,7 @@ impl Capsules {
             let _alone = turns[turn].lock().await;
             let present = this.records.fetch(Freshness::Linearizable, &path).await?;
             this.trash.catch_up(Freshness::Linearizable).await?;
-            let check = this.trash.check_at(&context, "delete", &path).await?;
+            let check = this.trash.read_check(&context, "delete", &path).await?;
             let history = || this.trash.history(&path, present.as_ref());
             let version = history().find(|it| it.version_id == id);
             let Some(version) = version.filter(|it| check.past(&path, it.position.index).is_some())
@@ -133,7 +133,7 @@ impl Capsules {
 impl Trash {
     /// The change that gives an old version its path back.
     async fn promotion(self: &Arc<Self>, context: &Context, version: Version) -> Result<Change> {
-        let check = self.check_at(context, "get", &version.path).await?;
+        let check = self.read_check(context, "get", &version.path).await?;
         if check.past(&*version.path, version.position.index).is_none() {
             return Err(Error::denied(format!(
                 "capsule {}: an earlier version that the caller may not read would come back; ask an operator",

@@ -47,22 +47,16 @@ impl Trash {
         }))
     }
 
-    /// The check for a caller that wants to use `method` on versions.
+    /// The check for a caller that wants to use `method` on the versions at `path`, or below it.
     pub(crate) async fn read_check(
         &self,
         context: &Context,
         method: &str,
-        filter: &Filter,
+        path: &str,
     ) -> Result<ReadCheck> {
-        let first = self
-            .records
-            .index()
-            .trash
-            .oldest_first()
-            .next()
-            .map_or(u64::MAX, |it| it.position.index);
-        let check = ReadCheck::of(&self.records.realm, context, need(method, &filter.path))?;
-        check.with_past(&self.records.realm, first).await
+        let first = self.records.index().trash.oldest_first().next().map(|it| it.position.index);
+        let check = ReadCheck::of(&self.records.realm, context, need(method, path))?;
+        check.with_past(&self.records.realm, first.unwrap_or(u64::MAX)).await
     }
 
     /// The files among these versions that pass `check`, and that are still in their time or else in `snapshot`. Blocks.

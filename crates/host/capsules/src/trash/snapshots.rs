@@ -40,13 +40,8 @@ impl FolderSnapshot {
     pub(crate) fn new(folder: String, name: Option<String>, scheduled: bool) -> Self {
         let time_us = now_us();
         let time = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(time_us));
-        Self {
-            folder,
-            name: name.unwrap_or_else(|| time.to_string()),
-            time_us,
-            index: 0,
-            scheduled,
-        }
+        let name = name.unwrap_or_else(|| time.to_string());
+        Self { folder, name, time_us, index: 0, scheduled }
     }
 
     pub(crate) fn key(&self) -> String {
@@ -83,10 +78,8 @@ impl SnapshotSchedule {
             return Ok(Change::default().delete(&own[0].key()));
         }
         // A snapshot from a clock that was ahead must not stop the schedule.
-        if own
-            .last()
-            .is_some_and(|last| now_us().abs_diff(last.time_us) / 1_000_000 < self.every_seconds)
-        {
+        let age_seconds = own.last().map(|last| now_us().abs_diff(last.time_us) / 1_000_000);
+        if age_seconds.is_some_and(|age| age < self.every_seconds) {
             return Ok(Change::default());
         }
         snapshots.add(&FolderSnapshot::new(self.folder.clone(), None, true))
@@ -168,11 +161,8 @@ impl Trash {
             return Ok(());
         }
         let steps = self.records.look(Freshness::Local, |_, view| {
-            let snapshots = Snapshots::of(view)?;
-            SnapshotSchedule::all(view)?
-                .iter()
-                .map(|it| it.step(&snapshots))
-                .collect::<Result<Vec<_>>>()
+            let (snapshots, schedules) = (Snapshots::of(view)?, SnapshotSchedule::all(view)?);
+            schedules.iter().map(|it| it.step(&snapshots)).collect::<Result<Vec<_>>>()
         });
         for change in steps.await? {
             self.records.commit(change).await?;

@@ -64,7 +64,7 @@ impl Trash {
         choice: Choice,
     ) -> Result<Undeletion> {
         self.catch_up(Freshness::Linearizable).await?;
-        let check = self.read_check(context, "get", &filter).await?;
+        let check = self.read_check(context, "get", &filter.path).await?;
         let context = context.clone();
         let plan = self.records.look_with(self, Freshness::Local, move |this, view| {
             this.plan_undeletion(view, &context, &check, &filter, &choice)

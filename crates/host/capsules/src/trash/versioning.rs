@@ -5,7 +5,7 @@ use crate::{Capsules, Change, Found, path::is_reserved};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
-use std::{fmt, ops::Bound, str::FromStr, sync::Arc};
+use std::{fmt, ops::Bound, str::FromStr};
 use uuid::Uuid;
 
 /// The state of each top folder that has versioning lies at this path and the folder's name.
@@ -95,21 +95,15 @@ impl Capsules {
     ///
     /// # Errors
     /// `conflict` for the end of versioning, unless the folder is empty. Private capsules and old versions count.
-    pub async fn set_versioning(
-        self: &Arc<Self>,
-        name: &str,
-        versioning: Option<Versioning>,
-    ) -> Result<()> {
+    pub async fn set_versioning(&self, name: &str, versioning: Option<Versioning>) -> Result<()> {
         // Earlier deletions fare as the old state promised.
         self.trash.catch_up(Freshness::Linearizable).await?;
         let (key, folder) = (format!("{VERSIONING}{name}"), format!("/{name}/"));
         let first = self.trash.kept_after(&folder, Position::LAST);
         let has_capsules = || {
             let index = self.records.index();
-            let mut below = index
-                .from(Bound::Excluded(folder.as_str()))
-                .take_while(|it| it.starts_with(&folder));
-            below.any(|path| !is_reserved(path))
+            let behind = index.from(Bound::Excluded(folder.as_str()));
+            behind.take_while(|it| it.starts_with(&folder)).any(|path| !is_reserved(path))
         };
         let change = match versioning {
             Some(Versioning::Enabled) => Change::default().put(&key, b"enabled".into()),

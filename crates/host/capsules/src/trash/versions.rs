@@ -55,11 +55,7 @@ impl Version {
     }
 
     pub(crate) fn is_file(&self) -> bool {
-        !self.is_marker && !self.is_sidecar()
-    }
-
-    fn is_sidecar(&self) -> bool {
-        file_of(&self.path) != &*self.path
+        !self.is_marker && file_of(&self.path) == &*self.path
     }
 
     /// Whether the version had its path in the state after the entry `index`.

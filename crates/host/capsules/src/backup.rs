@@ -22,7 +22,8 @@ const BATCH_CHUNKS: usize = 256;
 
 /// The chunks that the records of one state name. No collection deletes them while this value lives.
 pub struct Needed {
-    roots: Vec<Root>,
+    /// Each root once.
+    pub roots: Vec<Root>,
     _hold: Arc<Hold>,
 }
 
@@ -32,13 +33,6 @@ pub struct Root {
     /// The hash of the stored bytes.
     pub name: Hash,
     is_list: bool,
-}
-
-impl Needed {
-    /// Each root once.
-    pub fn roots(&self) -> &[Root] {
-        &self.roots
-    }
 }
 
 impl Capsules {

@@ -199,7 +199,7 @@ impl Capsules {
     }
 
     /// `text` itself, or a path of the capsule whose UUID `text` is.
-    pub(crate) async fn locate(self: &Arc<Self>, context: &Context, text: &str) -> Result<String> {
+    pub(crate) async fn locate(&self, context: &Context, text: &str) -> Result<String> {
         let Some(id) = Uuid::try_parse(text).ok().filter(|_| text.contains('-')) else {
             return Ok(text.to_owned());
         };
@@ -208,14 +208,10 @@ impl Capsules {
     }
 
     /// The paths of a capsule that the caller may read.
-    pub(crate) async fn paths_of(
-        self: &Arc<Self>,
-        context: &Context,
-        id: Uuid,
-    ) -> Result<Vec<String>> {
+    pub(crate) async fn paths_of(&self, context: &Context, id: Uuid) -> Result<Vec<String>> {
         self.records.catch_up(context.read).await?;
-        let find = move |this: &Self| Ok(this.records.index().paths_of(id));
-        let paths = blocking_with(self, find).await?.into_iter().map(|path| path.to_string());
+        let paths = blocking_with(&self.records, move |records| Ok(records.index().paths_of(id)));
+        let paths = paths.await?.into_iter().map(|path| path.to_string());
         Ok(paths.filter(|it| !path::is_reserved(it) && access::may(context, "get", it)).collect())
     }
 
@@ -224,12 +220,7 @@ impl Capsules {
     ///
     /// # Errors
     /// `denied`, `guest-failed`, or a chunk that no node gives.
-    pub async fn read(
-        self: &Arc<Self>,
-        context: &Context,
-        found: &Found,
-        range: Range<u64>,
-    ) -> Result<Body> {
+    pub async fn read(&self, context: &Context, found: &Found, range: Range<u64>) -> Result<Body> {
         let (context, path) = (context.clone(), found.path.clone());
         let needs: Vec<_> = found.paths().map(|path| need("get", path)).collect();
         for need in &needs {

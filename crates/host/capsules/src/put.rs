@@ -241,11 +241,7 @@ impl Capsules {
         Ok(target)
     }
 
-    pub(crate) async fn store_for(
-        self: &Arc<Self>,
-        target: Target,
-        mut body: Body,
-    ) -> Result<Received> {
+    pub(crate) async fn store_for(&self, target: Target, mut body: Body) -> Result<Received> {
         let sent = Arc::new(Mutex::new(blake3::Hasher::new()));
         let made = Arc::new(Mutex::new(Md5::new()));
         if target.transforms() {
@@ -265,11 +261,7 @@ impl Capsules {
     }
 
     /// Stores `body` as the placement program of `target` says. Without a program, there is no plan.
-    async fn store_placed(
-        self: &Arc<Self>,
-        target: &Target,
-        body: Body,
-    ) -> Result<(Content, Option<Plan>)> {
+    async fn store_placed(&self, target: &Target, body: Body) -> Result<(Content, Option<Plan>)> {
         let keys = Arc::clone(&target.keys);
         // The sender does not know the size of a transform's output.
         let known_size = target.announced.size.filter(|_| !target.transforms());

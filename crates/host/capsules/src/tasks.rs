@@ -26,10 +26,8 @@ impl Tasks {
         &self,
         work: impl Future<Output = Result<T>> + Send + 'static,
     ) -> Task<T> {
-        let task = self
-            .0
-            .tracker()
-            .spawn(self.0.stopping().clone().run_until_cancelled_owned(work.boxed()));
+        let work = self.0.stopping().clone().run_until_cancelled_owned(work.boxed());
+        let task = self.0.tracker().spawn(work);
         async move {
             let stopping = || Error::unavailable("node: is stopping; try again once it is back");
             let ended = task.await.map_err(|error| Error::internal(format!("capsules: {error}")));

@@ -35,7 +35,7 @@ struct Copying<'a> {
 pub(super) fn add(work: &Work, writer: &mut Writer, needed: &Needed) -> Result<Option<String>> {
     let (seen, fetches, lost) = Default::default();
     let mut copying = Copying { work, writer, seen, fetches, lost };
-    for root in needed.roots() {
+    for root in &needed.roots {
         match work.wait(work.backups.capsules.chunks_of(*root))? {
             Some(names) => names.into_iter().try_for_each(|name| copying.begin(name))?,
             None => drop(copying.lost.insert(root.name)),
@@ -79,7 +79,7 @@ impl Copying<'_> {
 
 async fn name_lost(work: &Work, needed: &Needed, lost: &HashSet<Hash>) -> Result<String> {
     let (capsules, mut roots) = (&work.backups.capsules, BTreeSet::new());
-    for root in needed.roots() {
+    for root in &needed.roots {
         let names = capsules.chunks_of(*root).await?;
         if names.is_none_or(|names| names.iter().any(|name| lost.contains(name))) {
             roots.insert(*root);

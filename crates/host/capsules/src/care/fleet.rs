@@ -2,7 +2,7 @@
 
 use super::space;
 use crate::{
-    Change, KEEPS, LABEL, Layout,
+    Change, KEEPS, LABEL, Labels, Layout,
     decide::NodeFacts,
     json,
     limits::COPIES_MAX,
@@ -126,11 +126,8 @@ impl Records {
     pub(crate) fn nodes(&self, view: &View) -> Result<Vec<NodeFacts>> {
         let (roster, _) = Roster::get(view)?;
         let facts = |member: v1::Member| {
-            let mut labels: BTreeMap<_, _> = member
-                .labels()
-                .into_iter()
-                .map(|(name, value)| (name.to_owned(), value.to_owned()))
-                .collect();
+            let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
+            let mut labels: Labels = member.labels().into_iter().map(owned).collect();
             let free = labels.remove(space::LABEL).and_then(|free| free.parse().ok());
             let (id, free_bytes) = (member.id, free.unwrap_or(u64::MAX));
             NodeFacts { id, labels, free_bytes, is_absent: roster.is_absent(id) }

@@ -41,16 +41,12 @@ pub fn inventory(dir: &Path, view: &View) -> Result<Inventory> {
 }
 
 fn has_parts(disk: &Disk, links: Vec<Link>) -> Result<bool> {
-    let has_all = |leaves: Vec<Link>| -> Result<bool> {
-        let names = Vec::from_iter(leaves.iter().map(|leaf| leaf.name));
-        Ok(disk.forms(&names)?.iter().all(|forms| !forms.is_empty()))
-    };
-    let (lists, leaves): (Vec<_>, Vec<_>) = links.into_iter().partition(|link| link.is_list);
+    let (lists, mut leaves): (Vec<_>, Vec<_>) = links.into_iter().partition(|link| link.is_list);
     for list in lists {
-        let more = disk.get(Part::copy(list.name))?.and_then(|stored| chunk::unpack_list(&stored));
-        if !more.map_or(Ok(false), has_all)? {
-            return Ok(false);
-        }
+        let stored = disk.get(Part::copy(list.name))?;
+        let Some(more) = stored.as_deref().and_then(chunk::unpack_list) else { return Ok(false) };
+        leaves.extend(more);
     }
-    has_all(leaves)
+    let names = Vec::from_iter(leaves.iter().map(|leaf| leaf.name));
+    Ok(disk.forms(&names)?.iter().all(|forms| !forms.is_empty()))
 }

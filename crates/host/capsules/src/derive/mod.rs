@@ -24,7 +24,7 @@ use crate::{
     wire::{Line, Request},
 };
 use althing_protocol::{Error, Hash, Kind, Result};
-use althing_realm::Freshness;
+use althing_realm::{Freshness, View};
 use althing_transforms::Trigger;
 use cache::Cache;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
@@ -75,10 +75,8 @@ impl Results {
     /// The members that have a copy or a shard of each chunk of `found`, those that answer first.
     async fn keepers_of(&self, found: &Found) -> Result<Vec<u64>> {
         let record = found.record.clone();
-        let row = self
-            .records
-            .look(Freshness::Local, move |this, view| Row::in_force(&this.keyring, view, &record))
-            .await?;
+        let row = move |this: &Records, view: &View| Row::in_force(&this.keyring, view, &record);
+        let row = self.records.look(Freshness::Local, row).await?;
         let mut keepers = self.store.layout(row.layout())?.members;
         keepers.sort_by_cached_key(|keeper| self.store.pulses.is_suspect(*keeper));
         Ok(keepers)

@@ -142,10 +142,8 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Res
     for found in first.into_iter().take(input.samples_max.unwrap_or(SAMPLES_MAX)) {
         let before_bytes = capsules.measure(&found).await.ok().map(|measure| measure.size);
         let after = if rule.has(Trigger::OnRead) {
-            let body = capsules
-                .chains
-                .run(&on_read, Trigger::OnRead, found.original(&capsules.store, WHOLE))
-                .await?;
+            let original = found.original(&capsules.store, WHOLE);
+            let body = capsules.chains.run(&on_read, Trigger::OnRead, original).await?;
             body.try_fold(0, |size, piece| future::ok(size + piece.len() as u64)).await
         } else {
             Ok(found.record.size())

@@ -29,12 +29,11 @@ pub fn accept_disk(dir: &Path) -> Result<()> {
             dir.display()
         )));
     }
-    let note = dir.with_extension(ID);
-    if is_other_disk(dir) {
-        if_exists(fs::remove_file(&note)).map(drop).map_err(failed(&note))
-    } else {
-        Ok(())
+    if !is_other_disk(dir) {
+        return Ok(());
     }
+    let note = dir.with_extension(ID);
+    if_exists(fs::remove_file(&note)).map(drop).map_err(failed(&note))
 }
 
 /// Refuses another folder: a later mount would hide its chunks.

@@ -75,10 +75,9 @@ impl TryFrom<(String, Form)> for Part {
     type Error = Error;
 
     fn try_from((name, form): (String, Form)) -> Result<Self> {
-        if form.is_possible() {
-            Ok(Self { name: name.parse()?, form })
-        } else {
-            Err(impossible(form))
+        if !form.is_possible() {
+            return Err(impossible(form));
         }
+        Ok(Self { name: name.parse()?, form })
     }
 }

@@ -51,10 +51,8 @@ impl Collector {
             self.trash.catch_up(Freshness::Linearizable).await?;
             let index = *self.records.realm.applied().borrow();
             let held = self.testify(self.store.ledger.witness(), Some((index, &[]))).await?;
-            let oldest = self
-                .records
-                .look_with(self, Freshness::Local, move |this, view| this.oldest(view, lack, &held))
-                .await?;
+            let oldest = move |this: &Self, view: &View| this.oldest(view, lack, &held);
+            let oldest = self.records.look_with(self, Freshness::Local, oldest).await?;
             if oldest.is_empty() {
                 return Err(Error::exhausted(
                     "disk: is short, and the trash has nothing to give; make room",

@@ -27,9 +27,8 @@ pub(super) fn choose(
         let mut forms: BTreeSet<_> =
             counted.iter().filter(|form| form.stripe() == stripe).collect();
         let missing = needed(stripe).saturating_sub(forms.len());
-        let new = offers
-            .iter()
-            .filter(|(_, offer)| offer.form.stripe() == stripe && forms.insert(&offer.form));
+        let alike = offers.iter().filter(|(_, offer)| offer.form.stripe() == stripe);
+        let new = alike.filter(|(_, offer)| forms.insert(&offer.form));
         let chosen: Vec<_> = new.take(missing).collect();
         let suspects = chosen.iter().filter(|(is_suspect, _)| *is_suspect).count();
         let thousandths = 1_000 * missing / stripe.map_or(1, |stripe| usize::from(stripe.data));

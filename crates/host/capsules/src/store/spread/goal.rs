@@ -79,19 +79,15 @@ impl Goal {
         if !shards.is_empty() && self.is_met(&[hoped, &shards].concat()) {
             return shards.first().copied();
         }
-        let copies = fit()
-            .map(|member| (member, Form::Copy))
-            .filter(|assignment| !hoped.contains(assignment));
+        let copies = fit().map(|member| (member, Form::Copy)).filter(|it| !hoped.contains(it));
         let all: Vec<_> = hoped.iter().copied().chain(copies).collect();
         all.get(hoped.len()).copied().filter(|_| self.is_met(&all) || self.is_bearable(&all))
     }
 
     /// `last` is the error of the last member that failed.
     pub(super) fn missed(&self, flushed: &[Assignment], last: Error) -> Error {
-        let (all, got) = (
-            self.assignments.len(),
-            BTreeSet::from_iter(flushed.iter().map(|assignment| assignment.0)),
-        );
+        let all = self.assignments.len();
+        let got = BTreeSet::from_iter(flushed.iter().map(|(member, _)| member));
         let lack = match self.need {
             _ if all <= 1 => return last,
             Need::Copies(count) => format!("copies: a put needs {count} of {all}"),
@@ -104,14 +100,8 @@ impl Goal {
 }
 
 fn outlives_any_one(assignments: &[Assignment]) -> bool {
-    let without = |dead| {
-        assignments
-            .iter()
-            .filter(move |assignment| assignment.0 != dead)
-            .map(|assignment| assignment.1)
-    };
-    !assignments.is_empty()
-        && assignments.iter().all(|assignment| Form::suffice(without(assignment.0)))
+    let without = |dead| assignments.iter().filter(move |it| it.0 != dead).map(|it| it.1);
+    !assignments.is_empty() && assignments.iter().all(|it| Form::suffice(without(it.0)))
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ use std::{fmt, str::FromStr};
 
 /// Receivers of one credential.
 const RECEIVERS_MAX: usize = 16;
+/// The limit of DNS.
 pub(crate) const HOST_BYTES_MAX: usize = 253;
 const USUAL_PORTS: [(&str, u16); 4] = [("https", 443), ("http", 80), ("imaps", 993), ("imap", 143)];
 

@@ -106,10 +106,8 @@ pub(super) fn below(
             None => Ok(Credential { name, ..Credential::default() }),
         }
     };
-    stored::below(view, &format!("{folder}{start}"), CREDENTIALS_MAX)?
-        .into_iter()
-        .map(shown)
-        .collect()
+    let all = stored::below(view, &format!("{folder}{start}"), CREDENTIALS_MAX)?;
+    all.into_iter().map(shown).collect()
 }
 
 impl Credential {

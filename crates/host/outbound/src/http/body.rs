@@ -1,9 +1,11 @@
 //! The body of an answer, piece by piece. No piece is large, whatever the server sends.
 
-use super::{exchange::Deadline, header::CONTENT_ENCODING};
+use super::{echo::Echo, exchange::Deadline, header::CONTENT_ENCODING};
+use althing_capsules::Body;
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use flate2::write::MultiGzDecoder;
+use futures::{StreamExt, stream};
 use std::{io::Write, mem};
 
 /// A piece has at least this size, unless it is the last one.
@@ -54,15 +56,17 @@ impl Reader {
         })
     }
 
-    pub(super) async fn all(mut self) -> Result<Vec<u8>> {
-        let mut all = Vec::new();
-        while let Some(piece) = self.next().await? {
-            all.extend(piece);
-        }
-        Ok(all)
+    /// The body. It fails at the first piece that repeats the credential.
+    pub(super) fn watched(self, echo: Echo) -> Body {
+        let pieces = stream::try_unfold((self, echo), |(mut reader, mut echo)| async move {
+            let Some(piece) = reader.next().await? else { return Ok(None) };
+            echo.check_piece(&piece)?;
+            Ok(Some((piece.into(), (reader, echo))))
+        });
+        pieces.boxed()
     }
 
-    pub(super) async fn next(&mut self) -> Result<Option<Vec<u8>>> {
+    async fn next(&mut self) -> Result<Option<Vec<u8>>> {
         let (deadline, mut piece) = (self.deadline, Vec::new());
         while piece.len() < PIECE_BYTES_MIN && !self.has_ended {
             let step = deadline.keep(self.step()).await?;

@@ -3,9 +3,11 @@
 use super::{
     Method, StatusCode, Url,
     body::Reader,
+    echo::Echo,
     header::{ACCEPT_ENCODING, HeaderMap, HeaderValue},
 };
 use crate::tls;
+use althing_capsules::collect;
 use althing_protocol::{Error, Result, tls_failure};
 use althing_realm::blocking;
 use reqwest::{Client, redirect::Policy};
@@ -60,8 +62,8 @@ pub async fn send(request: Request, bounds: Bounds) -> Result<Response> {
     let deadline = Deadline::after(bounds.time_max);
     let answer = begin(&request, None, deadline, "the address").await?;
     let (status, headers) = (answer.status(), answer.headers().clone());
-    let body = Reader::new(answer, bounds.bytes_max, deadline)?.all().await?;
-    Ok(Response { status, headers, body })
+    let body = Reader::new(answer, bounds.bytes_max, deadline)?.watched(Echo::default());
+    Ok(Response { status, headers, body: collect("answer", body, usize::MAX).await? })
 }
 
 /// The end of the time for a request, with all its hops.

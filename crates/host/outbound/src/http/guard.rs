@@ -78,14 +78,13 @@ impl Guard {
             let Some(kind) = restricted(address)? else { continue };
             let [at_origin, at_address] = [origin.to_owned(), address.to_string()]
                 .map(|at| Need::new(PROGRAM, PRIVATE).at(at));
-            allow_any(context, &at_origin, Some(at_address)).await.map_err(
-                |error| match error.kind {
-                    Kind::Denied => {
-                        Error::denied(format!("the host has {kind} address; {}", error.message))
-                    }
-                    _ => error,
-                },
-            )?;
+            let allowed = allow_any(context, &at_origin, Some(at_address)).await;
+            allowed.map_err(|error| match error.kind {
+                Kind::Denied => {
+                    Error::denied(format!("the host has {kind} address; {}", error.message))
+                }
+                _ => error,
+            })?;
         }
         Ok(addresses)
     }

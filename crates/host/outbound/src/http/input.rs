@@ -64,12 +64,8 @@ impl Input {
         })?;
         place::check(&url).map_err(|error| Error::invalid(format!("url: {}", error.message)))?;
         let body = optional_bytes("body", self.body.take(), self.body_base64.take())?;
-        Ok(Request {
-            method: self.method()?,
-            url,
-            headers: self.headers()?,
-            body: body.unwrap_or_default(),
-        })
+        let (method, headers) = (self.method()?, self.headers()?);
+        Ok(Request { method, url, headers, body: body.unwrap_or_default() })
     }
 
     fn headers(&self) -> Result<HeaderMap> {

@@ -128,10 +128,8 @@ fn redirect(request: &mut Request, status: StatusCode, next: Url) {
     }
     // The credential is one of the headers. It stays behind, even if a later hop comes back.
     if next.origin() != request.url.origin() {
-        let kept = request
-            .headers
-            .iter()
-            .filter(|(name, value)| HARMLESS.contains(name) && !value.is_sensitive());
+        let all = request.headers.iter();
+        let kept = all.filter(|(name, value)| HARMLESS.contains(name) && !value.is_sensitive());
         request.headers = kept.map(|(name, value)| (name.clone(), value.clone())).collect();
     }
     request.url = next;

@@ -15,7 +15,6 @@ use crate::{Outbound, credentials};
 use althing_capsules::{Announced, Attributes, Body, collect, path, write_need};
 use althing_operations::{Context, GrantNeeded, Need, Operation, RateLimit, text, with};
 use althing_protocol::{Error, PublicKey, Result};
-use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -147,21 +146,15 @@ impl Gateway {
         let (status, headers) = (head.status().as_u16(), shown(head.headers()));
         let bytes_max = if capsule.is_some() { CAPSULE_BYTES_MAX } else { INLINE_BYTES_MAX };
         let bytes =
-            watched(Reader::new(head, bytes_max, deadline)?, std::mem::take(&mut journey.echo));
+            Reader::new(head, bytes_max, deadline)?.watched(std::mem::take(&mut journey.echo));
         let (body, body_base64) = match &capsule {
             Some(path) => {
                 self.store(context, path, &headers, bytes).await.map(|()| (None, None))?
             }
             None => text::text_or_base64(collect("answer", bytes, usize::MAX).await?),
         };
-        Ok(Answer {
-            status,
-            url: journey.request.url.to_string(),
-            headers,
-            body,
-            body_base64,
-            capsule,
-        })
+        let url = journey.request.url.to_string();
+        Ok(Answer { status, url, headers, body, body_base64, capsule })
     }
 
     fn turns_of(&self, caller: PublicKey) -> Arc<Semaphore> {
@@ -188,21 +181,9 @@ impl Gateway {
         let announced = Announced { attributes: attributes.clone(), ..Announced::default() };
         let capsules = &self.outbound.capsules;
         let received = capsules.receive(context, path, false, announced, body).await?;
-        capsules
-            .commit(context, capsules.seal(context, &received, attributes).await?)
-            .await
-            .map(drop)
+        let change = capsules.seal(context, &received, attributes).await?;
+        capsules.commit(context, change).await.map(drop)
     }
-}
-
-/// The body. It fails at the first piece that repeats the credential.
-fn watched(reader: Reader, echo: Echo) -> Body {
-    let pieces = stream::try_unfold((reader, echo), |(mut reader, mut echo)| async move {
-        let Some(piece) = reader.next().await? else { return Ok(None) };
-        echo.check_piece(&piece)?;
-        Ok(Some((piece.into(), (reader, echo))))
-    });
-    pieces.boxed()
 }
 
 fn shown(headers: &HeaderMap) -> BTreeMap<String, String> {

@@ -4,6 +4,7 @@
 //! nor `https://a.example:8443`.
 
 use super::{Method, Url};
+use crate::credentials::HOST_BYTES_MAX;
 use althing_operations::text::on_one_line;
 use althing_protocol::{Error, Need, Result};
 use percent_encoding::percent_decode_str;
@@ -17,8 +18,6 @@ pub const METHODS: &str = "http_";
 pub const PRIVATE: &str = "http_private";
 /// An address, in bytes.
 pub const URL_BYTES_MAX: usize = 8 << 10;
-/// The limit of DNS.
-const HOST_BYTES_MAX: usize = 253;
 const METHOD_BYTES_MAX: usize = 32;
 
 /// The method of HTTP with this name, in any letter case.

@@ -92,10 +92,8 @@ fn check(input: &ConnectInput) -> Result<()> {
         ("redirect address", &input.redirect_uri),
     ];
     let secret = input.client_secret.as_ref().map(|secret| ("client secret", secret));
-    texts
-        .into_iter()
-        .chain(secret)
-        .try_for_each(|(what, text)| check_line(name, what, text, SECRET_BYTES_MAX))
+    let mut all = texts.into_iter().chain(secret);
+    all.try_for_each(|(what, text)| check_line(name, what, text, SECRET_BYTES_MAX))
 }
 
 /// The client's secret goes only to the endpoint for which a person gave it.

@@ -4,7 +4,6 @@ use crate::{Bounds, Clock, Lines, Program, State, Stop, Ticking, limits};
 use althing_protocol::Error;
 use althing_sandbox::limits::STACK_BYTES_MAX;
 use std::{
-    fmt,
     sync::{
         Arc,
         mpsc::{self, Receiver, RecvTimeoutError, Sender},
@@ -33,24 +32,17 @@ impl<T: 'static, R, F> Run<T, R> for F where
 }
 
 /// Why a guest does not run any more.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Ended {
     /// It trapped, or could not start. The text says why.
+    #[error("{0}")]
     Failed(String),
     /// It ran into its deadline.
+    #[error("did not end within {} ms", .0.as_millis())]
     Late(Duration),
     /// It ended at an earlier call.
+    #[error("does not run")]
     Gone,
-}
-
-impl fmt::Display for Ended {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Failed(reason) => f.write_str(reason),
-            Self::Late(after) => write!(f, "did not end within {} ms", after.as_millis()),
-            Self::Gone => f.write_str("does not run"),
-        }
-    }
 }
 
 /// An instance on a thread of its own, with its memory from call to call. It ends when it is dropped, when
@@ -196,13 +188,11 @@ fn refuel<T>(store: &mut Store<State<T>>) -> wasmtime::Result<()> {
 
 /// The cause alone. What the engine says around it is about its insides.
 fn reason<T>(store: &Store<State<T>>, error: &wasmtime::Error) -> String {
-    let cause = error.root_cause();
-    match store.data().memory.refused_at() {
-        Some(bytes) => {
-            format!("{cause}, after it asked for more memory than its limit of {bytes} bytes")
-        }
-        None => cause.to_string(),
+    let (cause, memory) = (error.root_cause(), &store.data().memory);
+    if !memory.was_refused {
+        return cause.to_string();
     }
+    format!("{cause}, after it asked for more memory than its limit of {} bytes", memory.bytes_max)
 }
 
 #[cfg(test)]

@@ -83,15 +83,9 @@ impl<T> State<T> {
 #[derive(Debug)]
 pub(crate) struct Memory {
     bytes: usize,
-    bytes_max: usize,
-    was_refused: bool,
-}
-
-impl Memory {
-    /// The bound, if the guest's last request went beyond it.
-    pub(crate) fn refused_at(&self) -> Option<usize> {
-        self.was_refused.then_some(self.bytes_max)
-    }
+    pub(crate) bytes_max: usize,
+    /// Whether the guest's last request went beyond the bound.
+    pub(crate) was_refused: bool,
 }
 
 impl ResourceLimiter for Memory {

@@ -85,23 +85,11 @@ pub enum Failure {
 
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
-        if is_permanent(&error) {
-            Self::Permanent(error.message)
-        } else {
-            Self::Passing(error.message)
-        }
+        let failure = if is_permanent(&error) { Self::Permanent } else { Self::Passing };
+        failure(error.message)
     }
 }
 
 pub(crate) fn is_permanent(error: &Error) -> bool {
     matches!(error.kind, Kind::Invalid | Kind::NotFound)
-}
-
-/// A task's words about itself. They are not checked.
-#[derive(Debug)]
-pub struct Description {
-    /// JSON Schema of the arguments.
-    pub schema: String,
-    /// The usual place for results.
-    pub place: Option<String>,
 }

@@ -137,10 +137,8 @@ impl host::Host for Gate {
 
     fn progress(&mut self, done: u64, total: u64, note: String) {
         let note = cut(note, NAME_BYTES_MAX).replace(char::is_control, " ");
-        drop(
-            self.worker
-                .send(Box::new(move |host| host.progress(v1::JobAdvance { done, total, note }))),
-        );
+        let advance = v1::JobAdvance { done, total, note };
+        drop(self.worker.send(Box::new(move |host| host.progress(advance))));
     }
 
     fn log(&mut self, line: String) {
@@ -222,11 +220,8 @@ impl host::HostWriter for Gate {
 
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
-        if is_permanent(&error) {
-            Self::Permanent(error.message)
-        } else {
-            Self::Passing(error.message)
-        }
+        let failure = if is_permanent(&error) { Self::Permanent } else { Self::Passing };
+        failure(error.message)
     }
 }
 

@@ -69,10 +69,8 @@ impl Grants {
 
     /// Gives the half for reading and the half for writing.
     pub(crate) fn connect(&self, name: &str, ended: &Arc<Stop>) -> Result<[Half; 2]> {
-        let socket = dial(granted(&self.addresses, "addresses", name)?);
-        let socket = Arc::new(
-            socket.map_err(|error| Error::unavailable(format!("address {name}: {error}")))?,
-        );
+        let failed = |error: io::Error| Error::unavailable(format!("address {name}: {error}"));
+        let socket = Arc::new(dial(granted(&self.addresses, "addresses", name)?).map_err(failed)?);
         let half = |side| Half { socket: Arc::clone(&socket), side, ended: Arc::clone(ended) };
         Ok([Shutdown::Read, Shutdown::Write].map(half))
     }

@@ -18,7 +18,8 @@ mod scratch;
 mod task;
 
 pub use althing_plugins::Stop;
-pub use attempt::{Attempt, Bounds, Description, Done, Failure, Host};
+pub use attempt::{Attempt, Bounds, Done, Failure, Host};
+pub use gate::wit::exports::althing::task::work::Description;
 pub use grants::Grants;
 pub use task::{Engine, Task};
 

@@ -77,33 +77,22 @@ impl Task {
         let v1::JobSpec { arguments, inputs, places, .. } =
             attempt.job.spec.clone().unwrap_or_default();
         let arguments = if arguments.is_empty() { "{}".into() } else { arguments };
-        let job = work::Job {
-            id: attempt.job.id,
-            attempt: attempt.job.attempt,
-            arguments,
-            inputs,
-            places,
+        let (id, number) = (attempt.job.id, attempt.job.attempt);
+        let job = work::Job { id, attempt: number, arguments, inputs, places };
+        let short = |text| cut(text, ERROR_TEXT_BYTES_MAX);
+        let run = move |task: work::Guest, store: &mut Store<State<Gate>>| {
+            Ok(match task.call_run(&mut *store, &job)? {
+                Ok(value) => store.data_mut().data.finish(value).map_err(Failure::from),
+                Err(work::Failure::Passing(text)) => Err(Failure::Passing(short(text))),
+                Err(work::Failure::Permanent(text)) => Err(Failure::Permanent(short(text))),
+            })
         };
-        let done = self.call(
-            attempt,
-            |request| request(host),
-            move |task, store| {
-                Ok(match task.call_run(&mut *store, &job)? {
-                    Ok(value) => store.data_mut().data.finish(value).map_err(Failure::from),
-                    Err(work::Failure::Passing(text)) => {
-                        Err(Failure::Passing(cut(text, ERROR_TEXT_BYTES_MAX)))
-                    }
-                    Err(work::Failure::Permanent(text)) => {
-                        Err(Failure::Permanent(cut(text, ERROR_TEXT_BYTES_MAX)))
-                    }
-                })
-            },
-        );
+        let done = self.call(attempt, |request| request(host), run);
         // A cancelled task may return half of its work as a success.
         if attempt.stop.is_told() { Err(Failure::Stopped) } else { done? }
     }
 
-    /// Asks the task for its description. Blocks.
+    /// Asks the task for its description, which nothing checks. Blocks.
     ///
     /// # Errors
     /// `guest-failed` when the task traps or takes too long.
@@ -115,9 +104,7 @@ impl Task {
             grants: &Grants::default(),
             stop: &Arc::default(),
         };
-        let work::Description { schema, place } =
-            self.call(attempt, drop, |task, store| task.call_describe(store))?;
-        Ok(Description { schema, place })
+        self.call(attempt, drop, |task, store| task.call_describe(store))
     }
 
     /// Runs `export` on the thread of a fresh instance, and serves the instance's requests on this thread.

@@ -83,7 +83,9 @@ impl Chain {
             let (sender, receiver) = pipe::new();
             let (input, stop) = (mem::replace(&mut run.output, receiver), Arc::clone(&run.stop));
             guest::spawn(move || {
-                stage::run(&program, stop, input, &sender);
+                let end = stage::run(&program, stop, input, &sender);
+                // The reader may be gone.
+                let _ = sender.blocking_send(end.map(|()| None));
                 drop(place);
             })?;
         }

@@ -224,10 +224,7 @@ impl Transform {
     pub(crate) fn check(&self) -> Result<()> {
         let refused =
             |what: &str| Err(Error::invalid(format!("transform {:?}: {what}", self.name)));
-        if self.name.is_empty()
-            || self.name.len() > NAME_BYTES_MAX
-            || !self.name.chars().all(is_plain)
-        {
+        if !(1..=NAME_BYTES_MAX).contains(&self.name.len()) || !self.name.chars().all(is_plain) {
             return refused("name: use 1 to 64 of a-z A-Z 0-9 - _ .");
         }
         if !(1..=ADDRESS_BYTES_MAX).contains(&self.image.len()) {

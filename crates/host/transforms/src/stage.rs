@@ -16,25 +16,14 @@ use std::{
 /// If the last batch left this long ago, a piece leaves at once: batches gain nothing for a slow guest.
 const BATCH_TIME: Duration = Duration::from_millis(1);
 
-/// Runs `program` over all of `input`. The last message to `output` is the end or an error.
+/// Runs `program` over all of `input`. The caller sends the outcome as the last message to `output`.
 pub(crate) fn run(
     program: &Program,
     stop: Arc<Stop>,
-    input: pipe::Receiver,
-    output: &pipe::Sender,
-) {
-    let outlet = Outlet { pipe: output, batch: Batch::default(), sent: Instant::now() };
-    let end = transform(program, stop, input, outlet);
-    // The reader may be gone.
-    let _ = output.blocking_send(end.map(|()| None));
-}
-
-fn transform(
-    program: &Program,
-    stop: Arc<Stop>,
     mut input: pipe::Receiver,
-    mut outlet: Outlet<'_>,
+    output: &pipe::Sender,
 ) -> Result<()> {
+    let mut outlet = Outlet { pipe: output, batch: Batch::default(), sent: Instant::now() };
     // Errors that come down the pipe do not get this name.
     let named = |error| program.transform.named(error);
     let mut guest = Guest::start(program, stop).map_err(named)?;

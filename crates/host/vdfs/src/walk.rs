@@ -21,14 +21,11 @@ pub(crate) fn folder(path: &str) -> String {
 
 /// The first key behind `key`, which is no entry. One step leaves a whole reserved folder behind.
 fn behind_hidden(key: Vec<u8>) -> Vec<u8> {
-    let attached = str::from_utf8(&key)
-        .ok()
-        .and_then(attached::split)
-        .map(|(path, _)| attached::key(path, ""));
+    let attached = str::from_utf8(&key).ok().and_then(attached::split);
+    let attached = attached.map(|(path, _)| attached::key(path, ""));
     let mut reserved = [folder(path::RESERVED)].into_iter().chain(attached);
-    let leap = reserved
-        .find(|folder| key.starts_with(folder.as_bytes()))
-        .map(|folder| [folder.as_bytes(), &[u8::MAX]].concat());
+    let around = reserved.find(|folder| key.starts_with(folder.as_bytes()));
+    let leap = around.map(|folder| [folder.as_bytes(), &[u8::MAX]].concat());
     leap.unwrap_or_default().max([key, vec![0]].concat())
 }
 

@@ -20,10 +20,8 @@ use std::sync::Arc;
 
 /// All operations of this crate.
 pub fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
-    [read::operations, write::operations, sidecars::operations, unread::operations]
-        .into_iter()
-        .flat_map(|list| list(tree))
-        .collect()
+    let lists = [read::operations, write::operations, sidecars::operations, unread::operations];
+    lists.into_iter().flat_map(|list| list(tree)).collect()
 }
 
 /// An entry.

@@ -86,10 +86,8 @@ fn all(
             && let Some(found) = capsules.find(view, &path)?
         {
             let (name, writer, shown) = (name.to_owned(), writer.to_owned(), found.show(context));
-            all.push((
-                Sidecar { name, writer, path, size: shown.size, modified_us: shown.modified_us },
-                found,
-            ));
+            let (size, modified_us) = (shown.size, shown.modified_us);
+            all.push((Sidecar { name, writer, path, size, modified_us }, found));
         }
     }
     Ok(all)

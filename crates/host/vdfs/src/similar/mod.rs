@@ -108,11 +108,7 @@ impl Tree {
                 current.update(|count| count + u64::from(is_current));
                 !is_current
             })?;
-            Ok(Unembedded {
-                entries: page.entries.into(),
-                current: current.into_inner(),
-                next: page.next,
-            })
+            Ok(Unembedded { entries: page.entries.into(), current: current.get(), next: page.next })
         });
         page.await
     }

@@ -32,7 +32,7 @@ export function ReceiptsPage() {
       ) : (
         <>
           <p class="lead">Add photos, PDFs and mails. The house reads them and adds them up.</p>
-          <AddFiles folder={FOLDER} only="image/*,application/pdf,message/rfc822,.eml" />
+          <AddFiles folder={FOLDER} only="image/*,.heic,application/pdf,message/rfc822,.eml" />
           <UploadList linkTo={to.receipt} />
           <ExtensionNotice />
           <Contents />

@@ -87,3 +87,31 @@ fn check_corrections(user: &User) {
     totals(user, 3);
     check_values(user);
 }
+
+#[test]
+fn awkward_papers_are_read_right_or_marked() {
+    let user = User::new();
+    let _node = user.up();
+    user.says(&["extension", "install", EXTENSION, "--grant", "all"]);
+    let papers = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/commands/receipts");
+    user.says(&["capsule", "put", papers, "/"]);
+    totals(&user, 5);
+    let read = |name: &str| {
+        let receipt = user.json(&["receipts", "show", name]);
+        let values = ["merchant", "total", "currency"].map(|field| &receipt[field]["value"]);
+        let doubts = receipt["needs_review"].as_array().unwrap().iter().map(|one| &one["field"]);
+        values.into_iter().chain(doubts).filter_map(Value::as_str).collect::<Vec<_>>().join(", ")
+    };
+    assert_eq!(read("merchant-below-heading.pdf"), "Copper Kettle, 8.50, GBP, merchant");
+    assert_eq!(read("merchant-only-in-foot.pdf"), "Heron Pantry, 5.90, GBP");
+    assert_eq!(read("kuna.pdf"), "Konoba Galeb d.o.o., 36.00, HRK");
+    assert_eq!(read("rmb.eml"), "Willow Tea House, 46.00, CNY");
+
+    // Without the model, only the scanner's hidden text is there.
+    let guess = read("scan-bad-layer.pdf");
+    assert!(guess.contains("33.50") && guess.ends_with("file"), "{guess}");
+    user.says(&["models", "install", "ocr", "--from", MODEL]);
+    until("the pixels", || {
+        (read("scan-bad-layer.pdf") == "Lantern Bakery Ltd, 38.50, GBP").then_some(())
+    });
+}

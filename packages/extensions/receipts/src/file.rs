@@ -7,17 +7,13 @@ use crate::{
     ledger::Ledger,
     mail::{Found, Mail, is_mail},
     model,
-    read::{Scan, read},
-    receipt::Receipt,
+    read::{is_guess, read},
+    receipt::{Field, Receipt, Subject},
     settings::Settings,
     summary::Summary,
 };
-use althing_sdk::{
-    extension::{
-        Client, Entry, Error, Kind, MailSource, Operation as _, Optional as _, Result, ops,
-    },
-    warn,
-};
+use althing_sdk::extension::{Client, Entry, Error, Kind, MailSource, Optional as _, Result, ops};
+use althing_sdk::warn;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -77,6 +73,12 @@ impl File<'_> {
         let since = stored.as_ref().map_or(self.entry.revision, |stored| stored.since);
         let mut summary =
             Summary { corrected, correction, content, since, edition, ..Summary::of(&receipt) };
+        summary.taught = ledger.taught(&self.entry.path, &summary);
+        if let Some(name) = summary.taught.clone() {
+            summary.merchant = Some(name.clone());
+            summary.needs_review.retain(|doubt| doubt.field != Subject::Merchant);
+            receipt.merchant = Some(Field::given_by("a correction of another receipt", name));
+        }
         summary.settle(ledger.verdict(&self.entry.path, &summary));
         if stored.as_ref() != Some(&summary) {
             self.publish(&receipt, &summary)?;
@@ -119,6 +121,10 @@ impl File<'_> {
             warn!("{}: is read without a model until the next reload: {error}", self.entry.path);
             edition = Some(Settings { asks_model: false, ..self.settings.clone() }.edition());
         }
+        // No reader has this edition, so the install of OCR's model starts another reading.
+        if is_guess(&scan) {
+            edition = edition.map(|edition| edition + " guess");
+        }
         let reading = Reading { content, edition, receipt, unpacked };
         self.write("ocr.txt", scan.text.as_bytes())?;
         self.write(READING, &serde_json::to_vec(&reading)?)?;
@@ -132,7 +138,7 @@ impl File<'_> {
             self.write("email.json", &serde_json::to_vec_pretty(&parsed)?)?;
             return Mail { client, settings, path, parsed }.read();
         }
-        let scan: Scan = client.call(ops::Ocr::NAME, &json!({"path": path}))?;
+        let scan = client.ocr_at(path, Default::default())?;
         Ok((Found { receipt: read(&scan, settings), scan }, Vec::new()))
     }
 

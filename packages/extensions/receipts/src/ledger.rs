@@ -1,11 +1,13 @@
 //! The summaries of all receipts, in memory. The ledger decides which receipts count.
 //!
 //! A change looks only at files with the same bytes, or with the same date and total.
+//! Only a corrected merchant looks at all files.
 
 use crate::{
     date::Date,
     money::Money,
     read::are_alike,
+    receipt::{Seller, Subject},
     summary::{Status, Summary},
     totals::Totals,
 };
@@ -25,6 +27,8 @@ pub(crate) struct Ledger {
     by_content: BTreeSet<ContentKey>,
     /// Without copies and ignored files.
     by_purchase: BTreeSet<PurchaseKey>,
+    /// The sellers that a person has named, by age and path.
+    named: BTreeMap<(u64, String), (Seller, String)>,
     pub(crate) totals: Totals,
 }
 
@@ -37,11 +41,15 @@ impl Ledger {
             if let Some(key) = purchase_key(path, old) {
                 self.by_purchase.remove(&key);
             }
+            self.named.remove(&(old.since, path.into()));
             self.totals.count(old, -1);
         }
         if let Some(new) = new {
             self.by_content.insert(content_key(path, &new));
             self.by_purchase.extend(purchase_key(path, &new));
+            if let Some(name) = new.given_name() {
+                self.named.insert((new.since, path.into()), (new.seller.clone(), name.clone()));
+            }
             self.totals.count(&new, 1);
             self.files.insert(path.into(), new);
         }
@@ -55,6 +63,10 @@ impl Ledger {
         for summary in old.iter().chain(self.files.get(path)) {
             if self.original(path, summary).is_none() {
                 touched.extend(self.copies(&summary.content).map(|key| &key.3));
+            }
+            if summary.given_name().is_some() {
+                let files = self.files.iter().filter(|file| file.1.seller.is_same(&summary.seller));
+                touched.extend(files.map(|(path, _)| path));
             }
             if let Some(own) = purchase_key(path, summary) {
                 let later = self.by_purchase.range(&own..).take_while(|key| key.0 == own.0);
@@ -71,7 +83,17 @@ impl Ledger {
 
     fn is_misjudged(&self, path: &str) -> bool {
         let file = self.files.get(path);
-        file.is_some_and(|file| self.verdict(path, file) != (file.status, file.same_as.clone()))
+        file.is_some_and(|file| {
+            self.verdict(path, file) != (file.status, file.same_as.clone())
+                || self.taught(path, file) != file.taught
+        })
+    }
+
+    /// The name that a person has given to the seller of `summary`, on the newest other receipt.
+    pub(crate) fn taught(&self, path: &str, summary: &Summary) -> Option<String> {
+        let mut others = self.named.iter().rev().filter(|((_, other), _)| other != path);
+        let (_, (_, name)) = others.find(|(_, (seller, _))| seller.is_same(&summary.seller))?;
+        (!summary.corrected.contains(&Subject::Merchant)).then(|| name.clone())
     }
 
     /// The status that `summary` has at `path`, and the file that counts instead.

@@ -27,7 +27,7 @@ mod summary;
 mod totals;
 mod worker;
 
-pub use read::{Attachment, Line, Scan, read};
+pub use read::{Attachment, Scan, read};
 pub use receipt::Receipt;
 pub use settings::{Order, Settings};
 pub use worker::Receipts;

@@ -11,8 +11,6 @@ use althing_sdk::extension::{
     Client, Kind, MailSource, OcrOptions, Result,
     ops::{MailAttachment, ParseMail, ParsedMail},
 };
-use serde::Deserialize as _;
-use serde_json::json;
 
 /// PDFs and photos of one mail that are read.
 const DOCUMENTS_MAX: usize = 20;
@@ -20,6 +18,8 @@ const DOCUMENTS_MAX: usize = 20;
 const PHOTO_BYTES_MIN: u64 = 20_000;
 /// In a longer text, the pictures are decoration.
 const NOTE_CHARS_MAX: usize = 500;
+/// Many senders know no media type for these pictures.
+const ENDINGS: [&str; 4] = [".heic", ".heif", ".tif", ".tiff"];
 /// The folder of the further receipts, beside the mail.
 const FOLDER: &str = "attachments";
 
@@ -112,7 +112,7 @@ impl Mail<'_> {
 
     fn document(&self, file: &MailAttachment) -> Result<Found> {
         let bytes = self.client.attachment(MailSource::Path(self.path), file)?;
-        let scan = Scan::deserialize(json!(self.client.ocr(&bytes, OcrOptions::default())?))?;
+        let scan = self.client.ocr(&bytes, OcrOptions::default())?;
         let receipt = Receipt { attachment: Some(file.name.clone()), ..read(&scan, self.settings) };
         Ok(Found { scan, receipt })
     }
@@ -136,7 +136,9 @@ impl Mail<'_> {
 /// A phone sends its photo inline, below a short note or none.
 fn is_document(file: &MailAttachment, has_photos: bool) -> bool {
     let is_photo = !file.inline || (has_photos && file.size >= PHOTO_BYTES_MIN);
-    file.content_type == "application/pdf" || (file.content_type.starts_with("image/") && is_photo)
+    let has_ending = |ending: &&str| file.name.to_ascii_lowercase().ends_with(ending);
+    let is_picture = file.content_type.starts_with("image/") || ENDINGS.iter().any(has_ending);
+    file.content_type == "application/pdf" || (is_picture && is_photo)
 }
 
 /// Many shops attach an invoice and a receipt of one purchase, each with a number of its own.

@@ -11,6 +11,8 @@ pub(crate) const NAME_CHARS_MAX: usize = 120;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Receipt {
     pub merchant: Option<Field<String>>,
+    #[serde(default)]
+    pub seller: Seller,
     pub date: Option<Field<Date>>,
     /// Hour and minute. Time and number tell equal purchases of one day apart.
     pub time: Option<Field<String>>,
@@ -32,6 +34,22 @@ pub struct Receipt {
     pub is_letter: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub model: Option<Advice>,
+}
+
+/// Tells a seller without its name. The numbers have only their last digits.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Seller {
+    pub tax_number: Option<String>,
+    pub telephone: Option<String>,
+    pub address: Option<String>,
+}
+
+impl Seller {
+    /// The strongest key that both have decides: the shops of a mall share their address.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        let [a, b] = [self, other].map(|one| [&one.tax_number, &one.telephone, &one.address]);
+        a.iter().zip(b).find_map(|(a, b)| Some(a.as_ref()? == b.as_ref()?)) == Some(true)
+    }
 }
 
 /// The part that a model had in a reading.

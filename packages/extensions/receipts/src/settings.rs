@@ -1,5 +1,6 @@
 //! The owner's settings. They decide only where the receipt does not.
 
+use serde::Deserialize;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default)]
@@ -12,23 +13,27 @@ pub struct Settings {
 }
 
 /// The order of day and month in a date like 03/04/2026.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Order {
     #[default]
     Unknown,
     DayFirst,
     MonthFirst,
+    YearFirst,
+}
+
+impl Order {
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        serde_json::from_value(name.into()).ok()
+    }
 }
 
 impl Settings {
     pub(crate) fn parse(table: &BTreeMap<String, String>) -> Result<Self, String> {
         let given = |name| table.get(name).map(String::as_str).filter(|text| !text.is_empty());
-        let date_order = match given("date_order") {
-            None | Some("unknown") => Order::Unknown,
-            Some("day-first") => Order::DayFirst,
-            Some("month-first") => Order::MonthFirst,
-            Some(_) => Err("setting date_order: wants day-first, month-first or unknown")?,
-        };
+        let date_order = Order::named(given("date_order").unwrap_or("unknown"))
+            .ok_or("setting date_order: wants day-first, month-first, year-first or unknown")?;
         let currency = given("currency").map(currency_code).transpose();
         let currency = currency.map_err(|e| format!("setting currency: {e}"))?;
         let asks_model = match given("model") {

@@ -4,7 +4,7 @@
 use crate::{
     date::Date,
     money::Money,
-    receipt::{Doubt, Receipt, Subject, value},
+    receipt::{Doubt, Receipt, Seller, Subject, value},
 };
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +34,10 @@ pub(crate) struct Summary {
     /// The path of the file that counts instead.
     pub(crate) same_as: Option<String>,
     pub(crate) merchant: Option<String>,
+    #[serde(default)]
+    pub(crate) seller: Seller,
+    /// The merchant, if it comes from the correction of another receipt.
+    pub(crate) taught: Option<String>,
     pub(crate) date: Option<Date>,
     /// A search compares whole fields. So `month` and `review` repeat other fields.
     pub(crate) month: Option<String>,
@@ -63,6 +67,7 @@ impl Summary {
     pub(crate) fn of(receipt: &Receipt) -> Self {
         Self {
             merchant: value(&receipt.merchant),
+            seller: receipt.seller.clone(),
             date: value(&receipt.date),
             month: value(&receipt.date).map(Date::month),
             time: value(&receipt.time),
@@ -80,6 +85,12 @@ impl Summary {
     /// A person's answer to `ignore` or `duplicate`.
     pub(crate) fn answer(&self, question: &str) -> Option<bool> {
         self.correction.get(question)?.as_bool()
+    }
+
+    /// The name that a person has given to the seller of these bytes.
+    pub(crate) fn given_name(&self) -> Option<&String> {
+        let is_stale = self.correction.get("content").is_some_and(|hash| *hash != self.content);
+        self.merchant.as_ref().filter(|_| self.corrected.contains(&Subject::Merchant) && !is_stale)
     }
 
     /// Takes the ledger's verdict. A file that does not count has no doubts about its values.

@@ -3,10 +3,11 @@
 
 use althing_sdk::extension::{
     Client, Event, Extension as _, Kind,
+    ops::OcrLine,
     testing::{MockHost, error},
 };
 use proptest::{prelude::*, test_runner::RngSeed};
-use receipts::Receipts;
+use receipts::{Receipts, Scan};
 use serde_json::{Value, json};
 
 const OCR: &str = "query:ai.ocr.v1";
@@ -42,7 +43,8 @@ impl Folder {
         let owner = self.owner.clone();
         self.host.answer(OCR, move |input| {
             let bytes = owner.read_capsule(input["path"].as_str().unwrap())?;
-            Ok(json!({"text": String::from_utf8_lossy(&bytes).replace('|', "\n")}))
+            let text = String::from_utf8_lossy(&bytes).replace('|', "\n");
+            Ok(json!(Scan { text, ..Scan::default() }))
         });
     }
 
@@ -113,6 +115,45 @@ fn a_correction_outlives_a_move_new_settings_and_new_bytes() {
     let values = |of: Value| json!([of["date"], of["currency"], of["needs_review"][0]["field"]]);
     assert_eq!(values(folder.summary("b")), json!(["2025-03-04", "GBP", null]));
     assert_eq!(values(folder.put("b", BREAD)), json!(["2025-03-04", "EUR", "correction"]));
+}
+
+#[test]
+fn a_corrected_merchant_names_the_other_receipts_of_its_seller() {
+    let mut folder = Folder::new();
+    let paper = |head: &str, total: u8| format!("{head}|2025-03-24|Total £{total}.00");
+    folder.put("a", &paper("HPx|9 Dock Road|Tel 020 7946 0111|VAT No 123 4567 89", 1));
+    assert_eq!(folder.put("b", &paper("HRy|VAT GB123456789", 2))["review"], true);
+    folder.correct("a", json!({"merchant": "Heron"}));
+    assert_eq!(folder.summary("b")["merchant"], "Heron");
+    assert_eq!(folder.summary("b")["review"], false);
+    let mut folder = Folder::start(folder.host);
+    for (head, total, merchant) in [
+        ("HRy|Phone +44 20 7946 0111", 3, "Heron"),
+        ("HRy|(020) 7946-0111", 7, "Heron"),
+        ("HRy|9 DOCK ROAD", 4, "Heron"),
+        ("Next Door|9 Dock Road|Tel 020 7946 0222", 5, "Next Door"),
+        ("Quill Ltd|Bill to|Heron|VAT No 123 4567 89", 6, "Quill Ltd"),
+    ] {
+        assert_eq!(folder.put("c", &paper(head, total))["merchant"], merchant, "{head}");
+    }
+    folder.owner.delete_entry(path("a")).unwrap();
+    assert_eq!(folder.summary("b")["merchant"], "HRy");
+}
+
+#[test]
+fn a_scanners_guess_needs_review_and_is_read_again_with_the_model() {
+    let mut folder = Folder::new();
+    let text = "Summe 4,30 €".to_owned();
+    let lines = vec![OcrLine { text: text.clone(), confidence: 0.0, ..OcrLine::default() }];
+    let scan = json!(Scan { text, lines, ..Scan::default() });
+    folder.host.answer(OCR, move |_| Ok(scan.clone()));
+    assert!(folder.put("a", BREAD)["needs_review"].to_string().contains("hidden text"));
+    assert_eq!(folder.correct("a", json!({"category": "gifts"}))["total"], "4.30");
+    folder.provide_ocr();
+    folder.host.emit(Event::Resync { reason: "model".into() });
+    let summary = folder.summary("a");
+    assert_eq!([&summary["total"], &summary["category"]], ["4.50", "gifts"]);
+    assert_eq!(summary["review"], false);
 }
 
 #[test]

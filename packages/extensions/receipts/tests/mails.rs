@@ -250,3 +250,15 @@ fn without_a_model_the_extension_reads_by_itself_and_asks_again_after_a_reload()
         assert_eq!(inbox.receipt("/receipts/in/a")["total"]["value"], "12.40");
     }
 }
+
+#[test]
+fn a_picture_counts_by_its_media_type_or_by_its_ending() {
+    let unknown = "application/octet-stream";
+    for (name, kind) in [("a", "image/heic"), ("a.HEIC", unknown), ("a.tif", unknown)] {
+        let mut mail = mail("Photo", "", &[(name, BREAD)]);
+        mail["attachments"][0]["content_type"] = kind.into();
+        let mut inbox = Inbox::new("off");
+        assert_eq!(inbox.receive(&mail)["total"]["value"], "4.50", "{name}");
+        assert_eq!(inbox.put(name, NAILS)["total"]["value"], "7.00", "{name}");
+    }
+}

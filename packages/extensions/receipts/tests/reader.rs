@@ -1,5 +1,6 @@
 //! The reader, on invented receipts. In their texts, `|` ends a row.
 
+use althing_sdk::extension::ops::{OcrPage, OcrSource};
 use proptest::{prelude::*, test_runner::RngSeed};
 use receipts::{Attachment, Order, Scan, Settings, read};
 use serde_json::{Value, json};
@@ -59,9 +60,10 @@ fn amounts_are_read_in_every_spelling() {
             ("Total £1,234.56", "1234.56 GBP"),
             ("Total 1\u{202f}234,56 EUR", "1234.56 EUR"),
             ("Total CHF 1’234.50", "1234.50 CHF"),
-            ("Total Rs. 1,23,456.00", "123456.00 INR"),
-            ("Grand Total  Rs 1840", "1840.00 INR"),
-            ("Total Rs. 815/-", "815.00 INR"),
+            ("Mumbai|Total Rs. 1,23,456.00", "123456.00 INR"),
+            ("Delhi|Grand Total  Rs 1840", "1840.00 INR"),
+            ("Total Rs. 815/-", "815.00 INR?"),
+            ("Lahore|Total Rs. 815/-", "815.00 PKR"),
             ("Total Fr. 31.50", "31.50 CHF"),
             ("Cap 31.50|Total 31.50|Mo-Fr 8.00", "31.50 -?"),
             ("Summe 12,- €", "12.00 EUR"),
@@ -188,6 +190,82 @@ fn a_weak_choice_of_the_merchant_needs_review() {
 }
 
 #[test]
+fn a_merchant_is_sure_only_if_more_than_its_place_confirms_it() {
+    check(
+        "merchant",
+        &[
+            ("DINE IN|Copper Kettle|7 Quay Road|Total 9.00", "Copper Kettle?"),
+            ("Fresh Every Morning|Total 9.00|Thank you for visiting|Heron Pantry", "Heron Pantry"),
+            ("Your Friendly Market|9 Dock Road|Total 9.00", "Your Friendly Market?"),
+            ("HPx|9 Dock Road|Total 9.00", "HPx?"),
+            ("HPx|Heron Pantry|Total 9.00|www.heronpantry.example", "Heron Pantry"),
+            ("Heron Pantry|Total 9.00|Heron Pantry wishes a good day", "Heron Pantry"),
+            ("Copper Kettle|Italian Restaurant|Total 9.00", "Italian Restaurant?"),
+            ("Copper Kettle|Market Street|Total 9.00", "Copper Kettle?"),
+            ("Copper Kettle|Bistro & Cafe|Total 9.00", "Copper Kettle"),
+            ("Hotel|Zum Reiher|Summe 9,00", "Hotel Zum Reiher"),
+            ("Heron #1234|RENO NV 89501|Total 9.00|tellheron.com", "Heron"),
+            ("Heron|Total 9.00|KEEP THIS AS PROOF|THANKS FOR SHOPPING WITH US TODAY", "Heron?"),
+            ("HPx|Total 9.00|www.heronpantry.example", "heronpantry?"),
+            ("HPx|Total 9.00|till@gmail.com", "HPx?"),
+            ("STADTAPOTHEKE|Inhaber Kern|Summe 9,00", "STADTAPOTHEKE"),
+            ("Кассовый чек|ООО Цапля|Итого 9,00", "ООО Цапля"),
+            ("Stadtverkehr|Zone AB|Summe 9,00", "Zone AB?"),
+            ("Heron Hardware|Leeds LS1 4AB|Total 9.00", "Heron Hardware"),
+            ("Galeb d.o.o.|Ukupno 9,00", "Galeb d.o.o."),
+            ("柳树茶业有限公司|总计 9.00", "柳树茶业有限公司"),
+        ],
+    );
+}
+
+#[test]
+fn labels_and_currencies_of_many_countries_are_known() {
+    check(
+        "total currency",
+        &[
+            ("Kava 14,00|Sok 22,00|Ukupno 36,00 kn|Gotovina 50,00 kn|Povrat 14,00 kn", "36.00 HRK"),
+            ("Ukupno 36,00 kn|Ukupno 4,78 EUR", "36.00 HRK"),
+            ("Ukupno 36,00 kn / 4,78 EUR", "36.00 HRK"),
+            ("Total 4,78 EUR / 9,35 лв", "4.78 EUR"),
+            ("東京|領収書|小計 1,200|合計 1,200|お預り 2,000|お釣り 800", "1200.00 JPY"),
+            ("Suma 12,00 LTL", "12.00 LTL"),
+            ("Tel +48 22 000 00 00|Razem 9,50", "9.50 PLN"),
+            ("Leith EH6 7AA|Total 9.50", "9.50 GBP"),
+            ("Halifax B3H 1A1|Total $9.50", "9.50 CAD"),
+            ("Fahrpreis 2,80 €", "2.80 EUR"),
+            ("绿茶 28.00|包子 18.00|总计 RMB 46.00|现金 RMB 100.00|找零 RMB 54.00", "46.00 CNY"),
+            ("領収書|合計￥１，２００|お預り￥２，０００|お釣り￥８００", "1200.00 JPY"),
+            ("Fizetendő 1 250 Ft|Készpénz 2 000 Ft|Visszajáró 750 Ft", "1250.00 HUF"),
+            ("ΣΥΝΟΛΟ 7,40 €|ΜΕΤΡΗΤΑ 10,00|ΡΕΣΤΑ 2,60", "7.40 EUR"),
+            ("СУМА 85,00 грн|ГОТІВКА 100,00|РЕШТА 15,00", "85.00 UAH"),
+            ("TOPLAM 85,00 TL|NAKİT 100,00|PARA ÜSTÜ 15,00", "85.00 TRY"),
+            ("Total ₪12.00", "12.00 ILS"),
+            ("Total PEN 12.00", "12.00 PEN"),
+            ("PEN 12.00|Total 12.00", "12.00 -?"),
+            ("Ahornstraße 3|10115 Berlin|Summe 9,50", "9.50 EUR"),
+            ("Zagreb|OIB 1|Ukupno 9,50", "9.50 EUR?"),
+        ],
+    );
+}
+
+#[test]
+fn a_total_from_pixels_is_sure_only_if_the_paper_confirms_it() {
+    for (text, wanted) in [
+        ("Total 12.00", "12.00?"),
+        ("Tea 5.00|Cake 7.00|Total 12.00", "12.00"),
+        ("Total 12.00|VAT 20% 2.00", "12.00"),
+        ("Total 12.00|VAT  Net  Amount|A  10.00  2.00", "12.00"),
+        ("Total 13.00|VAT 20% 2.00", "13.00?"),
+        ("Tea 5.00|Cake 1.00|Total 12.00|Cash 20.00|Change 8.00", "12.00"),
+    ] {
+        let pages = vec![OcrPage { source: OcrSource::Pixels, ..OcrPage::default() }];
+        let scan = Scan { text: text.replace('|', "\n"), pages, ..Scan::default() };
+        let receipt = read(&scan, &Settings::default());
+        assert_eq!(values(&json!(receipt), "total"), wanted, "{text}");
+    }
+}
+
+#[test]
 fn sums_that_do_not_add_up_need_review() {
     check(
         "total",
@@ -257,6 +335,10 @@ fn dates_are_read_in_every_spelling() {
         "24 de marzo de 2025",
         "24/03/202510:15",
         "2025年3月24日",
+        "25年3月24日",
+        "令和7年3月24日",
+        "領収書|25/03/24",
+        "Stockholm|25-03-24",
         "Date: 20250324",
         "24 Mar 25, 10:15",
         "Due date 30/04/2025|Date 24/03/2025",

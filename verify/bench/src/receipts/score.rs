@@ -5,8 +5,6 @@ use serde_json::Value;
 use std::{collections::BTreeMap, time::Duration};
 
 const FIELDS: [&str; 5] = ["total", "date", "currency", "tax", "merchant"];
-/// The first fields decide the monthly totals.
-const DECISIVE: usize = 3;
 /// Labels spell names in their own way.
 const SIMILARITY_MIN: f64 = 0.7;
 
@@ -14,7 +12,7 @@ struct Score {
     /// For each of `FIELDS` whose truth is known: whether the likelier reading is right.
     right: [Option<bool>; 5],
     is_marked: bool,
-    /// A decisive field is wrong, and neither that field nor the whole file is marked.
+    /// A field is wrong, and neither that field nor the whole file is marked.
     is_silently_wrong: bool,
     took: Duration,
 }
@@ -42,13 +40,12 @@ impl Scores {
         ];
         let doubts = summary["needs_review"].as_array().into_iter().flatten();
         let marked: Vec<_> = doubts.filter_map(|doubt| doubt["field"].as_str()).collect();
-        let wrong =
-            |count| (0..count).filter(|at: &usize| right[*at] == Some(false)).map(|at| FIELDS[at]);
+        let wrong = || FIELDS.into_iter().zip(right).filter(|(_, right)| *right == Some(false));
         let is_silently_wrong =
-            !marked.contains(&"file") && wrong(DECISIVE).any(|field| !marked.contains(&field));
+            !marked.contains(&"file") && wrong().any(|(field, _)| !marked.contains(&field));
         let score = Score { right, is_marked: !marked.is_empty(), is_silently_wrong, took };
         self.0.entry(kind).or_default().push(score);
-        let wrong = wrong(FIELDS.len()).map(|field| format!("wrong {field} {:?}", read(field)));
+        let wrong = wrong().map(|(field, _)| format!("wrong {field} {:?}", read(field)));
         let notes: Vec<_> =
             wrong.chain(marked.iter().map(|field| format!("marked {field}"))).collect();
         if notes.is_empty() { "right".into() } else { notes.join(", ") }

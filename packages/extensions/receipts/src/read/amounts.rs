@@ -1,6 +1,6 @@
 //! Finds amounts: `1.234,56`, `1,234.56`, `1 234,56`, `1'234.50`, `12,-`, `12€50`, `¥1,200`.
 
-use super::{currency, words::Words};
+use super::{currency, figures};
 use crate::money::Money;
 use std::ops::Range;
 
@@ -91,7 +91,7 @@ fn amount(text: &str, span: Range<usize>) -> Option<Amount> {
         _ if [",-", ".-", "/-"].iter().any(|dash| after.starts_with(dash)) => (number, ""),
         // Without decimals, only a currency or the label makes a number an amount.
         _ if mark.is_some() && !has_mils && !after.starts_with(['/', '-', ':']) => (number, ""),
-        _ if after.is_empty() && is_bare_total(before) => (number, ""),
+        _ if after.is_empty() && figures::is_bare_label(before, number) => (number, ""),
         _ => return None,
     };
     let value: Money = format!("{}.{part}", ungrouped(whole)?).parse().ok()?;
@@ -100,11 +100,6 @@ fn amount(text: &str, span: Range<usize>) -> Option<Amount> {
         || after.split(' ').next() == Some("-")
         || (lead.ends_with('(') && after.starts_with(')'));
     Some(Amount { value: if is_negative { -value } else { value }, span })
-}
-
-fn is_bare_total(label: &str) -> bool {
-    !label.contains(char::is_numeric)
-        && ["total", "totale", "grandtotal", "summe", "合計"].contains(&Words::of(label).letters())
 }
 
 /// The digits of a whole number, if its groups are thousands or the lakhs of India.

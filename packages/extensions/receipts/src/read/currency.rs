@@ -1,97 +1,111 @@
 //! Finds the currency by its code or sign.
 
-use super::{region::Country, rows::Row};
+use super::{figures, region::Country, rows::Row, words::records};
 use crate::{
     receipt::{Doubt, Field, Source, Subject},
     settings::Settings,
 };
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Range, sync::LazyLock};
 
-/// Codes of ISO 4217, without the codes that are common words.
-const CODES: &str = "EUR USD GBP CHF JPY CNY INR MYR SGD AUD NZD CAD HKD SEK NOK DKK ISK PLN CZK \
-    HUF RON BGN RSD UAH BRL MXN ARS CLP ZAR AED SAR ILS EGP KES NGN THB IDR VND KRW TWD KWD BHD \
-    OMR JOD TND";
+/// Each currency of ISO 4217, also the ended ones: code, decimals and signs.
+const CURRENCIES: &str = include_str!("../../lists/currencies.txt");
+const SIGNS: &str = include_str!("../../lists/signs.txt");
+/// Far from amounts, these marks are parts of names.
+const NAMES: [&str; 9] = ["BHD", "DIN", "FT", "KC", "KN", "KR", "LEI", "PHP", "TL"];
 
-/// Signs, and the currencies that each sign can mean, the likeliest first.
-const SIGNS: &[(&str, &str)] = &[
-    ("€ Euro EURO euro euros Eur", "EUR"),
-    ("£", "GBP"),
-    ("$", "USD CAD AUD NZD SGD HKD MXN ARS CLP TWD MYR"),
-    ("US$", "USD"),
-    ("C$ CA$", "CAD"),
-    ("A$ AU$", "AUD"),
-    ("NZ$", "NZD"),
-    ("S$", "SGD"),
-    ("HK$", "HKD"),
-    ("R$", "BRL"),
-    ("RM Rm Ringgit RINGGIT", "MYR"),
-    ("₹ Rs", "INR"),
-    ("Rp", "IDR"),
-    ("¥", "JPY CNY"),
-    ("円", "JPY"),
-    ("元", "CNY"),
-    ("₩", "KRW"),
-    ("฿", "THB"),
-    ("₺", "TRY"),
-    ("₱", "PHP"),
-    ("kr Kr", "SEK NOK DKK ISK"),
-    ("zł", "PLN"),
-    ("Kč", "CZK"),
-    ("Ft", "HUF"),
-    ("SFr", "CHF"),
-];
+/// The currencies that a code or a sign can mean, the likeliest first.
+type Codes = &'static [&'static str];
 
-/// The codes that `mark` can mean, separated by blanks.
-fn meanings(mark: &str) -> Option<&'static str> {
-    let sign = || SIGNS.iter().find(|(signs, _)| signs.split(' ').any(|sign| sign == mark));
-    CODES.split(' ').find(|code| *code == mark).or_else(|| sign().map(|(_, codes)| *codes))
-}
+/// Codes like ALL, CUP and PEN are words too, so only `SIGNS` adds marks of letters.
+static MARKS: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
+    let mut marks = BTreeMap::<_, Vec<_>>::new();
+    for [code, _, signs] in records(CURRENCIES) {
+        for sign in signs.split(' ').filter(|sign| !sign.chars().all(char::is_alphabetic)) {
+            marks.entry(sign).or_default().push(code);
+        }
+    }
+    for [signs, codes] in records(SIGNS) {
+        for sign in signs.split(' ') {
+            marks.insert(sign, if codes.is_empty() { sign } else { codes }.split(' ').collect());
+        }
+    }
+    marks
+});
 
-pub(super) fn is_mark(word: &str) -> bool {
-    meanings(word).is_some()
+pub(super) fn meanings(mark: &str) -> Option<Codes> {
+    MARKS.get(mark).map(Vec::as_slice)
 }
 
 pub(super) fn has_three_decimals(mark: &str) -> bool {
-    ["KWD", "BHD", "OMR", "JOD", "TND"].contains(&mark)
+    records(CURRENCIES).any(|[code, decimals]| code == mark && decimals == "3")
 }
 
 fn is_outside_mark(c: char) -> bool {
-    !c.is_alphabetic() && !"€£$₹¥₩฿₺₱".contains(c)
+    !c.is_alphabetic() && !matches!(c, '$' | '£' | '¥' | '֏' | '฿' | '₠'..='⃀' | '￠'..='￦')
+}
+
+/// No blank stands between a label and its sign in Chinese and Japanese, or if OCR has lost it.
+fn without_label(word: &str) -> &str {
+    if MARKS.contains_key(word) { word } else { word.trim_matches(char::is_alphabetic) }
 }
 
 /// The code or sign that belongs to the number between `before` and `after`.
 pub(super) fn mark_beside<'a>(before: &'a str, after: &'a str) -> Option<&'a str> {
     let before = before.strip_suffix(' ').unwrap_or(before).trim_end_matches('.');
     let after = after.strip_prefix(' ').unwrap_or(after);
-    let left = before.rsplit(is_outside_mark).next();
+    let left = before.rsplit(is_outside_mark).next().map(without_label);
     // In "2 $3.00", the sign belongs to the next number.
     let is_free = |mark: &&str| !after[mark.len()..].chars().take(2).any(char::is_numeric);
     let right = after.split(is_outside_mark).next().filter(is_free);
-    left.into_iter().chain(right).find(|mark| is_mark(mark))
+    left.into_iter().chain(right).find(|mark| MARKS.contains_key(mark))
+}
+
+/// Drops the amounts below the first total that are in another currency. They only inform.
+pub(super) fn drop_converted(rows: &mut [Row]) {
+    let mut own = None;
+    for Row { text, words, amounts, .. } in rows {
+        let codes =
+            |span: &Range<usize>| meanings(mark_beside(&text[..span.start], &text[span.end..])?);
+        if own.is_none() && words.has(figures::TOTAL) {
+            own = amounts.iter().find_map(|amount| codes(&amount.span));
+        }
+        amounts.retain(|amount| {
+            let both = own.zip(codes(&amount.span));
+            both.is_none_or(|(own, codes)| own.iter().any(|code| codes.contains(code)))
+        });
+    }
 }
 
 pub(super) fn find(
     rows: &[Row],
     total: &Source,
-    country: Option<(&Country, &Row)>,
+    country: Option<Country>,
     settings: &Settings,
     doubts: &mut Vec<Doubt>,
 ) -> Option<Field<String>> {
     let marks = marks(rows, total);
-    let local = country.map(|(country, row)| row.field(country.currency.to_owned()));
+    let local = country.iter().flat_map(|country| {
+        country.currencies.split(' ').map(|code| country.row.field(code.to_owned()))
+    });
     let home =
         settings.currency.clone().map(|code| Field::given_by("the setting `currency`", code));
     let Some((codes, (_, row))) = marks.iter().max_by_key(|(_, (weight, _))| weight) else {
-        let mut guesses: Vec<_> = local.iter().chain(&home).map(|guess| &guess.value).collect();
-        guesses.dedup();
-        if home.is_none() || guesses.len() > 1 {
-            let doubt = Doubt::new(Subject::Currency, "the receipt names no currency");
-            doubts.push(doubt.between(guesses));
+        // A code that may be a word counts only beside the total, and only for lack of another mark.
+        let is_beside = |code: &str| total.text.split(is_outside_mark).any(|word| word == code);
+        if let Some([code]) = records(CURRENCIES).find(|[code]| is_beside(code)) {
+            return Some(Field { value: code.into(), source: total.clone() });
         }
-        return local.or(home);
+        let is_sure = home.is_some() || country.is_some_and(|country| country.is_sure);
+        let mut guesses: Vec<_> = local.chain(home).collect();
+        guesses.dedup_by(|a, b| a.value == b.value);
+        if !is_sure || guesses.len() > 1 {
+            let doubt = Doubt::new(Subject::Currency, "the receipt names no currency");
+            doubts.push(doubt.between(guesses.iter().map(|guess| &guess.value)));
+        }
+        return guesses.into_iter().next();
     };
-    let codes: Vec<_> = codes.split(' ').collect();
-    let named = marks.iter().map(|(code, (_, row))| row.field((*code).to_owned()));
+    let named = marks.iter().filter(|(codes, _)| codes.len() == 1);
+    let named = named.map(|(codes, (_, row))| row.field(codes.concat()));
     let decided = named.chain(local).chain(home).find(|code| codes.contains(&code.value.as_str()));
     decided.or_else(|| {
         let doubt = Doubt::new(Subject::Currency, "several currencies have this sign");
@@ -102,26 +116,27 @@ pub(super) fn find(
 
 /// The row whose mark can mean `code`. Only the marks of the currency that the receipt uses most count.
 pub(super) fn row_of<'a>(rows: &'a [Row], total: &Source, code: &str) -> Option<&'a Row> {
-    let (codes, (_, row)) =
-        marks(rows, total).into_iter().max_by_key(|(_, (weight, _))| *weight)?;
-    codes.split(' ').any(|meant| meant == code).then_some(row)
+    let (codes, (_, row)) = marks(rows, total).into_iter().max_by_key(|mark| mark.1.0)?;
+    codes.contains(&code).then_some(row)
 }
 
 /// The meanings of the printed marks, each with its weight and its best row.
-fn marks<'a>(rows: &'a [Row], total: &Source) -> BTreeMap<&'static str, (usize, &'a Row)> {
+fn marks<'a>(rows: &'a [Row], total: &Source) -> BTreeMap<Codes, (usize, &'a Row)> {
     let mut marks = BTreeMap::new();
     for row in rows {
+        let mut is_first = true;
         for word in row.text.split(is_outside_mark).filter(|word| !word.is_empty()) {
-            // OCR may join a sign to its label. Far from amounts, "Euro" and "BHD" are in names.
-            let codes = meanings(word).or_else(|| meanings(word.trim_matches(char::is_alphabetic)));
+            let codes = meanings(without_label(word));
             // In other rows, "Fr." is Friday.
-            let codes = codes.or((word == "Fr" && Some(row.line) == total.line).then_some("CHF"));
-            let may_be_name =
-                row.amounts.is_empty() && (word.contains(char::is_lowercase) || word == "BHD");
+            let codes =
+                codes.or((word == "Fr" && Some(row.line) == total.line).then_some(&["CHF"][..]));
+            // Far from amounts, small letters are a word too.
+            let may_be_name = row.amounts.is_empty()
+                && (word.is_ascii() && word.contains(char::is_lowercase) || NAMES.contains(&word));
             let Some(codes) = codes.filter(|_| !may_be_name) else { continue };
             let (weight, best) = marks.entry(codes).or_insert((0, row));
             *weight += 1 + row.amounts.len();
-            if Some(row.line) == total.line {
+            if Some(row.line) == total.line && std::mem::take(&mut is_first) {
                 (*weight, *best) = (*weight + 10 * rows.len(), row);
             }
         }

@@ -8,32 +8,16 @@ use crate::{
 };
 use std::cmp::Reverse;
 
-/// The names of the months. The first three or more letters of a name stand for the name.
-const MONTHS: [&str; 12] = [
-    "january januari janner janvier enero gennaio janeiro",
-    "february februari fevrier febrero febbraio fevereiro",
-    "march marz maerz mrz mars maart mrt marzo marco mac",
-    "april avril abril aprile",
-    "may mei mayo maggio maio maj",
-    "june juni juin junio giugno junho",
-    "july juli juillet julio luglio julho",
-    "augustus augusti aout agosto ogos",
-    "september septembre septiembre settembre setembro",
-    "october oktober octobre octubre ottobre outubro",
-    "november novembre noviembre novembro",
-    "december dezember decembre diciembre dicembre dezembro",
-];
+/// A line of names for each month. The first three or more letters of a name stand for the name.
+const MONTHS: &str = include_str!("../../lists/months.txt");
 
-const ISSUED: &str = "invoice date|date of issue|issue*|bill date|receipt date|rechnungsdatum|\
-    belegdatum|factuurdatum|date de factur*|date de la facture|date factur*|emission|emision|\
-    data fattura|wystawienia";
-const DATED: &str = "date*|datum|fecha|data|dato|tarikh|invoice|*rechnung|facture|factuur";
-const OTHER: &str = "due|valid*|expir*|exp|until|before|by|from|period*|deliver*|ship*|order date|\
-    return*|check in|check out|fallig*|zahlbar|bis|*liefer*|leistung*|bestell*|*zeitraum|echeance|\
-    limite|livraison|commande|avant|jusqu*|au|verval*|orderdatum|lever*|vencimiento|scadenza|\
-    arrival|anreise|zur rechnung|original*";
+const ISSUED: &str = include_str!("../../lists/issued.txt");
+const DATED: &str = include_str!("../../lists/dated.txt");
+const OTHER: &str = include_str!("../../lists/other_days.txt");
 /// Below these headings, a date is the day of one item.
 const ITEM_COLUMNS: &str = "description|charges|beschreibung|bezeichnung|leistung|designation";
+/// The eras of Japan, each with the year before its first.
+const ERAS: [(&str, u32); 2] = [("令和", 2018), ("平成", 1988)];
 
 /// A date with a lower score has the label of another day, or stands inside a code.
 const SCORE_MIN: i32 = -1;
@@ -43,11 +27,16 @@ struct Printed<'a> {
     row: &'a Row,
     day_first: Option<Date>,
     month_first: Option<Date>,
+    /// The reading of 25/03/24 in China, Japan and Sweden.
+    year_first: Option<Date>,
     score: i32,
 }
 
 impl Printed<'_> {
     fn readings(&self, order: Order) -> Vec<Date> {
+        if let Some(date) = self.year_first.filter(|_| order == Order::YearFirst) {
+            return vec![date];
+        }
         let mut readings: Vec<_> = self.day_first.into_iter().chain(self.month_first).collect();
         readings.dedup();
         if order == Order::MonthFirst {
@@ -72,7 +61,7 @@ pub(super) fn find(rows: &[Row], leaning: Leaning, doubts: &mut Vec<Doubt>) -> O
     let agrees = |other: &&Printed| other.readings(order).contains(&date);
     let is_repeated = others.iter().any(|other| agrees(&other));
     let rival = others.iter().find(|other| other.score == best.score && !agrees(other));
-    let reason = if readings.len() > 1 && !is_sure {
+    let reason = if readings.len() > 1 && (!is_sure || order == Order::YearFirst) {
         Some("nothing on the receipt decides the order of day and month")
     } else if let Some(rival) = rival.filter(|_| !is_repeated) {
         readings.splice(1.., rival.readings(order).into_iter().take(1));
@@ -132,7 +121,8 @@ fn of_row<'a>(row: &'a Row, above: Option<&Row>) -> Vec<Printed<'a>> {
         // The end of a period has the label of its start.
         let start = dates.last().filter(|_| ["-", "to"].contains(&before.trim()));
         let score = start.map_or(score, |start: &Printed| start.score);
-        dates.push(Printed { row, day_first, month_first, score });
+        let year_first = format!("20{}-{}-{}", a.text, b.text, c.text).parse().ok();
+        dates.push(Printed { row, day_first, month_first, year_first, score });
         from = c.end();
     }
     dates
@@ -208,7 +198,11 @@ fn parse(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Dat
     if gaps[0].is_empty() && a.end() != b.start {
         return None;
     }
-    if a.text.len() == 4 {
+    let before = text[..a.start].trim_end();
+    if let Some((_, zero)) = ERAS.iter().find(|(era, _)| before.ends_with(era)) {
+        return only(Date::new(zero + small(a.text)?, small(b.text)?, small(last)?));
+    }
+    if a.text.len() == 4 || gaps[0] == "年" {
         let month = small(b.text).or_else(|| month(b.text))?;
         return only(Date::new(year(a.text)?, month, small(last)?));
     }
@@ -231,7 +225,7 @@ fn year(text: &str) -> Option<u32> {
 
 fn month(word: &str) -> Option<u32> {
     let words = Words::of(word);
-    let start = Some(words.letters()).filter(|letters| letters.len() >= 3)?;
+    let start = Some(words.letters()).filter(|letters| letters.chars().count() >= 3)?;
     let is_named = |names: &str| names.split(' ').any(|name| name.starts_with(start));
-    (1..).zip(MONTHS).find_map(|(month, names)| is_named(names).then_some(month))
+    (1..).zip(MONTHS.lines()).find_map(|(month, names)| is_named(names).then_some(month))
 }

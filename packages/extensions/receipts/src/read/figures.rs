@@ -10,40 +10,26 @@ const TAX_TABLE_ROWS_MAX: usize = 5;
 /// Rows of a list of suggested tips.
 const SUGGESTIONS_MAX: usize = 5;
 
-const TOTAL: &str = "*total*|tota|tot|ttl|totaal*|*summe|*gesamt*|betrag|bedrag|montant|\
-    importe|importo|suma|summa|sum|razem|celkem|i alt|yhteensa|osszesen|toplam|jumlah|brutto*|\
-    合計|合计|new charges|current charges|this month s charges";
-const FINAL: &str = "grand total*|net total*|nett|total rounded*|rounded total*|payable|to pay|\
-    invoice total|invoice amount|final total|ttc|a payer|zu zahlen*|endbetrag|endsumme|\
-    rechnungsbetrag|gesamtbetrag|te betalen|factuurbedrag|factuur totaal|a pagar|da pagare|\
-    complessivo|do zaplaty|att betala|a betale|k uhrade";
+pub(super) const TOTAL: &str = include_str!("../../lists/total.txt");
+const FINAL: &str = include_str!("../../lists/final.txt");
 const DUE: &str = "due|balance|zahlbetrag|restbetrag|solde|amount|amt";
-const NET: &str = "sub tota*|sub ttl|zwischensumme|zw summe|sous total|ht|hors tax*|\
-    *netto|nettobetrag|nettosumme|nettowert|nettoumsatz|nettopreis|\
-    *excl*|exkl*|ex vat|ex btw|before|ohne|imponib*|untaxed|taxable|net amount|net|小計";
-pub(super) const TAX: &str = "tax|taxe|taxes|vat|*gst|gst*|gsi|sst|hst|pst|qst|mwst*|ust|*steuer|\
-    steuerbetrag|tva|btw|iva|moms|mva|alv|ptu|dph|afa|kdv|*消費税*";
-const TAX_COLUMNS: &str =
-    "*summary|analysis|amount|amt|net*|brut*|ht|base|rate|taux|excl*|over|taxable|total";
+/// Alone, these labels name the price of a ticket. In a longer label, they belong to an item.
+const PRICES: &str = include_str!("../../lists/prices.txt");
+const NET: &str = include_str!("../../lists/net.txt");
+pub(super) const TAX: &str = include_str!("../../lists/tax.txt");
+const TAX_COLUMNS: &str = include_str!("../../lists/tax_columns.txt");
 const WITH: &str = "*incl*|inc|inci|inkl*|with|after|mit|compris*";
-const CASH: &str = "cash*|tender*|bar|bargeld|barzahlung|gegeben|geg|especes|contant*|efectivo|\
-    entregado|dinheiro|kontant*|gotowka|hotovost|tunai|received";
-const PAID: &str = "paid|payment|pay|card|visa*|master*|amex|maestro|debit|credit|girocard|ec|\
-    *karte|kartenzahlung|bezahlt|carte|cb|pin|pinnen|betaald|tarjeta|carta|pagamento|pagato|\
-    bancomat|kort|karta|paypal|twint|contactless";
-const CHANGE: &str = "change*|ruckgeld|rueckgeld|zuruck|wechselgeld|retourgeld|rendu|monnaie|\
-    wisselgeld|terug|cambio|resto|troco|reszta|tillbaka|baki";
-const ROUNDING: &str = "round*|rnd|adj|adjustment|rundung*|arrondi|afronding|arrotond*|*avrund*";
-const DISCOUNT: &str = "disc|discount*|saving*|saved|*rabatt*|nachlass|skonto|gespart|remise*|\
-    abschlage|korting|descuento|sconto|coupon|voucher";
-const ASIDE: &str = "points|punkte|capital|previous|suggested|voordeel|weight|*gewicht|\
-    last bill|last invoice|letzte rechnung|letzten rechnung|brought forward";
+const CASH: &str = include_str!("../../lists/cash.txt");
+const PAID: &str = include_str!("../../lists/paid.txt");
+const CHANGE: &str = include_str!("../../lists/change.txt");
+const ROUNDING: &str = include_str!("../../lists/rounding.txt");
+const DISCOUNT: &str = include_str!("../../lists/discount.txt");
+const ASIDE: &str = include_str!("../../lists/aside.txt");
 const EXTRA: &str = "deposit|*pfand*|leergut|consigne|statiegeld|zuschlage";
 pub(super) const TIP: &str = "tip|gratuity|trinkgeld|pourboire|fooi|propina|mancia";
-const PREPAID: &str = "gift*|geschenk*|gutscheinkarte|*cadeau*|regalo|advance|prepa*|deposit paid|\
-    anzahlung*|vorauszahlung*|acompte|aanbetaling|anticipo|acconto";
+const PREPAID: &str = include_str!("../../lists/prepaid.txt");
 const SIZES: &str = "ml|cl|mg|oz";
-const COUNT: &str = "qty|quantity|item|items|artikel|article|articles";
+const COUNT: &str = "qty|quantity|item|items|artikel|article|articles|*数量*|*件数*";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
@@ -155,6 +141,13 @@ fn is_suggestion(rows: &[Row]) -> bool {
     heading.is_some_and(|row| row.amounts.is_empty() && row.words.has(TIP))
 }
 
+/// Whether `label` alone makes the whole `number` an amount. "Cash 2" and "Net 30" are none.
+pub(super) fn is_bare_label(label: &str, number: &str) -> bool {
+    let labels =
+        if number.len() > 2 { &[TOTAL, FINAL, NET, CASH, CHANGE][..] } else { &[TOTAL, FINAL] };
+    !label.contains(char::is_numeric) && labels.iter().any(|list| Words::of(label).is(list))
+}
+
 pub(super) fn is_tax_heading(row: &Row) -> bool {
     row.amounts.is_empty() && row.words.has(TAX) && row.words.has(TAX_COLUMNS)
 }
@@ -199,7 +192,7 @@ pub(super) fn has_words(text: &str) -> bool {
     let words = || text.split(|c: char| !c.is_alphabetic());
     // Tills stress a label with blanks: "T O T A L".
     let is_spaced = words().filter(|word| word.len() == 1).count() > 4;
-    is_spaced || words().any(|word| word.len() > 1 && !currency::is_mark(word))
+    is_spaced || words().any(|word| word.len() > 1 && currency::meanings(word).is_none())
 }
 
 fn of_label(label: &str) -> Role {
@@ -242,7 +235,7 @@ fn of_words(label: &Words) -> Role {
         (label.has(PAID), Role::Paid),
         (is_total && label.has(COUNT), Role::Due),
         (is_total, Role::Total),
-        (label.has(DUE), Role::Due),
+        (label.has(DUE) || label.is(PRICES), Role::Due),
     ];
     rules.into_iter().find(|(holds, _)| *holds).map_or(Role::Plain, |(_, role)| role)
 }

@@ -12,8 +12,7 @@ use crate::{
     settings::Settings,
 };
 
-const RECEIPTS: &str = "receipt|invoice|*rechnung|quittung|*beleg|kassenbon|facture|recu|factuur|\
-    kassabon|factura|recibo|fattura|ricevuta|scontrino|kvitto|faktura|gutschrift|credit note";
+const RECEIPTS: &str = include_str!("../../lists/receipts.txt");
 /// The starts of subjects whose sender is not the shop.
 const PASSED_ON: [&str; 9] = ["fwd", "fw", "wg", "tr", "rv", "i", "doorst", "re", "aw"];
 

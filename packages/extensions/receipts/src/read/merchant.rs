@@ -7,60 +7,69 @@ use std::{cmp::Reverse, collections::BTreeSet};
 /// The name stands in so many rows at the top, or in the foot of an invoice.
 const HEAD_ROWS: usize = 12;
 const FOOT_ROWS: usize = 15;
-/// A name with a lower score is a guess.
+/// A name with a lower score is a guess, even if something confirms it.
 const SCORE_MIN: i32 = 6;
 /// Lines that a name and its address take. A company below them may be the buyer.
 const LETTERHEAD_LINES: usize = 5;
 
-const LEGAL_FORMS: &str = "*gmbh|ag|kg|ohg|gbr|ug|ltd|limited|llc|llp|inc|corp|corporation|plc|\
-    *bhd|sdn|berhad|s b|sarl|sas|eurl|s a|b v|n v|vof|srl|s p a|s l|lda|oy|aps|sp z o o";
-const TRADES: &str = "*enterprise*|*trading|company|co|store*|shop|centre|center|sons";
-const NO_NAMES: &str = "*invoice*|*receipt|bill|*rechnung*|quittung|kassenbon|*beleg|facture|\
-    factuur*|factura|fattura|ticket|kassabon|scontrino|documento|credit note|gutschrift|copy|\
-    welcome|willkommen|bienvenue|thank*|tel|phone|fax|date|*datum|page|seite|tax|gst|vat|reg|co no|\
-    company no|iban|bic|bank|www|http*|cashier|total|description|number";
-const STREETS: &str = "street|st|road|rd|ave|avenue|lane|*strasse|str|*weg|*platz|rue|*straat|\
-    calle|via|jalan*|jln|lot|no|taman|box|floor";
-const BUYERS: &str = "bill to|billed to|ship to|sold to|attn|t a v|customer|client|kunde|\
-    kaufer|herr*|frau|billing address|shipping address";
+const LEGAL_FORMS: &str = include_str!("../../lists/legal_forms.txt");
+/// Short legal forms. They are words too, so they count only at the end of a name.
+const LEGAL_ENDINGS: &str = include_str!("../../lists/legal_endings.txt");
+/// Hosts whose addresses any shop may have.
+const PROVIDERS: &str = include_str!("../../lists/providers.txt");
+const PLACES: &str = include_str!("../../lists/places.txt");
+pub(super) const NO_NAMES: &str = include_str!("../../lists/no_names.txt");
+pub(super) const STREETS: &str = include_str!("../../lists/streets.txt");
+pub(super) const BUYERS: &str = include_str!("../../lists/buyers.txt");
 const SEATS: &str = "siege social|registered office|sitz der gesellschaft|sede legale";
-/// Phrases that the seller's name follows.
-const INTRODUCTIONS: [&str; 11] = [
-    "sold by",
-    "verkauft von",
-    "vendu par",
-    "verkocht door",
-    "vendido por",
-    "venduto da",
-    "welcome to",
-    "shopping at",
-    "willkommen bei",
-    "bienvenue chez",
-    "welkom bij",
-];
+/// Phrases that the seller's name follows, one a line.
+const INTRODUCTIONS: &str = include_str!("../../lists/introductions.txt");
+/// Words of slogans. "Your friendly market" names a trade, and no shop.
+const SLOGANS: &str = include_str!("../../lists/slogans.txt");
+
+/// The evidence that a text is the seller's name.
+#[derive(Clone, Copy, Default)]
+struct Evidence {
+    score: i32,
+    /// A legal form, a web address, a second mention or a greeting.
+    is_confirmed: bool,
+    /// A trade or a short legal form. Other lines have such words too, so they confirm only the topmost name.
+    is_likely: bool,
+}
 
 pub(super) fn find(rows: &[Row], doubts: &mut Vec<Doubt>) -> Option<Field<String>> {
-    let domains = domains(rows);
+    let domains: Vec<_> = rows.iter().filter_map(domain).take(HEAD_ROWS).collect();
     let mut names = Vec::new();
     for (at, row) in rows.iter().enumerate() {
         if (at >= HEAD_ROWS && at + FOOT_ROWS < rows.len()) || !row.amounts.is_empty() {
             continue;
         }
         let is_buyer = rows[at.saturating_sub(1)..=at].iter().any(|row| row.words.has(BUYERS));
-        let heads_imprint = rows.get(at + 1).is_some_and(|below| below.words.has(SEATS));
+        let (above, below) = (rows[..at].last(), rows.get(at + 1));
+        let heads_imprint = below.is_some_and(|below| below.words.has(SEATS));
+        let imprint = 8 * i32::from(heads_imprint);
+        let follows_greeting = above.is_some_and(|above| trimmed(&above.text) == ("", true));
         for cell in row.cells().filter(|cell| !cell.ends_with(':')) {
             let (name, is_introduced) = trimmed(cell);
-            let Some(score) = score(name, &domains) else { continue };
-            let place = if at < HEAD_ROWS {
-                (6 - names.len() as i32).max(0)
-            } else {
-                7 * i32::from(heads_imprint)
-            };
-            let score = score + place + 6 * (i32::from(is_introduced) - i32::from(is_buyer));
-            names.push((score, row.field(completed(name, rows[..at].last()))));
+            let Some(mut evidence) = weigh(name, &domains) else { continue };
+            let place = if at < HEAD_ROWS { (6 - names.len() as i32).max(0) } else { imprint };
+            // "Thank you for shopping with us" introduces no name.
+            let is_introduced =
+                (is_introduced || follows_greeting) && !Words::of(name).is_titled(SLOGANS);
+            let is_repeated = at < HEAD_ROWS && is_mentioned(name, &rows[at + 1..]);
+            evidence.score += place + 6 * (i32::from(is_introduced) - i32::from(is_buyer));
+            evidence.score += i32::from(is_repeated) - 3 * i32::from(row.is_blurred);
+            evidence.is_confirmed |= is_repeated || is_introduced || heads_imprint;
+            if above.into_iter().chain(below).any(|row| is_only_trade(&row.text)) {
+                (evidence.score, evidence.is_likely) = (evidence.score + 1, true);
+            }
+            names.push((evidence, row.field(completed(name, above))));
         }
     }
-    names.sort_by_key(|(score, _)| Reverse(*score));
+    // If the name is only in a logo, the web address is the best guess.
+    let guess = Evidence { score: SCORE_MIN - 1, ..Evidence::default() };
+    names.extend(domains.into_iter().take(1).map(|domain| (guess, domain)));
+    names.sort_by_key(|(evidence, _)| Reverse(evidence.score));
     if let Some(reason) = weakness(&names) {
         let doubt = Doubt::new(Subject::Merchant, reason);
         doubts.push(doubt.between(names.iter().take(3).map(|(_, name)| &name.value)));
@@ -68,32 +77,46 @@ pub(super) fn find(rows: &[Row], doubts: &mut Vec<Doubt>) -> Option<Field<String
     names.into_iter().next().map(|(_, name)| name)
 }
 
+/// Whether the foot of the receipt has `name` again.
+fn is_mentioned(name: &str, below: &[Row]) -> bool {
+    let words = Words::of(name);
+    let mut foot = below.iter().rev().take(2 * FOOT_ROWS).filter(|row| row.amounts.is_empty());
+    // A town is repeated in addresses, and a few letters are in any text.
+    words.letters().len() > 3
+        && foot.any(|row| row.words.contains(&words) && !row.words.has(STREETS))
+}
+
 /// The row that has `name`, if a business can have that name.
 pub(super) fn row_of<'a>(rows: &'a [Row], name: &str) -> Option<&'a Row> {
-    score(name, &BTreeSet::new())?;
+    weigh(name, &[])?;
     let words = Words::of(name);
     rows.iter().find(|row| row.words.letters().contains(words.letters()) && !row.words.has(BUYERS))
 }
 
 /// The reason to doubt the first of `names`, which are sorted by their scores.
-fn weakness(names: &[(i32, Field<String>)]) -> Option<&'static str> {
-    let Some((_, best)) = names.first().filter(|(score, _)| *score >= SCORE_MIN) else {
+fn weakness(names: &[(Evidence, Field<String>)]) -> Option<&'static str> {
+    let Some((best, name)) = names.first().filter(|(best, _)| best.score >= SCORE_MIN) else {
         return Some("no line looks like the seller's name");
     };
-    let is_rival = |(score, name): &(i32, Field<String>)| {
-        *score > SCORE_MIN
-            && name.source.line.map(|line| line + LETTERHEAD_LINES) <= best.source.line
-            && !are_alike(&name.value, &best.value)
+    let distance = if best.is_confirmed { LETTERHEAD_LINES } else { 1 };
+    let is_rival = |(evidence, other): &(Evidence, Field<String>)| {
+        evidence.score + i32::from(!best.is_confirmed) >= SCORE_MIN
+            && other.source.line.map(|line| line + distance) <= name.source.line
+            && !are_alike(&other.value, &name.value)
     };
-    names.iter().any(is_rival).then_some("another name stands further up")
+    if names.iter().any(is_rival) {
+        return Some("another name stands further up");
+    }
+    (!best.is_confirmed && !best.is_likely)
+        .then_some("only its place says that this line is the seller's name")
 }
 
 /// The cell without greeting, address and register number; and whether a greeting was there.
 fn trimmed(cell: &str) -> (&str, bool) {
     let lower = cell.to_ascii_lowercase();
-    let start = INTRODUCTIONS.iter().find_map(|phrase| Some(lower.find(phrase)? + phrase.len()));
+    let start = INTRODUCTIONS.lines().find_map(|phrase| Some(lower.find(phrase)? + phrase.len()));
     let mut name = &cell[start.unwrap_or(0)..];
-    for separator in [" - ", ", ", "|", "·", "•", "("] {
+    for separator in [" - ", ", ", "|", "·", "•", "(", "#"] {
         while let Some((head, tail)) = name.rsplit_once(separator)
             && tail.contains(char::is_numeric)
         {
@@ -103,43 +126,68 @@ fn trimmed(cell: &str) -> (&str, bool) {
     (name.trim_matches([' ', ':', ',', '*', '-', '=', '!']), start.is_some())
 }
 
-/// How much `name` looks like the name of a business. None, if it cannot be one.
-fn score(name: &str, domains: &BTreeSet<String>) -> Option<i32> {
+/// The evidence in the words of `name`. None, if no business can have that name.
+fn weigh(name: &str, domains: &[Field<String>]) -> Option<Evidence> {
     let words = Words::of(name);
-    let digits = name.matches(char::is_numeric).count();
-    let is_company = words.has(LEGAL_FORMS) && words.position("kg|ag") != Some(0);
+    let (letters, digits) = (words.letters(), name.matches(char::is_numeric).count());
+    let ending = name.rsplit_once(' ').filter(|(_, last)| last.starts_with(char::is_uppercase));
+    let has_ending = ending.is_some_and(|(_, last)| Words::of(last).is(LEGAL_ENDINGS));
+    let is_company = has_ending || words.has(LEGAL_FORMS);
     let is_address = (digits > 3 && !is_company) || (digits > 0 && words.has(STREETS));
-    let is_text = words.letters().len() > digits.max(1) && words.count() <= 9;
+    let is_text = letters.len() > digits.max(1) && words.count() <= 9;
     if !is_text || name.contains(['@', ':']) || words.has(NO_NAMES) || is_address {
         return None;
     }
-    let evidence = [
+    let is_slogan = !is_company && words.count() > 2 && words.has(SLOGANS);
+    let is_own = !is_slogan && !is_only_trade(name);
+    let has_trade = is_own && category::trades().any(|list| words.has(list)) && !words.has(PLACES);
+    let is_domain = |domain: &Field<String>| match letters.len().min(domain.value.len()) {
+        ..4 => letters == domain.value,
+        4..8 => letters.contains(&domain.value) || domain.value.contains(letters),
+        _ => are_alike(letters, &domain.value),
+    };
+    let has_domain = is_own && domains.iter().any(is_domain);
+    let points = [
         (is_company, 6),
-        (!is_company && (words.has(TRADES) || category::of_trade(&words).is_some()), 1),
-        (domains.iter().any(|domain| words.letters().starts_with(domain)), 3),
+        (has_trade && !is_company, 2),
+        (has_domain, 3),
+        (!is_own, -4),
+        // OCR makes a few letters of a logo.
+        (letters.len() < 4, -2),
         (words.count() > 1 && !name.contains(char::is_lowercase), 1),
         // Notes by hand and specks come out in small letters.
-        (!name.contains(char::is_uppercase), -2),
+        (name.contains(char::is_lowercase) && !name.contains(char::is_uppercase), -2),
     ];
-    Some(evidence.iter().filter(|(holds, _)| *holds).map(|(_, points)| points).sum())
+    let score = points.iter().filter(|(holds, _)| *holds).map(|(_, points)| points).sum();
+    let is_confirmed = words.has(LEGAL_FORMS) || has_domain;
+    Some(Evidence { score, is_confirmed, is_likely: has_trade || has_ending })
 }
 
-/// If a row has little but the legal form, the name begins in the row above.
+/// "Bistro & Cafe" is only a part of a name.
+fn is_only_trade(text: &str) -> bool {
+    let mut words = text.split(' ').map(Words::of).filter(|word| word.count() > 0).peekable();
+    words.peek().is_some() && words.all(|word| category::trades().any(|list| word.is(list)))
+}
+
+/// If a row has little but the legal form, or stands below a trade, the name begins in the row above.
 fn completed(name: &str, above: Option<&Row>) -> String {
-    let is_rest = Words::of(name).position(LEGAL_FORMS).is_some_and(|at| at < 2)
-        || name.starts_with(['(', '&']);
-    match above.filter(|_| is_rest) {
+    let is_form = |word: Words| word.letters().len() < 3 || word.is(LEGAL_FORMS);
+    let is_rest = name.starts_with(['(', '&'])
+        || (Words::of(name).is_titled(LEGAL_FORMS) && name.split(' ').map(Words::of).all(is_form));
+    match above.filter(|above| is_rest || is_only_trade(&above.text)) {
         Some(above) => receipt::name(&format!("{} {name}", above.text)),
         None => receipt::name(name),
     }
 }
 
-/// The names in the receipt's addresses of web and mail.
-fn domains(rows: &[Row]) -> BTreeSet<String> {
-    let words = rows.iter().flat_map(|row| row.text.split(' '));
-    let hosts = words.filter_map(|word| word.split_once('@').or_else(|| word.split_once("www.")));
-    let names = hosts.filter_map(|(_, host)| Some(Words::of(host.split_once('.')?.0)));
-    names.map(|name| name.letters().to_owned()).filter(|name| name.len() > 3).collect()
+/// The name in the row's address of web or mail.
+fn domain(row: &Row) -> Option<Field<String>> {
+    let text = row.text.to_lowercase();
+    let is_host = |word: &&str| ["@", "www.", ".com"].iter().any(|sign| word.contains(sign));
+    let host = text.split([' ', '/', ':']).find(is_host)?.rsplit('@').next()?;
+    let mut labels = host.trim_end_matches('.').rsplit('.').skip(1).map(Words::of);
+    let name = labels.find(|label| !label.is("co|com|org|net") && label.letters().len() > 1)?;
+    (!name.is(PROVIDERS)).then(|| row.field(receipt::name(name.letters())))
 }
 
 /// Whether two readings may be of one name: the shorter shares most of its pairs of letters.

@@ -8,6 +8,7 @@
 //!   region, currency       where the receipt is from
 //!   dates, stamp           when it was printed, and its number
 //!   merchant, items, category
+//!   seller                 the numbers and the address that tell a seller without its name
 //!   mail                   the text of a mail, with its sender and its day
 //!   proposal               the checks of a model's values
 //!   xml                    ZUGFeRD and Factur-X, which need none of the above
@@ -27,6 +28,7 @@ mod merchant;
 mod proposal;
 mod region;
 mod rows;
+mod seller;
 mod stamp;
 mod tax;
 mod tip;
@@ -44,57 +46,44 @@ use crate::{
     receipt::{Doubt, Field, Receipt, Subject, value},
     settings::Settings,
 };
+use althing_sdk::extension::ops;
 use rows::{ROWS_MAX, Row};
-use serde::Deserialize;
 
-/// The part of the output of `query:ai.ocr.v1` that the reader uses.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-pub struct Scan {
-    pub text: String,
-    pub lines: Vec<Line>,
-    pub attachments: Vec<Attachment>,
-}
-
-/// A piece of a row.
-#[derive(Debug, Deserialize)]
-pub struct Line {
-    pub text: String,
-    pub row: usize,
-    pub confidence: f32,
-}
-
+/// The output of `query:ai.ocr.v1`.
+pub type Scan = ops::OcrOutput;
 /// An XML file inside a PDF.
-#[derive(Debug, Deserialize)]
-pub struct Attachment {
-    pub name: String,
-    pub text: String,
-}
+pub type Attachment = ops::OcrAttachment;
 
-const CREDIT_NOTES: &str = "credit note|credit memo|refund receipt|gutschrift|stornorechnung|\
-    avoir|facture d avoir|note de credit|creditnota|creditfactuur|nota di credito|nota de credito|\
-    rechnungskorrektur|korrekturrechnung";
-const REFUNDED: &str = "wird ihnen erstattet|betrag wird erstattet|wir erstatten ihnen|\
-    has been refunded|refunded to your|vous sera rembourse";
+const GUESS: &str = "the values are from a scanner's hidden text; compare them with the picture, \
+    or run `althing models install ocr` if the model is missing";
+const CREDIT_NOTES: &str = include_str!("../../lists/credit_notes.txt");
+const REFUNDED: &str = include_str!("../../lists/refunded.txt");
+
+/// Whether OCR has passed on the hidden text of a scanner, which has the confidence 0.
+pub(crate) fn is_guess(scan: &Scan) -> bool {
+    scan.lines.iter().any(|line| line.confidence == 0.0 && line.text.contains(char::is_numeric))
+}
 
 /// Reads a receipt. Each value that is not sure has an entry in `needs_review`.
 pub fn read(scan: &Scan, settings: &Settings) -> Receipt {
     let rows = rows::of(scan);
-    let mut faults = Vec::new();
+    let mut fault = None;
     let invoice = scan.attachments.iter().find_map(|file| {
-        xml::read(file).unwrap_or_else(|fault| {
-            faults.push(format!("the embedded XML {fault}; the values are from the pages"));
-            None
-        })
+        let note =
+            |why| fault = Some(format!("the embedded XML {why}; the values are from the pages"));
+        xml::read(file).map_err(note).ok()?
     });
     let mut receipt = invoice.unwrap_or_else(|| {
         if scan.text.lines().count() > ROWS_MAX {
-            faults.push(format!("the file has more than {ROWS_MAX} lines; the rest is not read"));
+            fault = Some(format!("the file has more than {ROWS_MAX} lines; the rest is not read"));
         }
+        let fault = fault.as_deref().or(is_guess(scan).then_some(GUESS));
         let mut receipt = printed(&rows, None, settings);
-        receipt.needs_review.extend(faults.pop().map(|fault| Doubt::new(Subject::File, fault)));
+        receipt.needs_review.extend(fault.map(|fault| Doubt::new(Subject::File, fault)));
         receipt
     });
+    let name_line = receipt.merchant.as_ref().and_then(|name| name.source.line);
+    receipt.seller = seller::find(&rows, name_line);
     receipt.category = category::find(&receipt, &rows);
     receipt
 }

@@ -49,13 +49,8 @@ pub(crate) fn weigh(
         let total = receipt.total.as_ref().ok_or(NOT_PRINTED)?;
         shown(currency::row_of(rows, &total.source, code), code)
     };
-    scales.weigh(
-        Subject::Currency,
-        &proposal.currency,
-        currency_code,
-        &mut receipt.currency,
-        currency,
-    );
+    let own = &mut receipt.currency;
+    scales.weigh(Subject::Currency, &proposal.currency, currency_code, own, currency);
     let date = |date: &Date| shown(dates::row_of(rows, *date), date);
     scales.weigh(Subject::Date, &proposal.date, str::parse, &mut receipt.date, date);
     let merchant = |name: &String| shown(merchant::row_of(rows, name), name);

@@ -3,16 +3,18 @@
 use super::{
     Scan,
     amounts::{self, Amount},
-    dates,
+    currency, dates,
     words::Words,
 };
 use crate::receipt::{Field, Source};
+use althing_sdk::extension::ops::OcrSource;
 
 /// Rows that are read: about 80 pages.
 pub(super) const ROWS_MAX: usize = 4_000;
 const ROW_CHARS_MAX: usize = 300;
 /// Below this confidence, OCR has often misread a character.
-const CONFIDENCE_MIN: f32 = 0.8;
+const CONFIDENCE_MIN: f64 = 0.8;
+const CLEAR_MIN: f64 = 0.9;
 
 #[derive(Debug)]
 pub(super) struct Row {
@@ -22,8 +24,12 @@ pub(super) struct Row {
     pub(super) text: String,
     pub(super) words: Words,
     pub(super) amounts: Vec<Amount>,
+    /// The characters are a reading of pixels, so any digit may be wrong.
+    pub(super) is_seen: bool,
     /// OCR is unsure of a number in this row.
     pub(super) is_faint: bool,
+    /// OCR is unsure of the whole row, as of a logo or of a note by hand.
+    pub(super) is_blurred: bool,
 }
 
 impl Row {
@@ -44,10 +50,11 @@ impl Row {
 pub(super) fn of(scan: &Scan) -> Vec<Row> {
     let mut rows: Vec<_> = scan.text.lines().take(ROWS_MAX).map(|text| (text, vec![])).collect();
     for line in &scan.lines {
-        if let Some((_, cells)) = rows.get_mut(line.row) {
+        if let Some((_, cells)) = rows.get_mut(line.row as usize) {
             cells.push(line);
         }
     }
+    let is_seen = scan.pages.iter().any(|page| page.source == OcrSource::Pixels);
     let rows = rows.into_iter().zip(1..).map(|((text, cells), line)| {
         let joined = cells.iter().map(|cell| cell.text.as_str()).collect::<Vec<_>>().join("  ");
         let text = if cells.is_empty() { text } else { &joined };
@@ -55,10 +62,13 @@ pub(super) fn of(scan: &Scan) -> Vec<Row> {
         let is_faint = cells.iter().any(|cell| {
             cell.confidence < CONFIDENCE_MIN && cell.text.matches(char::is_numeric).count() > 2
         });
-        Row { line, words: Words::of(&text), amounts: amounts::of(&text), text, is_faint }
+        let is_blurred = is_seen && cells.iter().all(|cell| cell.confidence < CLEAR_MIN);
+        let (words, amounts) = (Words::of(&text), amounts::of(&text));
+        Row { line, words, amounts, text, is_seen, is_faint, is_blurred }
     });
     let mut rows: Vec<_> = rows.filter(|row| !row.text.is_empty()).collect();
     drop_times(&mut rows);
+    currency::drop_converted(&mut rows);
     rows
 }
 
@@ -83,10 +93,8 @@ fn plain(c: char) -> char {
     match c {
         '−' | '–' | '‐' | '‑' => '-',
         '’' => '\'',
-        '：' => ':',
-        '，' => ',',
-        '％' => '%',
-        '￥' => '¥',
+        // Chinese and Japanese print has wide forms.
+        '！'..='～' => char::from((u32::from(c) - 0xfee0) as u8),
         _ if c.is_whitespace() => ' ',
         _ => c,
     }

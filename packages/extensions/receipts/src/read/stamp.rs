@@ -3,8 +3,7 @@
 use super::{rows::Row, words::Words};
 use crate::receipt::{self, Field};
 
-const NUMBERED: &str = "invoice|inv|receipt|bill no|ticket|rechnung|rechnungsn*|beleg|belegn*|bon|\
-    facture|factuur|factuurn*|factura|fattura|scontrino";
+const NUMBERED: &str = include_str!("../../lists/numbered.txt");
 
 /// The time that is nearest to the date. A time far from the date is often an opening hour.
 pub(super) fn time(rows: &[Row], date_line: Option<usize>) -> Option<Field<String>> {

@@ -21,6 +21,16 @@ pub(crate) fn fits(tax: Money, total: Money) -> bool {
     (most.min(Money::ZERO)..=most.max(Money::ZERO)).contains(&tax)
 }
 
+/// Whether a printed tax and a net amount add up to `total`, or the tax fits its rate.
+pub(super) fn confirms(figures: &[Figure], total: Money) -> bool {
+    let taxes = figures.iter().filter(|tax| matches!(tax.role, Role::Tax | Role::TaxTable));
+    taxes.filter(|tax| tax.value != Money::ZERO).take(RATES_MAX).any(|tax| {
+        let mut rates = amounts::rates(&tax.row.text).filter(|(_, is_percent)| *is_percent);
+        figures.iter().any(|net| net.value > tax.value && net.value + tax.value == total)
+            || rates.any(|(rate, _)| total.times(rate / (1.0 + rate)).is_near(tax.value, 1))
+    })
+}
+
 pub(super) fn find(
     rows: &[Row],
     figures: &[Figure],

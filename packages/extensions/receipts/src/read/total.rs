@@ -4,6 +4,7 @@ use super::{
     checks,
     figures::{self, Figure, Role, values},
     items::Items,
+    tax,
 };
 use crate::{
     money::Money,
@@ -17,6 +18,8 @@ struct Candidate<'a> {
     score: i32,
     /// The payment agrees.
     is_paid: bool,
+    /// The money given less the change agrees, or a tax confirms this amount.
+    is_computed: bool,
     /// The amount stands on another row, too.
     is_repeated: bool,
     is_superseded: bool,
@@ -52,8 +55,7 @@ pub(super) fn find(
     if proposed.is_some() && objection.is_some() {
         return None;
     }
-    let objection =
-        objection.or_else(|| weakness(best, &settled, items).map(|reason| (reason.into(), None)));
+    let objection = objection.or_else(|| weakness(best, items).map(|reason| (reason.into(), None)));
     if let Some((reason, other)) = objection {
         let readings = [best.figure.value].into_iter().chain(other).map(signed);
         doubts.push(Doubt::new(Subject::Total, reason).between(readings));
@@ -99,7 +101,8 @@ fn weigh<'a>(figures: &'a [Figure], at: usize, settled: &[Money], items: Money) 
     ];
     let points = evidence.iter().filter(|(holds, _)| *holds).map(|(_, points)| points);
     let score = label_points(figure.role) + points.sum::<i32>();
-    Candidate { figure, score, is_paid, is_repeated, is_superseded, follows_from_net }
+    let is_computed = is_settled || (is_sum && tax::confirms(figures, value));
+    Candidate { figure, score, is_paid, is_computed, is_repeated, is_superseded, follows_from_net }
 }
 
 /// A reason for doubt, and the other reading if there is one.
@@ -146,6 +149,10 @@ fn contradiction(
     if let Some(rest) = settled.first().filter(|rest| !best.is_paid && !is_owed(**rest)) {
         return Some((format!("the money given less the change is {rest}"), Some(*rest)));
     }
+    // OCR loses an item more often than it misreads two amounts alike.
+    if best.figure.row.is_seen && (best.is_paid || (best.is_computed && best.is_repeated)) {
+        return None;
+    }
     let sum = items.sum.abs();
     if best.follows_from_net == Some(false) && sum != total {
         return Some(("subtotal, tax and discounts do not add up to the total".into(), None));
@@ -163,13 +170,16 @@ fn contradiction(
         .then(|| (format!("the items add up to {sum}"), Some(sum)))
 }
 
-fn weakness(best: &Candidate, settled: &[Money], items: &Items) -> Option<&'static str> {
+fn weakness(best: &Candidate, items: &Items) -> Option<&'static str> {
     let Figure { role, value, row, .. } = *best.figure;
-    let is_computed = settled.contains(&value) || items.sum.abs() == value;
+    let is_computed = best.is_computed || items.sum.abs() == value;
+    let is_confirmed = is_computed || best.is_repeated || best.follows_from_net == Some(true);
     if !role.is_total() && role != Role::Due && !(is_computed && best.is_paid) {
         Some("no amount is labelled as the total")
     } else if row.is_faint && !is_computed && !best.is_repeated {
         Some("the total is hard to read")
+    } else if row.is_seen && !is_confirmed {
+        Some("no sum, payment or tax on the paper confirms the total")
     } else {
         None
     }

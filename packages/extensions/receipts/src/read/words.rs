@@ -1,5 +1,15 @@
 //! Finds phrases in text whose blanks, case and accents OCR may have lost.
 
+use std::{cell::RefCell, collections::BTreeMap};
+
+/// For each byte, the phrases that may begin with it, and whether they may begin inside a word.
+type Index = Vec<Vec<(bool, &'static str)>>;
+
+thread_local! {
+    /// The index of each list, by the list's address. Each label meets about a thousand phrases.
+    static INDEXES: RefCell<BTreeMap<*const str, Index>> = RefCell::default();
+}
+
 /// The letters of a text in lower case and without accents, and the bounds of its words.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Words {
@@ -23,9 +33,10 @@ impl Words {
                 if !before.is_alphabetic() || (before.is_lowercase() && c.is_uppercase()) {
                     words.bounds.push(words.letters.len());
                 }
+                // The small form of İ has its dot as a second character.
                 match c {
                     'ß' => words.letters.push_str("ss"),
-                    _ => words.letters.extend(c.to_lowercase().map(plain)),
+                    _ => words.letters.extend(c.to_lowercase().take(1).map(plain)),
                 }
             }
             before = c;
@@ -44,27 +55,40 @@ impl Words {
 
     /// Whether one of `phrases` occurs.
     ///
-    /// `|` separates the phrases. A phrase begins and ends with a word, except on a side that has
+    /// `|` and line breaks separate the phrases. A phrase begins and ends with a word, except on a side that has
     /// `*`. Blanks count neither in the phrase nor in the text.
-    pub(super) fn has(&self, phrases: &str) -> bool {
-        phrases.split('|').any(|phrase| self.find(phrase).is_some())
+    pub(super) fn has(&self, phrases: &'static str) -> bool {
+        self.position(phrases).is_some()
     }
 
     /// The offset of the first of `phrases` that occurs.
-    pub(super) fn position(&self, phrases: &str) -> Option<usize> {
-        phrases.split('|').filter_map(|phrase| self.find(phrase)).min()
+    pub(super) fn position(&self, phrases: &'static str) -> Option<usize> {
+        INDEXES.with_borrow_mut(|indexes| {
+            let index =
+                indexes.entry(std::ptr::from_ref(phrases)).or_insert_with(|| index(phrases));
+            self.letters.bytes().enumerate().position(|(at, byte)| {
+                let is_bound = self.bounds.binary_search(&at).is_ok();
+                index[usize::from(byte)]
+                    .iter()
+                    .any(|(is_open, phrase)| (*is_open || is_bound) && self.is_at(phrase, at))
+            })
+        })
     }
 
     /// Whether the text is short and begins with one of `phrases`.
-    pub(super) fn is_titled(&self, phrases: &str) -> bool {
+    pub(super) fn is_titled(&self, phrases: &'static str) -> bool {
         self.count() <= 4 && self.position(phrases) == Some(0)
     }
 
-    fn find(&self, phrase: &str) -> Option<usize> {
-        match phrase.strip_prefix('*') {
-            Some(phrase) => (0..self.letters.len()).find(|at| self.is_at(phrase, *at)),
-            None => self.bounds.iter().copied().find(|at| self.is_at(phrase, *at)),
-        }
+    /// Whether the whole text is one of `phrases`.
+    pub(super) fn is(&self, phrases: &'static str) -> bool {
+        self.is_titled(phrases)
+            && split(phrases).any(|phrase| phrase.replace([' ', '*'], "") == self.letters)
+    }
+
+    /// Whether `other` stands in this text as whole words.
+    pub(super) fn contains(&self, other: &Self) -> bool {
+        self.bounds.iter().any(|at| self.is_at(&other.letters, *at))
     }
 
     fn is_at(&self, phrase: &str, mut at: usize) -> bool {
@@ -86,6 +110,30 @@ impl Words {
     }
 }
 
+/// The lines of a table whose columns `;` separates. A missing column is empty, and `#` begins a comment.
+pub(super) fn records<const N: usize>(table: &str) -> impl Iterator<Item = [&str; N]> {
+    table.lines().filter(|line| !line.starts_with('#')).map(|line| {
+        let mut columns = line.split("; ");
+        std::array::from_fn(|_| columns.next().unwrap_or_default())
+    })
+}
+
+fn index(phrases: &'static str) -> Index {
+    let mut index = vec![Vec::new(); 256];
+    for phrase in split(phrases) {
+        let rest = phrase.trim_start_matches('*');
+        let Some(first) = rest.bytes().next() else { continue };
+        for read in (b'a'..=b'z').filter(|read| is_misread(first, *read)).chain([first]) {
+            index[usize::from(read)].push((rest != phrase, rest));
+        }
+    }
+    index
+}
+
+fn split(phrases: &str) -> impl Iterator<Item = &str> {
+    phrases.lines().flat_map(|line| line.split('|'))
+}
+
 /// Whether OCR takes a worn letter `printed` for the letter `read`.
 fn is_misread(printed: u8, read: u8) -> bool {
     matches!(
@@ -95,18 +143,12 @@ fn is_misread(printed: u8, read: u8) -> bool {
 }
 
 fn plain(letter: char) -> char {
-    match letter {
-        'à'..='å' | 'ą' | 'ă' => 'a',
-        'ç' | 'ć' | 'č' => 'c',
-        'è'..='ë' | 'ę' | 'ě' => 'e',
-        'ì'..='ï' | 'ı' => 'i',
-        'ł' => 'l',
-        'ñ' | 'ń' => 'n',
-        'ò'..='ö' | 'ø' | 'ő' => 'o',
-        'ř' => 'r',
-        'ś' | 'š' | 'ş' => 's',
-        'ù'..='ü' | 'ů' => 'u',
-        'ź' | 'ż' | 'ž' => 'z',
-        other => other,
+    const MARKED: &str =
+        "àáâãäåāăąçćčďđèéêëēėęěğģìíîïīįıķĺļľłñńņňòóôõöøőŕřśšşșţťțùúûüūůűųýźżžάέήίϊΐόύώς";
+    const PLAIN: &str =
+        "aaaaaaaaacccddeeeeeeeeggiiiiiiikllllnnnnooooooorrsssstttuuuuuuuuyzzzαεηιιιουωσ";
+    if letter.is_ascii() {
+        return letter;
     }
+    MARKED.chars().zip(PLAIN.chars()).find(|pair| pair.0 == letter).map_or(letter, |pair| pair.1)
 }

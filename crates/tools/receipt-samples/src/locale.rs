@@ -1,5 +1,7 @@
 //! The countries of the samples. In a text, `|` separates choices, and `#` stands for a value.
 
+use std::{collections::HashMap, sync::LazyLock};
+
 pub(crate) struct Locale {
     pub(crate) country: &'static str,
     pub(crate) currency: &'static str,
@@ -36,240 +38,43 @@ pub(crate) struct Labels {
 }
 
 /// The number is odd, so that each country comes as a PDF and as a scan.
-pub(crate) const ALL: [Locale; 7] = [US, DE, FR, GB, NL, CH, ES];
+pub(crate) static ALL: LazyLock<Vec<Locale>> =
+    LazyLock::new(|| include_str!("locales.txt").split("\n\n").map(Locale::parse).collect());
 
-const US: Locale = Locale {
-    country: "us",
-    currency: "USD",
-    prices: "$#",
-    separators: [",", "."],
-    dates: "MM/DD/YYYY|MM/DD/YY|MONTH DD, YYYY",
-    months: "January February March April May June July August \
-        September October November December",
-    tax_basis_points: 825,
-    adds_tax: true,
-    owners: "Hollis|Maple Ridge|Okafor|Bluestem",
-    shops: [
-        ("# Market", "Milk|Rye bread|Eggs|Apples|Cheddar|Orange juice"),
-        ("# Hardware", "Wood screws|Wall paint|Hammer|Glue|Lamp|Sandpaper"),
-        ("# Office Supply Inc.", "Copy paper|Toner|Desk chair|Envelopes|Shelf|Stapler"),
-    ],
-    street: "418 Alder Street",
-    towns: "Salem, OR 97301|Dayton, OH 45402",
-    labels: Labels {
-        totals: "TOTAL|Total due|Amount due",
-        invoice: "Invoice",
-        date: "Date",
-        due: "Due date",
-        net: "Subtotal",
-        tax: "Sales tax",
-        cash: "Cash",
-        change: "Change",
-        card: "Visa",
-        discount: "Discount",
-        deposit: "Bottle deposit",
-        thanks: "Thank you!",
-    },
-};
-
-const DE: Locale = Locale {
-    country: "de",
-    currency: "EUR",
-    prices: "# €|# EUR",
-    separators: [".", ","],
-    dates: "DD.MM.YYYY|DD.MM.YY|DD. MONTH YYYY",
-    months: "Januar Februar März April Mai Juni Juli August \
-        September Oktober November Dezember",
-    tax_basis_points: 1900,
-    adds_tax: false,
-    owners: "Köhler|Lindenhof|Weißgerber|Brückner",
-    shops: [
-        ("Frischmarkt #", "Vollmilch|Roggenbrot|Eier|Äpfel|Bergkäse|Möhren"),
-        ("Baumarkt #", "Schrauben|Wandfarbe|Hammer|Dübel|Lampe|Holzleim"),
-        ("# Bürobedarf GmbH", "Papier|Toner|Bürostuhl|Ordner|Regal|Locher"),
-    ],
-    street: "Mühlenstraße 14",
-    towns: "34117 Kassel|04109 Leipzig",
-    labels: Labels {
-        totals: "SUMME|Gesamtbetrag|Zu zahlen",
-        invoice: "Rechnung",
-        date: "Datum",
-        due: "Fällig am",
-        net: "Netto",
-        tax: "MwSt",
-        cash: "Gegeben Bar",
-        change: "Rückgeld",
-        card: "Kartenzahlung",
-        discount: "Rabatt",
-        deposit: "Pfand",
-        thanks: "Vielen Dank!",
-    },
-};
-
-const FR: Locale = Locale {
-    country: "fr",
-    currency: "EUR",
-    prices: "# €",
-    separators: [" ", ","],
-    dates: "DD/MM/YYYY|DD/MM/YY|DD MONTH YYYY",
-    months: "janvier février mars avril mai juin juillet août \
-        septembre octobre novembre décembre",
-    tax_basis_points: 2000,
-    adds_tax: false,
-    owners: "Lefèvre|Beaulieu|François|Montclair",
-    shops: [
-        ("Épicerie #", "Lait entier|Baguette|Crème fraîche|Pommes|Fromage|Pâtes"),
-        ("Bricolage #", "Vis à bois|Peinture|Marteau|Colle|Lampe|Pinceau"),
-        ("Papeterie # SARL", "Papier|Toner|Fauteuil|Enveloppes|Étagère|Agrafeuse"),
-    ],
-    street: "12 rue des Tanneurs",
-    towns: "21000 Dijon|44000 Nantes",
-    labels: Labels {
-        totals: "TOTAL TTC|Net à payer|Total",
-        invoice: "Facture",
-        date: "Date",
-        due: "Échéance",
-        net: "Total HT",
-        tax: "TVA",
-        cash: "Espèces",
-        change: "Rendu",
-        card: "Carte bancaire",
-        discount: "Remise",
-        deposit: "Consigne",
-        thanks: "Merci de votre visite",
-    },
-};
-
-const GB: Locale = Locale {
-    country: "gb",
-    currency: "GBP",
-    prices: "£#",
-    separators: [",", "."],
-    dates: "DD/MM/YYYY|DD-MM-YY|DD MONTH YYYY",
-    months: "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec",
-    tax_basis_points: 2000,
-    adds_tax: false,
-    owners: "Pemberton|Ashgrove|Whitlock|Fenwright",
-    shops: [
-        ("# Grocers", "Milk|Crumpets|Eggs|Tea bags|Stilton|Marmalade"),
-        ("# Hardware", "Wood screws|Emulsion|Spanner|Glue|Torch|Brush"),
-        ("# Stationery Ltd", "Copy paper|Toner|Desk chair|Envelopes|Shelf|Stapler"),
-    ],
-    street: "27 Orchard Lane",
-    towns: "Leeds LS1 4AB|Bristol BS1 5TR",
-    labels: Labels {
-        totals: "TOTAL|Total to pay|Balance due",
-        invoice: "Invoice",
-        date: "Date",
-        due: "Payment due",
-        net: "Net amount",
-        tax: "VAT",
-        cash: "Cash",
-        change: "Change due",
-        card: "Card",
-        discount: "Discount",
-        deposit: "Deposit",
-        thanks: "Please call again",
-    },
-};
-
-const NL: Locale = Locale {
-    country: "nl",
-    currency: "EUR",
-    prices: "€ #",
-    separators: [".", ","],
-    dates: "DD-MM-YYYY|DD MONTH YYYY",
-    months: "januari februari maart april mei juni juli augustus \
-        september oktober november december",
-    tax_basis_points: 2100,
-    adds_tax: false,
-    owners: "Verhoeven|De Linde|Kuipers|Zonneveld",
-    shops: [
-        ("Supermarkt #", "Melk|Volkorenbrood|Eieren|Appels|Jonge kaas|Hagelslag"),
-        ("Bouwmarkt #", "Schroeven|Muurverf|Hamer|Lijm|Lamp|Kwast"),
-        ("# Kantoor B.V.", "Papier|Toner|Bureaustoel|Enveloppen|Kast|Nietmachine"),
-    ],
-    street: "Molenstraat 8",
-    towns: "3511 AB Utrecht|8011 CD Zwolle",
-    labels: Labels {
-        totals: "TOTAAL|Te betalen|Totaal incl. BTW",
-        invoice: "Factuur",
-        date: "Datum",
-        due: "Vervaldatum",
-        net: "Totaal excl. BTW",
-        tax: "BTW",
-        cash: "Contant",
-        change: "Wisselgeld",
-        card: "PIN",
-        discount: "Korting",
-        deposit: "Statiegeld",
-        thanks: "Bedankt en tot ziens",
-    },
-};
-
-const CH: Locale = Locale {
-    country: "ch",
-    currency: "CHF",
-    prices: "CHF #",
-    separators: ["'", "."],
-    dates: "DD.MM.YYYY|YYYY-MM-DD",
-    months: "Jan Feb Mär Apr Mai Jun Jul Aug Sep Okt Nov Dez",
-    tax_basis_points: 810,
-    adds_tax: false,
-    owners: "Zürcher|Aebischer|Rüegg|Seeblick",
-    shops: [
-        ("Dorfmarkt #", "Milch|Ruchbrot|Eier|Rüebli|Gruyère|Gipfeli"),
-        ("Baumarkt #", "Schrauben|Farbe|Hammer|Dübel|Lampe|Leim"),
-        ("Papeterie # AG", "Papier|Toner|Bürostuhl|Couverts|Gestell|Locher"),
-    ],
-    street: "Bahnhofstrasse 31",
-    towns: "3011 Bern|6003 Luzern",
-    labels: Labels {
-        totals: "TOTAL|Total inkl. MWST",
-        invoice: "Rechnung",
-        date: "Datum",
-        due: "Zahlbar bis",
-        net: "Total exkl. MWST",
-        tax: "MWST",
-        cash: "Bar",
-        change: "Retourgeld",
-        card: "Karte",
-        discount: "Rabatt",
-        deposit: "Depot",
-        thanks: "Besten Dank",
-    },
-};
-
-const ES: Locale = Locale {
-    country: "es",
-    currency: "EUR",
-    prices: "# €",
-    separators: [".", ","],
-    dates: "DD/MM/YYYY|DD de MONTH de YYYY",
-    months: "enero febrero marzo abril mayo junio julio agosto \
-        septiembre octubre noviembre diciembre",
-    tax_basis_points: 2100,
-    adds_tax: false,
-    owners: "Muñoz|La Encina|Ibáñez|Peñalba",
-    shops: [
-        ("Supermercado #", "Leche|Pan|Huevos|Piña|Queso|Jamón"),
-        ("Ferretería #", "Tornillos|Pintura|Martillo|Cola|Lámpara|Brocha"),
-        ("Papelería # S.L.", "Papel|Tóner|Silla|Sobres|Estantería|Grapadora"),
-    ],
-    street: "Calle del Olmo 5",
-    towns: "50001 Zaragoza|41001 Sevilla",
-    labels: Labels {
-        totals: "TOTAL|Total a pagar|Importe total",
-        invoice: "Factura",
-        date: "Fecha",
-        due: "Vencimiento",
-        net: "Base imponible",
-        tax: "IVA",
-        cash: "Efectivo",
-        change: "Cambio",
-        card: "Tarjeta",
-        discount: "Descuento",
-        deposit: "Envase",
-        thanks: "Gracias por su visita",
-    },
-};
+impl Locale {
+    /// Each line of `paragraph` is like `currency: EUR`.
+    fn parse(paragraph: &'static str) -> Self {
+        let fields: HashMap<_, _> =
+            paragraph.lines().filter_map(|line| line.split_once(": ")).collect();
+        let field = |name: &str| fields.get(name).copied().unwrap_or_default();
+        let shop = |kind: &str| (field(kind), field(&format!("{kind} goods")));
+        Self {
+            country: field("country"),
+            currency: field("currency"),
+            prices: field("prices"),
+            separators: field("separators").split_once('|').unwrap_or_default().into(),
+            dates: field("dates"),
+            months: field("months"),
+            tax_basis_points: field("tax basis points").parse().unwrap_or_default(),
+            adds_tax: field("adds tax") == "true",
+            owners: field("owners"),
+            shops: ["grocer", "hardware", "supplier"].map(shop),
+            street: field("street"),
+            towns: field("towns"),
+            labels: Labels {
+                totals: field("totals"),
+                invoice: field("invoice"),
+                date: field("date"),
+                due: field("due"),
+                net: field("net"),
+                tax: field("tax"),
+                cash: field("cash"),
+                change: field("change"),
+                card: field("card"),
+                discount: field("discount"),
+                deposit: field("deposit"),
+                thanks: field("thanks"),
+            },
+        }
+    }
+}

@@ -21,12 +21,21 @@ struct Layout<'a> {
     total: &'static str,
 }
 
-pub(crate) fn set(purchase: &Purchase, chance: &mut Chance) -> Page {
+/// A hard page begins with a logo or a slogan, and may name its shop only in the foot.
+pub(crate) fn set(purchase: &Purchase, is_hard: bool, chance: &mut Chance) -> Page {
     let locale = purchase.locale;
     let is_invoice = purchase.shop == Shop::Supplier;
     let (width, font) = if is_invoice { (SHEET, Font::TIMES) } else { (ROLL, Font::COURIER) };
     let mut page = Page::new(width, if chance.random_bool(0.4) { Font::HELVETICA } else { font });
-    page.bold_row(&purchase.merchant, &[]);
+    if is_hard && chance.random_bool(0.5) {
+        page.logo(&purchase.merchant.replace(|c: char| !c.is_uppercase(), ""));
+    } else if is_hard {
+        page.bold_row(pick(locale.slogans, chance), &[]);
+    }
+    let is_named_below = is_hard && chance.random_bool(0.25);
+    if !is_named_below {
+        page.bold_row(&purchase.merchant, &[]);
+    }
     page.row(locale.street, &[]);
     page.row(pick(locale.towns, chance), &[]);
     page.rule();
@@ -40,6 +49,9 @@ pub(crate) fn set(purchase: &Purchase, chance: &mut Chance) -> Page {
     }
     layout.page.rule();
     layout.page.row(locale.labels.thanks, &[]);
+    if is_named_below {
+        layout.page.row(&purchase.merchant, &[]);
+    }
     layout.page
 }
 

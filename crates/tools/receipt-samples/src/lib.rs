@@ -25,6 +25,9 @@ use std::io;
 /// hidden files, so the whole folder can go into the realm.
 pub const TRUTH_FILE: &str = ".truth.json";
 
+/// A folder begins with a plain PDF and a plain scan of each country. Later samples are hard.
+const PLAIN_SAMPLES: u32 = 14;
+
 /// A file of the sample folder.
 pub struct Sample {
     /// Like `007-de.jpg`.
@@ -51,28 +54,33 @@ pub struct Truth {
 }
 
 /// Sample `number` of the folder that `seed` names. Odd numbers are PDFs, even numbers are scans.
+/// After the plain samples, each second PDF is a scan with a bad invisible layer.
 pub fn sample(seed: u64, number: u32) -> io::Result<Sample> {
-    let (purchase, page, mut chance) = draw(seed, number);
-    Ok(match number.is_multiple_of(2) {
-        true => Sample::of(purchase, number, "jpg", scan::of(page.finish(), &mut chance)?),
-        false => Sample::of(purchase, number, "pdf", page.finish()),
-    })
+    let is_hard = number > PLAIN_SAMPLES;
+    let (purchase, page, mut chance) = draw(seed, number, is_hard);
+    let pdf = page.clone().finish();
+    let (ending, bytes) = match number % 4 {
+        0 | 2 => ("jpg", scan::of(pdf, is_hard, &mut chance)?.jpeg),
+        3 if is_hard => ("pdf", page.finish_scanned(&scan::of(pdf, is_hard, &mut chance)?)),
+        _ => ("pdf", pdf),
+    };
+    Ok(Sample::of(purchase, number, ending, bytes))
 }
 
 /// Mail `number` of the folder that `seed` names. Odd numbers have a PDF, and even numbers are the receipt.
 pub fn mail(seed: u64, number: u32) -> Sample {
     // Beside the files of the same seed, the mails must not be duplicates.
-    let (purchase, page, _) = draw(!seed, number);
+    let (purchase, page, _) = draw(!seed, number, false);
     let bytes = mail::of(&purchase, page, &format!("{seed}-{number}"), !number.is_multiple_of(2));
     Sample::of(purchase, number, "eml", bytes)
 }
 
-fn draw(seed: u64, number: u32) -> (Purchase, pdf::Page, Chance) {
+fn draw(seed: u64, number: u32, is_hard: bool) -> (Purchase, pdf::Page, Chance) {
     let base: u64 = Chance::seed_from_u64(seed).random();
     let mut chance = Chance::seed_from_u64(base ^ u64::from(number));
     // The countries take turns, so that a small folder has several currencies.
     let purchase = Purchase::draw(&locale::ALL[number as usize % locale::ALL.len()], &mut chance);
-    let page = layout::set(&purchase, &mut chance);
+    let page = layout::set(&purchase, is_hard, &mut chance);
     (purchase, page, chance)
 }
 
@@ -103,10 +111,19 @@ mod tests {
 
     #[test]
     fn the_seed_decides_the_bytes() {
-        for number in [1, 2] {
+        for number in [1, 2, 15] {
             let [first, again, other] = [7, 7, 8].map(|seed| sample(seed, number).unwrap());
             assert!(first.bytes == again.bytes);
             assert_ne!(first.truth, other.truth);
         }
+    }
+
+    #[test]
+    fn each_locale_has_all_fields() {
+        let names = |paragraph: &'static str| -> Vec<_> {
+            paragraph.lines().map(|line| line.split_once(": ").unwrap().0).collect()
+        };
+        let all: Vec<_> = include_str!("locales.txt").split("\n\n").map(names).collect();
+        assert!(all.len() == 7 && all.iter().all(|names| *names == all[0]));
     }
 }

@@ -17,6 +17,7 @@ pub(crate) struct Locale {
     pub(crate) owners: &'static str,
     /// The name and the goods of each [`Shop`](crate::purchase::Shop).
     pub(crate) shops: [(&'static str, &'static str); 3],
+    pub(crate) slogans: &'static str,
     pub(crate) street: &'static str,
     pub(crate) towns: &'static str,
     pub(crate) labels: Labels,
@@ -59,6 +60,7 @@ impl Locale {
             adds_tax: field("adds tax") == "true",
             owners: field("owners"),
             shops: ["grocer", "hardware", "supplier"].map(shop),
+            slogans: field("slogans"),
             street: field("street"),
             towns: field("towns"),
             labels: Labels {

@@ -1,5 +1,8 @@
 //! Writes a PDF of one page, from the top down. Lengths are points.
 
+use crate::scan::Scan;
+use data_encoding::HEXLOWER;
+
 const MARGIN: f32 = 16.0;
 const FONT_SIZE: f32 = 9.5;
 const ROW_HEIGHT: f32 = 13.5;
@@ -29,6 +32,7 @@ impl Font {
     }
 }
 
+#[derive(Clone)]
 pub(crate) struct Page {
     width: f32,
     font: Font,
@@ -56,19 +60,28 @@ impl Page {
     fn row_in(&mut self, face: &str, label: &str, columns: &[String]) {
         self.rows.push([&[label.to_owned()], columns].concat());
         self.depth += ROW_HEIGHT;
-        self.text(face, MARGIN, label);
+        self.text(face, MARGIN, -self.depth, label);
         for (text, place) in columns.iter().zip((0..columns.len()).rev()) {
             let right = self.width - MARGIN - place as f32 * COLUMN_WIDTH;
-            self.text(face, right - self.font.width(text), text);
+            self.text(face, right - self.font.width(text), -self.depth, text);
         }
     }
 
-    fn text(&mut self, face: &str, x: f32, text: &str) {
+    fn text(&mut self, face: &str, x: f32, y: f32, text: &str) {
         // WinAnsiEncoding is Latin-1 with a few more signs.
         let code = |c| if c == '€' { 0x80 } else { u8::try_from(c).unwrap_or(b'?') };
         let hex = text.chars().fold(String::new(), |hex, c| hex + &format!("{:02x}", code(c)));
-        let y = -self.depth;
         self.content += &format!("BT /{face} {FONT_SIZE} Tf {x:.1} {y:.1} Td <{hex}> Tj ET\n");
+    }
+
+    /// Large, slanted letters in a frame.
+    pub(crate) fn logo(&mut self, letters: &str) {
+        self.depth += 3.0 * ROW_HEIGHT;
+        let y = -self.depth;
+        self.content +=
+            &format!("q 2.5 0 0.8 2.5 {MARGIN} {y:.1} cm 0 0 30 13 re S 1 0 0 1 3 3 cm\n");
+        self.text("Bold", 0.0, 0.0, letters);
+        self.content += "Q\n";
     }
 
     pub(crate) fn rule(&mut self) {
@@ -78,6 +91,32 @@ impl Page {
     }
 
     pub(crate) fn finish(self) -> Vec<u8> {
+        self.finish_with("null".into())
+    }
+
+    /// The page as a scanner saves it: `scan`, and a poor reading as invisible text.
+    pub(crate) fn finish_scanned(self, scan: &Scan) -> Vec<u8> {
+        let mut page = Self::new(self.width, self.font);
+        let (width, height) = (self.width, self.depth + 2.0 * MARGIN);
+        page.content = format!("q {width} 0 0 {height} 0 -{height} cm /Scan Do Q 3 Tr\n");
+        for row in &self.rows {
+            let misread =
+                |text: &String| text.replace('8', "3").replace('6', "5").replace('B', "8");
+            let cells: Vec<_> = row.iter().map(misread).collect();
+            page.row(&cells[0], &cells[1..]);
+        }
+        page.depth = self.depth;
+        let hex = HEXLOWER.encode(&scan.jpeg) + ">";
+        page.finish_with(format!(
+            "<< /Subtype /Image /Width {} /Height {} /ColorSpace /DeviceGray /BitsPerComponent 8 \
+             /Filter [/ASCIIHexDecode /DCTDecode] /Length {} >>\nstream\n{hex}\nendstream",
+            scan.width,
+            scan.height,
+            hex.len()
+        ))
+    }
+
+    fn finish_with(self, picture: String) -> Vec<u8> {
         let (width, height) = (self.width, self.depth + 2.0 * MARGIN);
         let content = format!("1 0 0 1 0 {height} cm\n{}", self.content);
         let [regular, bold] = self.font.names.map(|name| {
@@ -90,11 +129,12 @@ impl Page {
             "<< /Type /Pages /Kids [3 0 R] /Count 1 >>".into(),
             format!(
                 "<< /Type /Page /Parent 2 0 R /MediaBox [0 0 {width} {height}] /Contents 4 0 R \
-                 /Resources << /Font << /Regular 5 0 R /Bold 6 0 R >> >> >>"
+                 /Resources << /Font << /Regular 5 0 R /Bold 6 0 R >> /XObject << /Scan 7 0 R >> >> >>"
             ),
             format!("<< /Length {} >>\nstream\n{content}\nendstream", content.len()),
             regular,
             bold,
+            picture,
         ])
     }
 }

@@ -17,8 +17,14 @@ struct Ink {
     pixels: Vec<u8>,
 }
 
-/// The first page of `pdf` as a JPEG.
-pub(crate) fn of(pdf: Vec<u8>, chance: &mut Chance) -> io::Result<Vec<u8>> {
+pub(crate) struct Scan {
+    pub(crate) width: usize,
+    pub(crate) height: usize,
+    pub(crate) jpeg: Vec<u8>,
+}
+
+/// The first page of `pdf`. Worn paper has a fold, and its print fades towards the amounts.
+pub(crate) fn of(pdf: Vec<u8>, is_worn: bool, chance: &mut Chance) -> io::Result<Scan> {
     let ink = Ink::render(pdf, chance.random_range(1.8..2.6))
         .ok_or_else(|| io::Error::other("the sample's PDF cannot be drawn"))?;
     let (sin, cos) =
@@ -27,21 +33,30 @@ pub(crate) fn of(pdf: Vec<u8>, chance: &mut Chance) -> io::Result<Vec<u8>> {
         [215.0..250.0, 70.0..200.0, 0.55..0.9, 0.0..0.25, 10.0..40.0]
             .map(|range| chance.random_range(range));
     let (width, height) = (ink.width + 2 * BORDER, ink.height + 2 * BORDER);
+    let fold = is_worn.then(|| chance.random_range(0..height));
+    let fading = if is_worn { chance.random_range(0.3..0.7) } else { 0.0_f32 };
     let mut pixels = Vec::with_capacity(width * height);
     for row in 0..height {
         let light = 1.0 - shade * row as f32 / height as f32;
+        // A fold rubs the print off, and casts a shadow.
+        let crease = fold.map_or(0.0, |fold| 1.0 / (1.0 + row.abs_diff(fold) as f32 / 3.0));
         for column in 0..width {
+            let contrast =
+                contrast * (1.0 - crease) * (1.0 - fading * column as f32 / width as f32);
             let (x, y) = (column as f32 - width as f32 / 2.0, row as f32 - height as f32 / 2.0);
             let cover = ink.at(x * cos - y * sin, x * sin + y * cos);
             let grey = cover.map_or(desk, |cover| paper * (1.0 - contrast * cover));
-            pixels.push((grey * light + noise * (chance.random::<f32>() - 0.5)) as u8);
+            pixels.push(
+                (grey * light * (1.0 - 0.4 * crease) + noise * (chance.random::<f32>() - 0.5))
+                    as u8,
+            );
         }
     }
     let mut jpeg = Vec::new();
     JpegEncoder::new_with_quality(&mut jpeg, chance.random_range(45..80))
         .encode(&pixels, width as u32, height as u32, ExtendedColorType::L8)
         .map_err(io::Error::other)?;
-    Ok(jpeg)
+    Ok(Scan { width, height, jpeg })
 }
 
 impl Ink {

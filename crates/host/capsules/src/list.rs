@@ -137,7 +137,7 @@ impl Capsules {
                 return Ok(Listing { next: last, ..listing });
             }
             let open = || match &from_mount {
-                Some((mount, it)) => mount::open_item(&self.records, view, mount, it),
+                Some((mount, it)) => self.records.open_in(view, mount, it),
                 None => self.find(view, &path),
             };
             if let Some(folder) = folder {

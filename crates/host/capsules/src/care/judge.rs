@@ -34,7 +34,8 @@ impl Care {
         // A move that ends while the members answer leaves a surplus that they have not seen yet.
         let was_moving = self.records.index().census.moving.len() > 0;
         let own = self.repair_backlog(index).boxed();
-        let backlogs = self.store.ask_members(Question::Standing { index }, own).await;
+        let backlogs =
+            self.store.ask_each(self.store.members(), Question::Standing { index }, own).await;
         blocking_with(self, move |this| {
             let census = &this.records.index().census;
             let mut health = health(census, &backlogs);

@@ -76,8 +76,8 @@ impl ReadCounts {
     /// The reads of the last day on all members that answer.
     pub(crate) async fn of_all_members(&self, store: &Store) -> HashMap<Uuid, u32> {
         let mut all = HashMap::<Uuid, u32>::new();
-        let answers =
-            store.ask_members(Question::Reads, async { Ok(self.of_this_node()) }.boxed()).await;
+        let own = async { Ok(self.of_this_node()) }.boxed();
+        let answers = store.ask_each(store.members(), Question::Reads, own).await;
         for (id, count) in answers.into_values().flat_map(Result::unwrap_or_default) {
             let sum = all.entry(id).or_default();
             *sum = sum.saturating_add(count);

@@ -83,52 +83,45 @@ fn fault(Mount { path, program }: &Mount, reason: impl std::fmt::Display) -> Err
     ))
 }
 
-/// The capsule at `path` in `mount`. Blocks.
-pub(crate) fn find(
-    records: &Records,
-    view: &View,
-    mount: &Mount,
-    path: &str,
-) -> Result<Option<Found>> {
-    let item: Option<Item> = ask(records, view, mount, "get", &json!({ "path": path }))?.flatten();
-    let Some(item) = item else { return Ok(None) };
-    open_item(records, view, mount, &Item { path: path.to_owned(), ..item })
-}
+impl Records {
+    /// The capsule at `path` in `mount`. Blocks.
+    pub(crate) fn find_in(&self, view: &View, mount: &Mount, path: &str) -> Result<Option<Found>> {
+        let item: Option<Item> = ask(self, view, mount, "get", &json!({ "path": path }))?.flatten();
+        let Some(item) = item else { return Ok(None) };
+        self.open_in(view, mount, &Item { path: path.to_owned(), ..item })
+    }
 
-/// The capsule that `item` names. None if the seal of its record is false. Blocks.
-pub(crate) fn open_item(
-    records: &Records,
-    view: &View,
-    mount: &Mount,
-    item: &Item,
-) -> Result<Option<Found>> {
-    let id = item.id.as_deref().and_then(|id| id.parse::<Hash>().ok());
-    let held = id.map(|id| machine::held_by(view, &mount.program, &id)).transpose();
-    let held = held.map_err(halted)?.flatten().ok_or_else(|| {
-        fault(mount, format_args!("holds no capsule for its file {:?}", item.path))
-    })?;
-    let Some(keys) = records.keyring.get(view)? else { return Ok(None) };
-    let Some(record) = Record::open(&keys, held.path.as_bytes(), &held.record)? else {
-        return Ok(None);
-    };
-    let live = live(mount, &item.path);
-    let here = Rule::of(view, live.as_deref().unwrap_or(&item.path))?;
-    // A contract may give a capsule any name. The capsule keeps the `on-read` transforms of its first path.
-    let first = Some(Rule::of(view, &held.path)?).filter(|first| {
-        first.has(Trigger::OnRead)
-            && first.transforms(Trigger::OnRead) != here.transforms(Trigger::OnRead)
-    });
-    let clash = first.as_ref().filter(|_| here.has(Trigger::OnRead)).map(|first| {
-        Error::denied(format!(
-            "the policies of {} and of {} have different on-read transforms, and both hold here; \
-                 make them equal, or read with --raw",
-            first.prefix, here.prefix
-        ))
-    });
-    let first_path = first.is_some().then_some(held.path);
-    let found = Found::new(view, keys, &item.path, record, item.revision, first.unwrap_or(here))?;
-    let trust = clash.map_or(found.trust.clone(), Err);
-    Ok(Some(Found { live, first_path, trust, ..found }))
+    /// The capsule that `item` names. None if the seal of its record is false. Blocks.
+    pub(crate) fn open_in(&self, view: &View, mount: &Mount, item: &Item) -> Result<Option<Found>> {
+        let id = item.id.as_deref().and_then(|id| id.parse::<Hash>().ok());
+        let held = id.map(|id| machine::held_by(view, &mount.program, &id)).transpose();
+        let held = held.map_err(halted)?.flatten().ok_or_else(|| {
+            fault(mount, format_args!("holds no capsule for its file {:?}", item.path))
+        })?;
+        let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
+        let Some(record) = Record::open(&keys, held.path.as_bytes(), &held.record)? else {
+            return Ok(None);
+        };
+        let live = live(mount, &item.path);
+        let here = Rule::of(view, live.as_deref().unwrap_or(&item.path))?;
+        // A contract may give a capsule any name. The capsule keeps the `on-read` transforms of its first path.
+        let first = Some(Rule::of(view, &held.path)?).filter(|first| {
+            first.has(Trigger::OnRead)
+                && first.transforms(Trigger::OnRead) != here.transforms(Trigger::OnRead)
+        });
+        let clash = first.as_ref().filter(|_| here.has(Trigger::OnRead)).map(|first| {
+            Error::denied(format!(
+                "the policies of {} and of {} have different on-read transforms, and both hold \
+                 here; make them equal, or read with --raw",
+                first.prefix, here.prefix
+            ))
+        });
+        let first_path = first.is_some().then_some(held.path);
+        let found =
+            Found::new(view, keys, &item.path, record, item.revision, first.unwrap_or(here))?;
+        let trust = clash.map_or(found.trust.clone(), Err);
+        Ok(Some(Found { live, first_path, trust, ..found }))
+    }
 }
 
 /// An answer of the contract. None if the realm has no such program: its holds are gone, and so are its files.

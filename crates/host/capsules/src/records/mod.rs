@@ -54,7 +54,7 @@ impl Records {
     /// The capsule at `path`, if there is one. Blocks.
     pub(crate) fn find(&self, view: &View, path: &str) -> Result<Option<Found>> {
         if let Some(mount) = mount::of(view, path)? {
-            return mount::find(self, view, &mount, path);
+            return self.find_in(view, &mount, path);
         }
         let Some(stored) = kv::get(view, path)? else { return Ok(None) };
         let Some(keys) = self.keyring.get(view)? else { return Ok(None) };

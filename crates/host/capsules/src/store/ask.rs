@@ -36,16 +36,6 @@ impl Store {
         self.ask_within(waits, question, own).await
     }
 
-    /// The same for all members.
-    pub(crate) async fn ask_members<T: DeserializeOwned>(
-        &self,
-        question: Question,
-        own: BoxFuture<'_, Result<T>>,
-    ) -> BTreeMap<u64, Result<T>> {
-        let members = self.placement().map(|placement| placement.members);
-        self.ask_each(members.unwrap_or_default(), question, own).await
-    }
-
     /// The same, with a time for each member. No time bounds `own`.
     pub(crate) async fn ask_within<T: DeserializeOwned>(
         &self,

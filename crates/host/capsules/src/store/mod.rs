@@ -133,6 +133,11 @@ impl Store {
         Ok(Placement::of(&self.realm.members()?))
     }
 
+    /// The members that know capsules. Empty once the realm has stopped.
+    pub(crate) fn members(&self) -> Vec<u64> {
+        self.placement().map(|placement| placement.members).unwrap_or_default()
+    }
+
     /// `chosen`, or else copies on the keepers.
     pub(crate) fn layout(&self, chosen: Option<&Layout>) -> Result<Layout> {
         let default = || Ok(Layout { stripe: None, members: self.placement()?.keepers });

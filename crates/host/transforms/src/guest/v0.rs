@@ -45,14 +45,14 @@ impl Guest {
             call(&mut store, "does not start", |store| Instance::new(store, module, &[]))?;
         let memory = instance.get_memory(&mut store, "memory");
         let mut exports = Exports { instance, store: &mut store };
-        let configure = exports.optional("configure", "(i32, i32) -> ()")?;
+        let configure = exports.optional("configure(i32, i32) -> ()")?;
         let mut guest = Self {
             memory: memory
                 .ok_or_else(|| Error::invalid("image: exports no memory called \"memory\""))?,
-            alloc: exports.needed("alloc", "(i32) -> (i32)")?,
-            dealloc: exports.needed("dealloc", "(i32, i32) -> ()")?,
-            process: exports.needed("process", "(i32, i32) -> (i64)")?,
-            finish: exports.optional("finish", "() -> (i64)")?,
+            alloc: exports.needed("alloc(i32) -> (i32)")?,
+            dealloc: exports.needed("dealloc(i32, i32) -> ()")?,
+            process: exports.needed("process(i32, i32) -> (i64)")?,
+            finish: exports.optional("finish() -> (i64)")?,
             // An older module may use this name for something else.
             refusal: instance.get_typed_func(&mut store, "refusal").ok(),
             store,
@@ -151,7 +151,7 @@ fn address(buffer: &Buffer) -> (u32, u32) {
     (buffer.start as u32, buffer.len() as u32)
 }
 
-/// Finds the functions of the ABI. `types` is for errors.
+/// Finds the functions of the ABI. Each `export` is a name and its types, which are for errors.
 struct Exports<'a> {
     instance: Instance,
     store: &'a mut Store,
@@ -160,24 +160,19 @@ struct Exports<'a> {
 impl Exports<'_> {
     fn optional<A: WasmParams, R: WasmResults>(
         &mut self,
-        name: &str,
-        types: &str,
+        export: &str,
     ) -> Result<Option<TypedFunc<A, R>>> {
+        let name = export.split_once('(').map_or(export, |(name, _)| name);
         if self.instance.get_export(&mut *self.store, name).is_none() {
             return Ok(None);
         }
         let function = self.instance.get_typed_func(&mut *self.store, name).map(Some);
-        function.map_err(|_| {
-            Error::invalid(format!("image: the export {name}{types} is something else"))
-        })
+        function
+            .map_err(|_| Error::invalid(format!("image: the export {export} is something else")))
     }
 
-    fn needed<A: WasmParams, R: WasmResults>(
-        &mut self,
-        name: &str,
-        types: &str,
-    ) -> Result<TypedFunc<A, R>> {
-        self.optional(name, types)?
-            .ok_or_else(|| Error::invalid(format!("image: the export {name}{types} is missing")))
+    fn needed<A: WasmParams, R: WasmResults>(&mut self, export: &str) -> Result<TypedFunc<A, R>> {
+        self.optional(export)?
+            .ok_or_else(|| Error::invalid(format!("image: the export {export} is missing")))
     }
 }

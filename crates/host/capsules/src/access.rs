@@ -15,7 +15,8 @@ pub(crate) const SEAL: &str = "seal";
 const OF_NODES: &str = "get|put|delete";
 const OF_OWNERS: &str = "put|delete";
 
-pub(crate) fn need(method: &str, path: &str) -> Need {
+/// The grant for `method` of `sys` at `path`.
+pub fn need(method: &str, path: &str) -> Need {
     Need::new(SYS, method).at(path)
 }
 

@@ -3,8 +3,8 @@
 use althing_protocol::{Error, Result};
 use serde::{Serialize, de::DeserializeOwned};
 
-/// All maps of this crate have texts as keys, so encoding cannot fail.
-pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
+/// For values whose maps have texts as keys, so encoding cannot fail.
+pub fn encode(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }
 

@@ -36,7 +36,7 @@ mod counters;
 mod decide;
 mod derive;
 mod get;
-mod json;
+pub mod json;
 mod kept;
 mod keys;
 mod layout;
@@ -61,7 +61,7 @@ mod trash;
 mod uploads;
 mod wire;
 
-pub use access::{grants, missing_grants, write_need};
+pub use access::{grants, missing_grants, need, write_need};
 pub use althing_transforms::Body;
 pub use archived::Archived;
 pub use capsules::{Capsules, Options};

@@ -7,6 +7,7 @@ use crate::{
 use althing_capsules::{
     Capsules, Change, Found,
     attached::{self, HEAD},
+    json::encode,
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Hash, Result, json};
@@ -199,9 +200,4 @@ pub(crate) fn check_name(field: &str, name: &str) -> Result<()> {
     Err(Error::invalid(format!(
         "{field}: wants 1 to {NAME_BYTES_MAX} bytes, without control characters"
     )))
-}
-
-/// All maps of this crate have texts as keys, so encoding cannot fail.
-pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
-    serde_json::to_vec(value).unwrap_or_default()
 }

@@ -1,9 +1,9 @@
 //! Finding the entry that a caller means, and changing it beside other writers.
 
 use crate::{entry::Loaded, ids::Ids, mirror::Mirror, operations::Reads, similar::Vectors};
-use althing_capsules::{Capsules, Change, mount, path};
-use althing_operations::{Context, Need};
-use althing_protocol::{Error, Kind, Result, SYS};
+use althing_capsules::{Capsules, Change, mount, need, path};
+use althing_operations::Context;
+use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, kv};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::Mutex;
@@ -157,10 +157,6 @@ fn numbered(path: &str, number: u64) -> String {
     let (stem, ending) =
         path.split_at(path.rfind('.').filter(|dot| *dot > name_start).unwrap_or(name_end));
     format!("{stem}-{number}{ending}")
-}
-
-pub(crate) fn need(method: &str, path: &str) -> Need {
-    Need::new(SYS, method).at(path)
 }
 
 fn missing(entry: &str) -> Error {

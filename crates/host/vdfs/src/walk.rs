@@ -2,12 +2,12 @@
 
 use crate::{
     Entry, EntryPage,
-    entry::{Loaded, encode},
+    entry::Loaded,
     limits::{PAGE_BYTES_MAX, PAGE_ITEMS_MAX, PAGE_LOOKS_MAX},
     owner,
     similar::Embedding,
 };
-use althing_capsules::{Capsules, attached, mount, path};
+use althing_capsules::{Capsules, attached, json::encode, mount, path};
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
 use althing_realm::{View, access::ReadCheck, kv};

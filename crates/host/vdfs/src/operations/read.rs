@@ -3,9 +3,10 @@
 use super::{EntryInput, by_place, on_sys};
 use crate::{
     Entry, Metadata, api,
-    tree::{Tree, need},
+    tree::Tree,
     walk::{Walk, folder},
 };
+use althing_capsules::need;
 use althing_operations::{Context, Operation, with};
 use althing_protocol::Result;
 use althing_realm::access::Visible;

@@ -7,10 +7,10 @@ use crate::{
     api,
     entry::Loaded,
     mirror::{Facts, Mirror},
-    tree::{Tree, need},
+    tree::Tree,
     walk::folder,
 };
-use althing_capsules::Capsules;
+use althing_capsules::{Capsules, need};
 use althing_operations::{Context, Operation, with};
 use althing_protocol::Result;
 use althing_realm::{View, access::ReadCheck, blocking};

@@ -14,10 +14,9 @@ use crate::{
     Entry, Tree,
     entry::{Head, Loaded},
     limits::EMBEDDINGS_AT_ONCE_MAX,
-    tree::need,
     walk::{Walk, folder},
 };
-use althing_capsules::Change;
+use althing_capsules::{Change, need};
 use althing_operations::{Context, Need};
 use althing_protocol::{Error, Result};
 use althing_realm::Freshness;

@@ -3,13 +3,12 @@
 use super::Vector;
 use crate::{
     Entry, Tree,
-    entry::{Head, Loaded, encode},
+    entry::{Head, Loaded},
     limits::{PAGE_BYTES_MAX, PAGE_LOOKS_MAX, SIMILAR_ENTRIES_MAX},
     mirror::Facts,
-    tree::need,
     walk::folder,
 };
-use althing_capsules::Capsules;
+use althing_capsules::{Capsules, json::encode, need};
 use althing_operations::Context;
 use althing_protocol::{Error, Result, limits::within};
 use althing_realm::{

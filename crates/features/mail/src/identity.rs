@@ -1,7 +1,7 @@
 //! Recognises a message that comes a second time, from another folder or under another UID.
 
-use crate::parse::head::{self, HEAD_BYTES_MAX};
-use mail_parser::{DateTime, HeaderName, MessageParser};
+use crate::parse::head::{self, HEAD_BYTES_MAX, MAIL_MARKS_MAX};
+use mail_parser::{DateTime, HeaderName, Message, MessageParser};
 
 /// Two messages share these digits of their hashes by chance only; the marks have all digits.
 const NAME_DIGITS: usize = 20;
@@ -22,10 +22,10 @@ impl Identity {
         // Headers beyond the limit count as content, and the parser does not see them.
         let head_bytes = message.len() - head::split(message).1.len();
         let (head, body) = message.split_at(head_bytes.min(HEAD_BYTES_MAX));
+        let head = head::with_few_marks(head.into(), MAIL_MARKS_MAX);
         // A panic of the parser must not keep the message, or the others of its batch, out of the realm.
-        let parsed = std::panic::catch_unwind(|| MessageParser::default().parse_headers(head))
-            .ok()
-            .flatten();
+        let parsed = std::panic::catch_unwind(|| MessageParser::default().parse_headers(&head));
+        let parsed = parsed.ok().flatten();
         let mut hasher = blake3::Hasher::new_derive_key("althing mail identity 1");
         let content = match parsed.as_ref().filter(|parsed| parsed.message_id().is_some()) {
             Some(parsed) => {
@@ -45,8 +45,7 @@ impl Identity {
             hasher.update(line.strip_suffix(b"\r").unwrap_or(line)).update(b"\n");
         }
         let hash = hasher.finalize().to_hex().to_string();
-        let day = match parsed.as_ref().and_then(|parsed| parsed.date()).filter(|it| it.is_valid())
-        {
+        let day = match parsed.as_ref().and_then(Message::date).filter(|it| it.is_valid()) {
             Some(DateTime { year, month, day, .. }) => format!("{year:04}-{month:02}-{day:02}"),
             None => "undated".to_owned(),
         };

@@ -7,6 +7,9 @@ use serde::Serialize;
 
 /// The header lines of one part. Later lines are passed over.
 pub(crate) const HEAD_BYTES_MAX: usize = 256 << 10;
+/// `?` and `*` in one header. An encoded word has four. A part gets fewer, because a mail has many parts.
+pub(crate) const MAIL_MARKS_MAX: usize = 4_000;
+pub(super) const PART_MARKS_MAX: usize = 256;
 /// A file name. Most file systems take 255 bytes, and a capsule's name gets a tag.
 const NAME_BYTES_MAX: usize = 200;
 /// A media type or a Content-ID.
@@ -82,10 +85,19 @@ pub(crate) fn split(part: &[u8]) -> (&[u8], &[u8]) {
 }
 
 /// Header lines should be ASCII, but many are UTF-8 or Latin-1.
-fn lines_of(head: &[u8]) -> String {
+fn lines_of(head: &[u8], marks_max: usize) -> Vec<u8> {
     let mut lines = decode::text(None, &head[..head.len().min(HEAD_BYTES_MAX)]);
     lines.truncate(lines.trim_end().len());
-    with_whole_letters(&lines) + "\n\n"
+    with_few_marks((with_whole_letters(&lines) + "\n\n").into(), marks_max)
+}
+
+/// The parser may read a whole header again for each `?` and `*` in it. So those beyond the limit become `_`.
+pub(crate) fn with_few_marks(mut head: Vec<u8>, marks_max: usize) -> Vec<u8> {
+    for header in head.chunk_by_mut(|byte, next| *byte != b'\n' || b" \t".contains(next)) {
+        let marks = header.iter_mut().filter(|byte| b"?*".contains(byte));
+        marks.skip(marks_max).for_each(|byte| *byte = b'_');
+    }
+    head
 }
 
 /// Careless senders split a letter between two encoded words. The parser decodes each word alone, so they become one.
@@ -116,15 +128,14 @@ impl Head {
     /// None if no line is a header that mails have.
     pub(super) fn read(head: &[u8]) -> Option<Self> {
         use HeaderName::{ContentType, Date, From, MessageId, Received, Subject, To};
-        let lines = lines_of(head);
+        let lines = lines_of(head, MAIL_MARKS_MAX);
         let mail = MessageParser::default().parse_headers(&lines)?;
         let mut names = mail.headers().iter().map(|header| &header.name);
         names.find(|name| {
             matches!(name, From | To | Subject | Date | MessageId | Received | ContentType)
         })?;
         let headers = mail.headers().iter().map(|header| {
-            let raw =
-                lines.as_bytes().get(header.offset_start as usize..header.offset_end as usize);
+            let raw = lines.get(header.offset_start as usize..header.offset_end as usize);
             let value = MessageStream::new(raw.unwrap_or_default()).parse_unstructured();
             Header { name: header.name().into(), value: value.as_text().unwrap_or_default().into() }
         });
@@ -156,7 +167,7 @@ fn mailboxes(list: Option<&Address<'_>>) -> Vec<Mailbox> {
 
 impl Label {
     pub(super) fn read(head: &[u8]) -> Self {
-        let lines = lines_of(head);
+        let lines = lines_of(head, PART_MARKS_MAX);
         let Some(mail) = MessageParser::default().parse_headers(&lines) else {
             return Self::default();
         };

@@ -2,11 +2,12 @@
 
 use super::{
     Piece,
-    head::HEAD_BYTES_MAX,
+    head::{HEAD_BYTES_MAX, MAIL_MARKS_MAX, PART_MARKS_MAX},
     html,
     message::{DEPTH_MAX, Message, PARTS_MAX, TEXT_BYTES_MAX},
     store, tnef,
 };
+use crate::identity::Identity;
 use althing_protocol::Hash;
 use data_encoding::BASE64_MIME;
 use proptest::{prelude::*, test_runner::RngSeed};
@@ -201,6 +202,21 @@ fn each_limit_is_a_fault() {
 }
 
 #[test]
+fn the_parser_sees_a_bounded_number_of_marks_in_each_header() {
+    let marks = "?".repeat(MAIL_MARKS_MAX);
+    let mail = |end| format!("Subject: {marks}\r\n {end}\r\n{}", HEAD.replace("Subject", "X"));
+    let head = read(mail("=?aa?q?x*")).head;
+    assert!(head.subject.unwrap().ends_with("? =_aa_q_x_"));
+    assert_eq!(head.from[0].name.as_deref(), Some("Bäckerei"));
+    let identity = |end| Identity::of(mail(end).as_bytes());
+    assert_eq!(identity("=?aa?q?x*"), identity("=_aa_q_x_"));
+
+    let pieces = String::from_iter((0..=PART_MARKS_MAX).map(|at| format!(";\r\n name*{at}={at}.")));
+    let message = read(mixed(&[file(&format!("Content-Type: a/b{pieces}"), PDF)]));
+    assert!(message.files[0].name.ends_with(&format!(".{}.", PART_MARKS_MAX - 1)));
+}
+
+#[test]
 fn a_file_name_cannot_leave_its_folder() {
     let long = format!("{}.pdf", "é".repeat(300));
     let message = read(mixed(&["../../.vdfs", "..", "a\u{202e}b", &long].map(pdf)));
@@ -266,6 +282,7 @@ proptest! {
             let size = bytes.len();
             edits.iter().for_each(|(at, byte)| bytes[at % size] = *byte);
             bytes.truncate(cut % (2 * size));
+            prop_assert!(!Identity::of(&bytes).file_name.contains('/'));
             drop(Message::read(bytes));
         }
     }

@@ -30,8 +30,8 @@ pub(crate) fn begin(dir: &Path) -> Result<AbortOnDropHandle<()>> {
     if let Some(leap) = leap(last_us, now_us) {
         return Err(Error::conflict(format!(
             "clock of this machine: {leap}; if the clock is wrong, set it, because a start would end \
-                 grants, tokens and leases early and delete old readings; if the clock is right, run \
-                 `althing --data {} doctor --accept-clock`",
+             grants, tokens and leases early and delete old readings; if the clock is right, run \
+             `althing --data {} doctor --accept-clock`",
             shell_word(&dir.to_string_lossy())
         )));
     }

@@ -8,7 +8,7 @@ mod attributes;
 mod methods;
 mod types;
 
-use crate::{Tools, write_if_changed};
+use crate::Tools;
 use althing_protocol::{
     DESCRIPTION_SECTION, Result, file_error, if_exists, limits::DESCRIPTION_BYTES_MAX,
 };
@@ -24,13 +24,10 @@ const SOURCE_SECTION: &str = "althing:source";
 /// Bytes of a module before its first section.
 const HEADER_BYTES: usize = 8;
 
-/// Writes the component that a tool left in `made` to the file `to`, with the JSON that the tool left, if any.
-pub(crate) fn write_made(name: &str, tools: &Tools, made: &Path, to: &Path) -> Result<()> {
-    let (new, file) = (made.join("component.wasm"), made.join(FILE));
-    let mut component = fs::read(&new).map_err(|error| file_error(&new, &error))?;
-    let json = if_exists(fs::read(&file)).map_err(|error| file_error(&file, &error))?;
-    attach(name, tools, &mut component, json);
-    write_if_changed(to, &component)
+/// The JSON that a tool left in `made`, if it left any.
+pub(crate) fn read(made: &Path) -> Result<Option<Vec<u8>>> {
+    let file = made.join(FILE);
+    if_exists(fs::read(&file)).map_err(|error| file_error(&file, &error))
 }
 
 /// Removes the text of a contract's enums from its core module, and converts the text to JSON. If the contract cannot

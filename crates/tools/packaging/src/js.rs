@@ -6,6 +6,7 @@ use crate::{
     command::run,
     description,
     install::{npm, provide_npm},
+    project::write_if_changed,
     world::{self, folder},
 };
 use althing_protocol::{Error, Result, file_error};
@@ -31,7 +32,10 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     build.arg(project.sdk().join("build.js"));
     build.arg(project.dir()).arg(project.wit()).arg(modules).arg(made.path());
     run(&mut build, "mend what is shown above; packages that it imports come by `npm install`")?;
-    description::write_made(project.name(), tools, made.path(), component)?;
+    let new = made.path().join("component.wasm");
+    let mut bytes = fs::read(&new).map_err(|e| file_error(&new, &e))?;
+    description::attach(project.name(), tools, &mut bytes, description::read(made.path())?);
+    write_if_changed(component, &bytes)?;
     Ok(folder(&world::read(made.path())?))
 }
 

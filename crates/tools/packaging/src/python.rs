@@ -10,6 +10,7 @@ use crate::{
     command::run,
     description,
     install::{require, venv},
+    project::write_if_changed,
     world::{self, folder},
 };
 use althing_protocol::{Error, Result, file_error};
@@ -75,7 +76,9 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     fs::create_dir_all(&none).map_err(|e| file_error(&none, &e))?;
     componentize.current_dir(made.path()).env("VIRTUAL_ENV", made.path());
     run(&mut componentize, "mend what is shown above")?;
-    description::write_made(project.name(), tools, made.path(), component)?;
+    let mut bytes = fs::read(&new).map_err(|e| file_error(&new, &e))?;
+    description::attach(project.name(), tools, &mut bytes, description::read(made.path())?);
+    write_if_changed(component, &bytes)?;
     Ok(folder(&world))
 }
 

@@ -107,29 +107,22 @@ async fn show(context: &Context, index: u64) -> Outcome {
 /// An entry on one line.
 fn line(entry: &ShownEntry, names: &Names) -> String {
     let instructions = entry.instructions.as_slice();
+    let author = names.or_short(entry.author.as_deref().unwrap_or_default());
     let mut said = match (instructions, entry.summary.as_str()) {
         ([], words) if is_about_jobs_or_leases(entry) => {
             format!("{}  {}", entry.kind, output::printable(words))
         }
         ([], _) => format!("{}  {}", entry.kind, emitted(entry)).trim_end().to_owned(),
         // A node of an older version has no words for it.
-        (_, "") => format!("{}  {}", author(entry, names), calls(instructions)),
-        (_, words) => format!("{}  {}", author(entry, names), output::printable(words)),
+        (_, "") => format!("{}  {}", printable(&author), calls(instructions)),
+        (_, words) => format!("{}  {}", printable(&author), printable(words)),
     };
     let mut outcomes = instructions.iter().filter_map(|instruction| instruction.outcome.as_ref());
     if let Some(outcome) = outcomes.find(|outcome| !outcome.ok) {
         let message = preview(or_blank(outcome.message.as_ref()).as_bytes(), 60);
         said.push_str(&format!("  ({}: {message})", or_blank(outcome.kind.as_ref())));
     }
-    format!("{:>8}  {:24}  {said}", entry.index, time(entry))
-}
-
-fn author(entry: &ShownEntry, names: &Names) -> String {
-    output::printable(&names.or_short(entry.author.as_deref().unwrap_or_default())).into_owned()
-}
-
-fn time(entry: &ShownEntry) -> String {
-    entry.timestamp_us.map(output::time).unwrap_or_default()
+    format!("{:>8}  {:24}  {said}", entry.index, or_blank(entry.timestamp_us.map(time)))
 }
 
 /// Such a tick may have hundreds of events, so a line has the node's words for them.

@@ -65,7 +65,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         service::start::up(context, has_files || has_settings || !args.meet.is_empty()).await?;
         return if args.samples { samples(context, &data).await } else { Ok(()) };
     }
-    let config = config(context, &data, &args)?;
+    let overrides = Overrides { flags: args.settings.pairs(), ..overrides(context) };
+    let config = Config { meet: args.meet.clone(), ..Config::load(&data, &overrides)? };
     let is_simulated = config.settings.board.kind == BoardKind::Simulated;
     let needs_program = config.settings.ai.run_models && config.settings.ai.program.is_empty();
     // A full disk or a damaged bundle must not keep the node from serving.
@@ -166,11 +167,6 @@ pub(super) async fn serve(
 /// The environment, and the file that `--config` names.
 pub(super) fn overrides(context: &Context) -> Overrides {
     Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() }
-}
-
-fn config(context: &Context, data: &Path, args: &Args) -> Result<Config> {
-    let overrides = Overrides { flags: args.settings.pairs(), ..overrides(context) };
-    Ok(Config { meet: args.meet.clone(), ..Config::load(data, &overrides)? })
 }
 
 fn elsewhere(text: &str) -> Result<Elsewhere, String> {
@@ -282,8 +278,7 @@ fn tell_grants(context: &Context, node: &Node) -> Outcome {
 }
 
 async fn samples(context: &Context, data: &Path) -> Outcome {
-    let endpoint = Endpoint::discover(data)?;
-    let remote = Remote::connect(&endpoint, context.out).await?;
+    let remote = Remote::connect(&Endpoint::discover(data)?, context.out).await?;
     packages::install_missing(&remote).await
 }
 

@@ -3,9 +3,9 @@
 
 use super::{
     super::{catalog, need_sys},
-    PAGE_MAX, blocking, internal, need, on_actor, outcome, page_limit, reading,
+    PAGE_MAX, internal, need, on_actor, outcome, page_limit, reading,
 };
-use crate::{Realm, api, operations::programs::Lines};
+use crate::{Realm, api, blocking, operations::programs::Lines};
 use althing_machine::Machine;
 use althing_operations::{
     Context, GrantNeeded, Need, Operation,

@@ -1,8 +1,7 @@
 //! The leader refreshes tokens before anybody needs them, and deletes the tokens of grants that are gone.
 
 use super::{
-    oauth::Grant,
-    refresh,
+    refresh::{self, Account},
     sealed::{CREDENTIALS, CREDENTIALS_MAX, Sealed, unseal},
     tokens::{self, Newest, TOKENS},
 };
@@ -24,8 +23,8 @@ const REFRESHES_MAX: usize = 16;
 /// The work that one view asks for.
 #[derive(Default)]
 struct Plan {
-    /// The name, the grant, and the revision of its tokens.
-    due: Vec<(String, Grant, u64)>,
+    /// Each account with the revision of its tokens.
+    due: Vec<(Account, u64)>,
     /// The time of the first refresh that is not due yet.
     next_us: Option<u64>,
     /// Keys of tokens whose grant is gone.
@@ -59,9 +58,9 @@ async fn keep(outbound: &Arc<Outbound>) {
 /// Gives the time of the next refresh.
 async fn round(outbound: &Arc<Outbound>) -> Result<Option<u64>> {
     let Plan { due, next_us, orphans } = outbound.capsules.look(Freshness::Local, plan).await?;
-    let renewals = stream::iter(due).map(|(name, grant, revision)| {
+    let renewals = stream::iter(due).map(|(account, revision)| {
         let outbound = Arc::clone(outbound);
-        async move { refresh::renew(&outbound, &name, &grant, revision).await }
+        async move { refresh::renew(&outbound, &account, revision).await }
     });
     let renewed: Vec<_> = renewals.buffer_unordered(REFRESHES_MAX).collect().await;
     for key in orphans {
@@ -82,7 +81,7 @@ fn plan(capsules: &Capsules, view: &View) -> Result<Plan> {
                 let Newest { tokens, revision } = Newest::read(capsules, view, &name, grant)?;
                 match tokens.scheduled_us() {
                     Some(us) if us <= now_us() => {
-                        plan.due.push((name, (**grant).clone(), revision))
+                        plan.due.push((Account { name, grant: (**grant).clone() }, revision))
                     }
                     later => plan.next_us = plan.next_us.into_iter().chain(later).min(),
                 }

@@ -67,18 +67,25 @@ impl Refreshes {
     }
 }
 
+/// The grant that a credential has, for as long as nobody replaces the credential.
+#[derive(Clone)]
+pub(super) struct Account {
+    pub(super) name: String,
+    pub(super) grant: Grant,
+}
+
 /// Tokens for use now. While refreshes fail, the old access token serves until its end.
-pub(super) async fn fresh(outbound: &Arc<Outbound>, name: &str, grant: &Grant) -> Result<Tokens> {
-    let seen = read(outbound, name, grant).await?;
+pub(super) async fn fresh(outbound: &Arc<Outbound>, account: &Account) -> Result<Tokens> {
+    let (name, seen) = (&account.name, read(outbound, account).await?);
     if seen.tokens.due_us().is_none_or(|due_us| due_us > now_us()) {
         return usable(name, seen.tokens);
     }
-    match renew(outbound, name, grant, seen.revision).await {
+    match renew(outbound, account, seen.revision).await {
         Err(error) if error.kind == Kind::NotFound => return Err(error),
         Err(error) => return usable(name, seen.tokens).map_err(|_| error),
         Ok(()) => {}
     }
-    let Newest { tokens, .. } = read(outbound, name, grant).await?;
+    let Newest { tokens, .. } = read(outbound, account).await?;
     // The provider has just given this token. Another refresh would bring no better one.
     if tokens.failure.is_none() { Ok(tokens) } else { usable(name, tokens) }
 }
@@ -100,22 +107,21 @@ fn usable(name: &str, tokens: Tokens) -> Result<Tokens> {
 /// Returns when any node has written a successor of the tokens of this `revision`. The successor may tell of a failure.
 pub(super) async fn renew(
     outbound: &Arc<Outbound>,
-    name: &str,
-    grant: &Grant,
+    account: &Account,
     revision: u64,
 ) -> Result<()> {
+    let name = &account.name;
     let renewed = timeout(REFRESH_WAIT, async {
         check_realm(outbound, name).await?;
         loop {
             let turn = outbound.refreshes.turn(name).lock_owned().await;
-            if read(outbound, name, grant).await?.revision != revision {
+            if read(outbound, account).await?.revision != revision {
                 return Ok(());
             }
-            let (own_outbound, name, grant) =
-                (Arc::clone(outbound), name.to_owned(), grant.clone());
+            let (own_outbound, account) = (Arc::clone(outbound), account.clone());
             // A task, because a caller that hangs up must not take a new refresh token with it.
             let task = outbound.refreshes.tasks.spawn(async move {
-                let (_turn, work) = (turn, under_lease(&own_outbound, &name, &grant, revision));
+                let (_turn, work) = (turn, under_lease(&own_outbound, &account, revision));
                 own_outbound.refreshes.abandoned.run_until_cancelled(Box::pin(work)).await
             });
             match task.await.ok().flatten().unwrap_or_else(|| Err(stopping())) {
@@ -156,8 +162,8 @@ fn lease_name(name: &str) -> String {
     format!("althing/credentials/{name}")
 }
 
-async fn read(outbound: &Outbound, name: &str, grant: &Grant) -> Result<Newest> {
-    let (name, grant) = (name.to_owned(), grant.clone());
+async fn read(outbound: &Outbound, account: &Account) -> Result<Newest> {
+    let Account { name, grant } = account.clone();
     let newest = outbound.capsules.look(Freshness::Linearizable, move |capsules, view| {
         let key = key(&name)?;
         let stored = kv::get(view, &key)?.map(|stored| stored.value).unwrap_or_default();
@@ -174,21 +180,16 @@ async fn read(outbound: &Outbound, name: &str, grant: &Grant) -> Result<Newest> 
 }
 
 /// The error `conflict` says that another node has the lease.
-async fn under_lease(
-    outbound: &Arc<Outbound>,
-    name: &str,
-    grant: &Grant,
-    revision: u64,
-) -> Result<()> {
+async fn under_lease(outbound: &Arc<Outbound>, account: &Account, revision: u64) -> Result<()> {
     if outbound.refreshes.tasks.is_closed() {
         return Err(stopping());
     }
-    let terms =
-        LeaseTerms { name: lease_name(name), note: "the refresh of a token", ttl: LEASE_TTL };
+    let name = lease_name(&account.name);
+    let terms = LeaseTerms { name, note: "the refresh of a token", ttl: LEASE_TTL };
     let lease = outbound.node.take_lease(&terms).await?;
     let held = Arc::clone(&lease);
     let refresh = async move {
-        let old = read(outbound, name, grant).await?;
+        let old = read(outbound, account).await?;
         if !held.is_fresh() {
             return Err(Error::unavailable(format!(
                 "lease {}: was not renewed in time",
@@ -197,7 +198,7 @@ async fn under_lease(
         }
         if old.revision == revision {
             // From here on, the provider's answer is worth more than the lease.
-            ask_and_keep(outbound, name, grant, &old).await;
+            ask_and_keep(outbound, account, &old).await;
         }
         Ok(())
     };
@@ -205,28 +206,21 @@ async fn under_lease(
 }
 
 /// Memory has the only copy of a new refresh token, so the node tries until the realm has the token.
-async fn ask_and_keep(outbound: &Outbound, name: &str, grant: &Grant, old: &Newest) {
-    let next = endpoint::refresh(grant, &old.tokens).await.unwrap_or_else(|refusal| {
-        tracing::warn!("credential {name}: {}", refusal.reason);
+async fn ask_and_keep(outbound: &Outbound, account: &Account, old: &Newest) {
+    let next = endpoint::refresh(&account.grant, &old.tokens).await.unwrap_or_else(|refusal| {
+        tracing::warn!("credential {}: {}", account.name, refusal.reason);
         old.tokens.failed(refusal.reason, refusal.may_pass, now_us())
     });
-    while keep(outbound, name, grant, old, &next)
-        .await
-        .is_err_and(|error| error.kind != Kind::NotFound)
-    {
+    let may_pass = |error: Error| error.kind != Kind::NotFound;
+    while keep(outbound, account, old, &next).await.is_err_and(may_pass) {
         sleep(PAUSE).await;
     }
 }
 
 /// The write does not depend on the lease. A node that was cut off for long may have the only token that works.
-async fn keep(
-    outbound: &Outbound,
-    name: &str,
-    grant: &Grant,
-    old: &Newest,
-    next: &Tokens,
-) -> Result<()> {
-    let now = read(outbound, name, grant).await?;
+async fn keep(outbound: &Outbound, account: &Account, old: &Newest, next: &Tokens) -> Result<()> {
+    let Account { name, grant } = account;
+    let now = read(outbound, account).await?;
     let is_news = match next.failure {
         Some(_) if next.refresh_token == old.tokens.refresh_token => now.revision == old.revision,
         _ => now.tokens.refresh_token == old.tokens.refresh_token,

@@ -71,7 +71,8 @@ pub(super) async fn of(
             (CredentialKind::ApiKey, key.clone(), None, header.clone(), None)
         }
         Sealed::Oauth(grant) => {
-            let tokens = refresh::fresh(outbound, name, grant).await?;
+            let account = refresh::Account { name: name.to_owned(), grant: (**grant).clone() };
+            let tokens = refresh::fresh(outbound, &account).await?;
             let token = tokens.access_token.clone();
             (CredentialKind::Oauth, token, grant.user.clone(), None, tokens.expires_us)
         }

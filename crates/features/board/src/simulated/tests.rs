@@ -204,7 +204,7 @@ fn the_other_parts_show_what_they_were_told() {
     board.set_fault("gps", Some(DeviceFault::NoAnswer)).unwrap();
     board.uart_read(1000).unwrap();
     clock.sleep(Duration::from_secs(5));
-    assert_eq!(board.uart_read(1000).unwrap(), []);
+    assert_eq!(board.uart_read(1000).unwrap(), b"");
 }
 
 #[test]

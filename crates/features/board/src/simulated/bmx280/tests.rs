@@ -86,7 +86,7 @@ fn a_forced_measurement_takes_its_time_and_happens_once() {
     assert_eq!(data[2] & 0xF0 | data[5] & 0xF0, 0, "one sample has 16 bits");
     assert_eq!(data[6..], [0, 0], "no humidity");
     let warmer = Moment { air: Air { temperature: 30.0, ..AIR }, ..at_ms(900) };
-    assert_eq!(chip.read(0, &warmer), []);
+    assert_eq!(chip.read(0, &warmer), b"");
     assert_eq!(read(&mut chip, REGISTER_DATA, 6, 900), data[..6]);
 }
 

@@ -139,18 +139,16 @@ impl Feature for Spokes {
     fn operations(self: Arc<Self>) -> Vec<Operation> {
         let store =
             CommandStore { realm: Arc::clone(&self.node.realm), secret: self.node.key.clone() };
-        let mut all = commands::operations(&Arc::new(store));
-        all.push(
-            Operation::needing(
-                api::SPOKE_LIST,
-                "Lists the spokes of this realm, and tells how this node reaches its own hub.",
-                Need::new(SYS, "status"),
-                althing_operations::with(&self, |spokes, context, _: Nothing| async move {
-                    spokes.standing(context.read).await
-                }),
-            )
-            .example(serde_json::json!({})),
+        let list = Operation::needing(
+            api::SPOKE_LIST,
+            "Lists the spokes of this realm, and tells how this node reaches its own hub.",
+            Need::new(SYS, "status"),
+            althing_operations::with(&self, |spokes, context, _: Nothing| async move {
+                spokes.standing(context.read).await
+            }),
         );
+        let mut all = commands::operations(&Arc::new(store));
+        all.push(list.example(serde_json::json!({})));
         all
     }
 

@@ -71,7 +71,10 @@ impl Known {
                         stream = version.map(|version| (version, self.listed));
                     }
                     Record::Piece(piece) if is_worth(&piece.pack) => {
-                        self.adopt(base, piece)?;
+                        let id = piece.pack;
+                        self.packs.entry(id).or_insert_with(|| base.packs[&id].clone());
+                        self.keys.entry(id.run).or_insert_with(|| base.keys[&id.run].clone());
+                        self.insert(piece)?;
                         if stream.is_some() {
                             self.list(piece)?;
                         }
@@ -81,13 +84,6 @@ impl Known {
             }
         }
         self.close(stream)
-    }
-
-    fn adopt(&mut self, base: &Manifest, piece: Piece) -> Result<()> {
-        let PackId { run, .. } = piece.pack;
-        self.packs.entry(piece.pack).or_insert_with(|| base.packs[&piece.pack].clone());
-        self.keys.entry(run).or_insert_with(|| base.keys[&run].clone());
-        self.insert(piece)
     }
 
     fn list(&mut self, piece: Piece) -> Result<()> {

@@ -107,13 +107,21 @@ test("redact finds what lies across chunks", () => {
 
 test("resize shrinks a JPEG and traps when it is cut", () => {
   const photo = readFileSync(new URL("../resize/tests/cmyk.jpg", import.meta.url));
-  const small = run("resize", photo, { args: { width: "16" } });
+  // The file is so small that a result needs this room.
+  const small = run("resize", Buffer.concat([photo, Buffer.alloc(1000)]), { args: { width: "16" } });
   // The frame's segment has height and width.
   const frame = small.indexOf(Buffer.from([0xff, 0xc0]));
   assert.deepEqual([small.readUInt16BE(frame + 7), small.readUInt16BE(frame + 5)], [16, 8]);
   const cut = photo.subarray(0, -2);
   assert.throws(() => run("resize", cut, { args: { width: "16" } }), WebAssembly.RuntimeError);
   assert.throws(() => run("resize", photo), WebAssembly.RuntimeError, "a box is missing");
+});
+
+// A native test has a larger stack, so only this one shows that the tables of a profile fit.
+test("resize converts inks through their profile", () => {
+  const photo = readFileSync(new URL("../resize/tests/press.jpg", import.meta.url));
+  const small = run("resize", photo, { args: { width: "128" } });
+  assert.equal(small.readUInt16BE(small.indexOf(Buffer.from([0xff, 0xc0])) + 7), 128);
 });
 
 /** An unpacked PNG whose rows all have these pixels: red, green, blue, opacity. */

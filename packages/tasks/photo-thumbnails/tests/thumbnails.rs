@@ -50,6 +50,15 @@ fn a_small_photo_keeps_its_size() {
 }
 
 #[test]
+fn inks_go_through_their_profile() {
+    let file = thumbnail(include_bytes!("../../../transforms/resize/tests/press.jpg"), "{}");
+    let seen = image::load_from_memory(&file.unwrap()).unwrap().into_rgb8();
+    let green = [0, 166, 80];
+    let near = seen.pixels().filter(|pixel| (0..3).all(|at| pixel[at].abs_diff(green[at]) < 12));
+    assert!(near.count() > 100);
+}
+
+#[test]
 fn names_do_not_collide() {
     let add = |job: MockJob, path| job.with_input(path, picture("turned-1.jpg"));
     let mut job =

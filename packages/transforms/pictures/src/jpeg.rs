@@ -29,7 +29,7 @@ pub(crate) fn decode(
     let part = |by| Size { width: size.width.div_ceil(by), height: size.height.div_ceil(by) };
     let smaller = [(JpegScale::Quarter, part(4)), (JpegScale::Half, part(2))]
         .into_iter()
-        .find(|(_, part)| enough.width < part.width && enough.height < part.height);
+        .find(|(_, part)| enough.width <= part.width && enough.height <= part.height);
     if let Some((scale, _)) = smaller {
         options = options.jpeg_set_scale(scale);
     }

@@ -195,7 +195,7 @@ fn no_result_has_more_bytes_than_its_source() {
 
 #[test]
 fn a_progressive_jpeg_is_decoded_at_a_smaller_size() {
-    for (width, decoded) in [(40, 80), (20, 40)] {
+    for (width, decoded) in [(81, 160), (80, 80), (42, 80), (40, 40)] {
         let decoder = pictures::Format::Jpeg.decoder(PLACED[0]).unwrap().unwrap();
         let enough = pictures::Size { width, height: width / 2 };
         let pixels = pictures::Pixels::decode(decoder, PLACED[0], enough).unwrap();
@@ -207,11 +207,13 @@ fn a_progressive_jpeg_is_decoded_at_a_smaller_size() {
 
 #[test]
 fn inks_go_through_their_profile() {
-    let small = resized("128", "128", include_bytes!("press.jpg")).into_rgb8();
-    for wanted in [[0, 166, 80], [44, 47, 146]] {
-        let near =
-            small.pixels().filter(|pixel| (0..3).all(|at| pixel[at].abs_diff(wanted[at]) < 12));
-        assert!(near.count() > 100, "{wanted:?}");
+    for file in [&include_bytes!("press.jpg")[..], include_bytes!("press-ycck.jpg")] {
+        let small = resized("128", "128", file).into_rgb8();
+        for wanted in [[0, 166, 80], [44, 47, 146]] {
+            let near =
+                small.pixels().filter(|pixel| (0..3).all(|at| pixel[at].abs_diff(wanted[at]) < 12));
+            assert!(near.count() > 100, "{wanted:?}");
+        }
     }
 }
 

@@ -73,19 +73,22 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
         names.extend(called.get(&member.id).map(|name| Named::new(&member.key, name, "member")));
     }
     names.extend(founders(realm).await?);
-    // Each machine tells the keys of its caller `local` and of its worker in labels.
-    let told = |label: &str| {
-        let key = |member: &MemberShown| member.labels.get(label)?.parse::<PublicKey>().ok();
-        Vec::from_iter(members.iter().filter_map(|it| Some((key(it)?, called.get(&it.id)?))))
-    };
-    for (key, machine) in told(LOCAL) {
-        let is_foreign = own.iter().all(|(token, _)| token.key != key);
-        names.extend(is_foreign.then(|| Named::new(key, format!("{LOCAL} at {machine}"), "token")));
-    }
-    for (key, machine) in told(WORKER_KEY) {
-        names.push(Named::new(key, format!("worker@{machine}"), "token"));
-    }
+    let own = Vec::from_iter(own.iter().map(|(token, _)| token.key.to_string()));
+    names.extend(told_in_labels(&members, &own));
     Ok(Names { names })
+}
+
+/// The keys that machines tell in labels: of their callers `local`, except for this node's `own`, and of workers.
+fn told_in_labels(members: &[MemberShown], own: &[String]) -> Vec<Named> {
+    let called = of_machines(members);
+    let told = |label: &str, prefix: &str| {
+        Vec::from_iter(members.iter().filter_map(|member| {
+            let key: PublicKey = member.labels.get(label)?.parse().ok()?;
+            Some(Named::new(key, format!("{prefix}{}", called.get(&member.id)?), "token"))
+        }))
+    };
+    let callers = told(LOCAL, "local at ").into_iter().filter(|named| !own.contains(&named.key));
+    callers.chain(told(WORKER_KEY, "worker@")).collect()
 }
 
 /// The founder of the genesis, and the recovery key.
@@ -157,7 +160,7 @@ pub(crate) mod tests {
             member(2, &[("name", "attic"), (LOCAL, &other)]),
             member(3, &[(LOCAL, "no key")]),
         ];
-        let named = callers_of_others(&members, &of_machines(&members), &[own]);
+        let named = told_in_labels(&members, &[own]);
         assert_eq!(
             named,
             [Named { key: other, name: "local at attic".into(), is: "token".into() }]

@@ -90,8 +90,10 @@ impl Watch {
 
     fn fire_if_due(&mut self) {
         let is_due = self.state.due_ms().is_some_and(|due_ms| due_ms <= self.now_ms);
-        if let Some(trouble) = self.state.waiting.take_if(|_| is_due) {
-            let (condition, on) = (self.evaluator.condition.clone().unwrap(), self.notice());
+        if let Some(rule) = &self.state.rule
+            && let Some(trouble) = self.state.waiting.take_if(|_| is_due)
+        {
+            let (condition, on) = (rule.condition.clone(), self.notice());
             self.state.firings.push(Firing {
                 id: String::new(),
                 condition,

@@ -129,6 +129,19 @@ pub(super) async fn add(remote: &Remote, grant: &admin::Grant) -> Result<Answer<
     remote.answer(GRANT_ADD, &input).await
 }
 
+/// The id of the realm's copy of `grant`. None also if the caller may not see the grants.
+pub(super) async fn id_of(remote: &Remote, grant: &admin::Grant) -> Result<Option<u64>> {
+    let list = remote.send_if_offered(GRANT_LIST).await?;
+    let is_it = |it: &admin::Grant| json!(it) == json!(admin::Grant { id: it.id, ..grant.clone() });
+    Ok(list.and_then(|list| list.grants.into_iter().find(is_it)).map(|it| it.id))
+}
+
+/// Revokes the realm's copy of `grant`, if there is one.
+pub(super) async fn take_back(remote: &Remote, grant: &admin::Grant) -> Result<()> {
+    let Some(id) = id_of(remote, grant).await? else { return Ok(()) };
+    remote.send(GRANT_REVOKE, &RevokeInput { id }).await.map(drop)
+}
+
 /// The path of `grant`; empty if the grant holds everywhere.
 pub(super) fn prefix(grant: &admin::Grant) -> Result<Vec<u8>> {
     let prefix = optional_bytes("prefix", grant.prefix.clone(), grant.prefix_base64.clone())?;

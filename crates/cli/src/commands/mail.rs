@@ -13,8 +13,7 @@ use althing_mail::{
     },
     folder_of,
 };
-use althing_node::{api::realm::GRANT_LIST, outputs::admin::Grant};
-use althing_operations::{api::GRANT_REVOKE, sys::RevokeInput};
+use althing_node::outputs::admin::Grant;
 use althing_protocol::{NODE_ROLE, SYS};
 use std::time::Duration;
 
@@ -195,13 +194,7 @@ async fn find(remote: &Remote, name: &str) -> Result<Option<Account>> {
     Ok(accounts(remote).await?.into_iter().flatten().find(|account| account.name == name))
 }
 
-/// The id of the grant that lets the nodes write mails at `path`.
-async fn grant_at(remote: &Remote, path: &str) -> Result<Option<u64>> {
-    let list = remote.send_if_offered(GRANT_LIST).await?;
-    let is_it = |grant: &Grant| json!(grant) == json!(Grant { id: grant.id, ..writer(path) });
-    Ok(list.and_then(|list| list.grants.into_iter().find(is_it)).map(|grant| grant.id))
-}
-
+/// The grant that lets the nodes write mails at `path`.
 fn writer(path: &str) -> Grant {
     let draft = grant::draft(&format!("role:{NODE_ROLE}"), SYS, WRITER_METHODS);
     Grant { prefix: Some(path.into()), ..draft }
@@ -211,25 +204,19 @@ fn writer(path: &str) -> Grant {
 /// the command.
 async fn set(remote: &Remote, input: &ConnectInput) -> Result<Option<u64>> {
     let path = &input.source.path;
+    let writer = writer(path);
     // The grant comes first, because a node begins to fetch at once.
     let is_new =
-        grant_at(remote, path).await?.is_none() && grant::add(remote, &writer(path)).await.is_ok();
+        grant::id_of(remote, &writer).await?.is_none() && grant::add(remote, &writer).await.is_ok();
     let set = remote.transact(MAIL_CONNECT, input).await;
     match &set {
         Ok(_) if is_new => {
             remote.out.note(&format!("role:{NODE_ROLE} may now read and write below {path}"))
         }
-        Err(_) if is_new => _ = revoke(remote, path).await,
+        Err(_) if is_new => _ = grant::take_back(remote, &writer).await,
         _ => {}
     }
     set
-}
-
-async fn revoke(remote: &Remote, path: &str) -> Result<()> {
-    match grant_at(remote, path).await? {
-        Some(id) => remote.send(GRANT_REVOKE, &RevokeInput { id }).await.map(drop),
-        None => Ok(()),
-    }
 }
 
 /// Revokes the grant of a `former` account, unless an account still writes there.
@@ -237,7 +224,7 @@ async fn close_folder(remote: &Remote, former: Option<Account>) -> Result<()> {
     let Some(Account { path, is_followed: true, .. }) = former else { return Ok(()) };
     let is_used = |all: Vec<Account>| all.iter().any(|it| it.is_followed && it.path == path);
     if !accounts(remote).await?.is_none_or(is_used)
-        && let Err(error) = revoke(remote, &path).await
+        && let Err(error) = grant::take_back(remote, &writer(&path)).await
     {
         let note = format!("role:{NODE_ROLE} may still write below {path}: {}", error.message);
         remote.out.note(&note);

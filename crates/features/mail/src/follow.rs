@@ -8,11 +8,10 @@ use crate::{
     status::{self, Fault, Report},
 };
 use althing_context::lease::{Lease, LeaseTerms};
-use althing_operations::{Authority, Caller, Context, task::confined};
+use althing_operations::task::confined;
 use althing_outbound::credentials;
-use althing_protocol::{Backoff, Need, Result, v1};
+use althing_protocol::{Backoff, Result};
 use althing_realm::{Freshness, View, kv};
-use futures::future::BoxFuture;
 use std::{collections::BTreeMap, convert::Infallible, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -106,9 +105,7 @@ async fn hold(mail: &Arc<Mail>, order: &Order, fence: u64) -> Infallible {
 
 async fn talk(mail: &Arc<Mail>, order: &Order, fence: u64) -> Result<Infallible, Fault> {
     let Followed { source, poll_s, .. } = &order.followed;
-    let caller = Caller { key: mail.node.key.public(), name: "node".into() };
-    let authority = Arc::new(AsNode(Arc::clone(mail)));
-    let context = Context { caller, read: Freshness::Linearizable, authority };
+    let context = mail.node.as_caller(Freshness::Linearizable);
     source.allow_nodes(&context).await?;
     let mut fetcher = Fetcher::open(mail, &context, &order.name, source, None).await?;
     loop {
@@ -123,21 +120,4 @@ async fn talk(mail: &Arc<Mail>, order: &Order, fence: u64) -> Result<Infallible,
 
 async fn tell(mail: &Mail, order: &Order, fence: u64, account: Account) -> Result<()> {
     Report { fence, revision: order.revision, account }.write(mail).await
-}
-
-/// No caller is there when mail comes, so the node's own key writes it, within the grants of `role:node`.
-struct AsNode(Arc<Mail>);
-
-impl Authority for AsNode {
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
-        self.0.node.realm.allow(&caller.key, need)
-    }
-
-    fn submit<'a>(
-        &'a self,
-        _: &'a Caller,
-        instructions: Vec<v1::Instruction>,
-    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
-        Box::pin(self.0.node.realm.submit_as(&self.0.node.key, instructions))
-    }
 }

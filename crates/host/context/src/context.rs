@@ -1,8 +1,9 @@
 //! The things of a node that one feature gets, and the tasks of that feature.
 
 use crate::task::{self, TaskStatus};
-use althing_protocol::SecretKey;
-use althing_realm::Realm;
+use althing_operations::{Authority, Caller, Context};
+use althing_protocol::{Need, Result, SecretKey, v1};
+use althing_realm::{Freshness, Realm};
 use futures::{FutureExt as _, future::BoxFuture};
 use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
@@ -28,6 +29,12 @@ impl NodeContext {
     pub(crate) fn new(realm: &Arc<Realm>, key: SecretKey) -> Self {
         let (tracker, stopping) = (TaskTracker::new(), CancellationToken::new());
         Self { realm: Arc::clone(realm), key, tracker, stopping, statuses: Arc::default() }
+    }
+
+    /// For work that has no caller. The node's own key acts, within the grants of `role:node`.
+    pub fn as_caller(&self, read: Freshness) -> Context {
+        let caller = Caller { key: self.key.public(), name: "node".into() };
+        Context { caller, read, authority: Arc::new(self.clone()) }
     }
 
     /// Starts a background task, and drops it when the feature stops. `althing doctor` lists it by its name.
@@ -96,5 +103,19 @@ impl NodeContext {
     pub(crate) fn statuses(&self, feature: &str) -> Vec<TaskStatus> {
         let named = |it: &task::Shared| TaskStatus { feature: feature.into(), ..it.lock().clone() };
         self.statuses.lock().iter().map(named).collect()
+    }
+}
+
+impl Authority for NodeContext {
+    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
+        self.realm.allow(&caller.key, need)
+    }
+
+    fn submit<'a>(
+        &'a self,
+        _: &'a Caller,
+        instructions: Vec<v1::Instruction>,
+    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
+        Box::pin(self.realm.submit_as(&self.key, instructions))
     }
 }

@@ -51,7 +51,7 @@ impl NodeFeatures {
         all.offer(&tree, althing_vdfs::operations);
         all.offer(&capsules, althing_s3::operations);
         all.offer(&capsules, |capsules| vec![job_types::operation(capsules)]);
-        all.offer(&Ai::start(&capsules, &outbound, &tree, &settings.ai)?, althing_ai::operations);
+        all.try_add(|node| Ai::new(node, &capsules, &outbound, &tree, &settings.ai))?;
         all.offer(realm, althing_readings::operations);
         let drivers = Plugins::add(&mut all, dir, settings, realm, &secret).await?;
         let spokes = all.try_add(|node| spokes::start(node, dir, settings, drivers.as_ref()))?;

@@ -1,16 +1,18 @@
 //! `althing models`: the models that the realm keeps for its nodes.
 
-use super::capsule::upload;
+use super::{capsule::upload, grant};
 use crate::{models_program, prelude::*};
 use althing_client::Endpoint;
+use althing_node::outputs::admin::Grant;
 use althing_ocr::{
     Models, Origin,
     api::{
         InstallModelInput, ListModelsInput, MODELS_INSTALL, MODELS_LIST, MODELS_REMOVE,
         RemoveModelInput,
     },
-    model::{self, ALL, LICENCE, LICENCE_URL, Model},
+    model::{self, ALL, EMBEDDINGS, LICENCE, LICENCE_URL, Model},
 };
+use althing_protocol::{NODE_ROLE, SYS};
 
 /// Install, list and remove the models that read pictures (OCR) and texts (embeddings)
 #[derive(Debug, clap::Subcommand)]
@@ -49,7 +51,8 @@ pub(crate) enum Command {
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
     let all = remote.send(MODELS_LIST, &ListModelsInput {}).await?;
-    if all.lack.is_some() && matches!(command, Command::Install { .. }) {
+    let installs = matches!(command, Command::Install { .. });
+    if all.lack.is_some() && installs {
         provide_program(context, &remote).await?;
     }
     let has = |name: &str| all.models.iter().any(|model| model.name == name && model.installed);
@@ -71,9 +74,30 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             (name, remote.transact(MODELS_REMOVE, &input).await?, "removed")
         }
     };
+    if name == EMBEDDINGS.name
+        && let Err(error) = let_nodes_index(&remote, installs).await
+    {
+        context.out.note(&format!("grants for indexing: unchanged: {}", error.message));
+    }
     let title = model::named(&name)?.title;
     let document = json!({ "name": name, "model": title, "licence": LICENCE, "index": index });
     context.out.show(&document, || format!("model {name}: {state}"))
+}
+
+/// Gives or revokes the grants with which the leader indexes new files.
+async fn let_nodes_index(remote: &Remote, may: bool) -> Result<()> {
+    let nodes = format!("role:{NODE_ROLE}");
+    let files = Grant { prefix: Some("/".into()), ..grant::draft(&nodes, SYS, "get|list|put") };
+    let ocr = grant::draft(&nodes, "node", "ocr");
+    for (wanted, right) in [(ocr, "use OCR"), (files, "read and write outside private folders")] {
+        if !may {
+            grant::take_back(remote, &wanted).await?;
+        } else if grant::id_of(remote, &wanted).await?.is_none() {
+            let id = grant::add(remote, &wanted).await?.output.id;
+            remote.out.note(&format!("grant {id}: to index new files, {nodes} may now {right}"));
+        }
+    }
+    Ok(())
 }
 
 fn list(all: &Models) -> String {

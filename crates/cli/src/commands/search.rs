@@ -3,7 +3,7 @@
 use crate::prelude::*;
 use althing_ai::api::{SearchInput, VDFS_SEARCH_SIMILAR};
 
-/// Find files by meaning, after `althing ai index` has read them
+/// Find files by meaning, after `althing models install embeddings`
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:

@@ -4,7 +4,7 @@ use crate::{
     embeddings::Embeddings,
     limits::{LABEL_BYTES_MAX, LABELS_MAX},
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, limits::within};
 use althing_realm::Freshness;
 use serde::{Deserialize, Serialize};
 use std::iter;
@@ -51,10 +51,7 @@ pub(crate) async fn classify(
 }
 
 fn check(labels: &[String]) -> Result<()> {
-    let count = labels.len();
-    if !(2..=LABELS_MAX).contains(&count) {
-        return Err(Error::invalid(format!("labels: give 2 to {LABELS_MAX}, not {count}")));
-    }
+    within("number of labels", labels.len(), 2..=LABELS_MAX)?;
     for (at, label) in labels.iter().enumerate() {
         if label.trim().is_empty() || label.len() > LABEL_BYTES_MAX {
             return Err(Error::invalid(format!(

@@ -23,22 +23,28 @@ mod settings;
 
 pub use index::{Indexed, Unread};
 pub use labels::{LabelScore, Labelled};
-pub use operations::{Classified, Embedded, Embedding, Providers, operations};
+pub use operations::{Classified, Embedded, Embedding, Providers};
 pub use prompts::PromptProvider;
 pub use settings::Settings;
 
 use althing_capsules::Capsules;
+use althing_context::{Feature, NodeContext, RunningNode};
 use althing_ocr::{Ocr, Program, Runner};
+use althing_operations::Operation;
 use althing_outbound::Outbound;
 use althing_protocol::{Error, Result};
 use althing_vdfs::Tree;
 use embeddings::Embeddings;
 use prompts::Prompts;
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, Weak},
+    time::Duration,
+};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// The AI of one node. It has no task of its own, and starts a worker at the first call.
+/// The AI of one node. It starts a worker at the first call.
 pub struct Ai {
+    node: NodeContext,
     capsules: Arc<Capsules>,
     tree: Arc<Tree>,
     ocr: Arc<Ocr>,
@@ -48,7 +54,8 @@ pub struct Ai {
 
 impl Ai {
     /// Opens the peer services at which other members ask this node.
-    pub fn start(
+    pub fn new(
+        node: NodeContext,
         capsules: &Arc<Capsules>,
         outbound: &Arc<Outbound>,
         tree: &Arc<Tree>,
@@ -61,12 +68,29 @@ impl Ai {
             idle: Duration::from_secs(settings.idle_seconds.into()),
         });
         Ok(Arc::new(Self {
+            node,
             capsules: Arc::clone(capsules),
             tree: Arc::clone(tree),
             ocr: Ocr::start(&runner),
             embeddings: Embeddings::start(&runner),
             prompts: Prompts::start(capsules.realm(), outbound, settings.to_endpoint()?),
         }))
+    }
+}
+
+impl Feature for Ai {
+    fn name(&self) -> &'static str {
+        "AI"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        operations::operations(&self)
+    }
+
+    fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
+        self.node.clone().spawn("indexing new files", async move {
+            self.node.while_leader(|| index::follow::run(&self)).await;
+        });
     }
 }
 

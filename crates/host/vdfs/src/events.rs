@@ -3,9 +3,9 @@
 use crate::entry::{ID, SIDECARS, id_at};
 use althing_capsules::{Capsules, attached, path};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result};
-use althing_realm::{ChangedKey, Realm, View};
+use althing_realm::{ChangedKey, LogEntry, Realm, View, changed_keys};
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// The change of one entry by one entry of the log.
@@ -46,6 +46,15 @@ pub fn owner(key: &[u8]) -> Option<&str> {
     let key = str::from_utf8(key).ok()?;
     let path = attached::split(key).map_or(key, |(path, _)| path);
     (path.starts_with('/') && !path::is_reserved(path) && path::parse(path).is_ok()).then_some(path)
+}
+
+/// The paths of the entries that `log` has changed. Blocks.
+pub fn changed_paths(log: &[LogEntry]) -> Result<BTreeSet<String>> {
+    let mut paths = BTreeSet::new();
+    for entry in log {
+        paths.extend(changed_keys(entry)?.iter().filter_map(|it| owner(&it.key)).map(String::from));
+    }
+    Ok(paths)
 }
 
 /// The name of a key as a writer. An extension keeps its name when its key changes.

@@ -22,9 +22,10 @@ mod tree;
 mod walk;
 
 pub use entry::{Entry, Metadata};
-pub use events::{Event, EventType, events, owner};
+pub use events::{Event, EventType, changed_paths, events, owner};
 pub use operations::{Changed, EntryPage, Sidecar, Sidecars, Unread, operations};
 pub use tree::Tree;
+pub use walk::folder;
 
 /// Limits of entries. Units come last.
 pub mod limits {

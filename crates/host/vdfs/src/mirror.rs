@@ -3,13 +3,13 @@
 //! A caller's grants end at its folder, so no caller could write an index for the whole realm. The first question
 //! scans the tree, and later questions read the log since then. A node that nobody asks pays nothing.
 
-use crate::owner;
+use crate::{changed_paths, owner};
 use althing_capsules::Capsules;
 use althing_context::{Followed, Follower};
 use althing_operations::task::spawn;
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, LogEntry, View, changed_keys, kv};
-use std::{collections::BTreeSet, mem, ops::ControlFlow, sync::Arc};
+use althing_realm::{Freshness, LogEntry, View, kv};
+use std::{mem, ops::ControlFlow, sync::Arc};
 use tokio::sync::{Mutex, OwnedMappedMutexGuard, OwnedMutexGuard};
 
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
@@ -91,14 +91,8 @@ impl<T: Facts> State<T> {
         folder: &str,
         entries: &[LogEntry],
     ) -> Result<Self> {
-        let mut paths = BTreeSet::new();
-        for entry in entries {
-            let changes = changed_keys(entry)?;
-            let owners = changes.iter().filter_map(|change| owner(&change.key));
-            paths.extend(owners.filter(|path| path.starts_with(folder)).map(str::to_owned));
-        }
-        for path in paths {
-            self.facts.note(capsules, view, &path)?;
+        for path in changed_paths(entries)?.iter().filter(|path| path.starts_with(folder)) {
+            self.facts.note(capsules, view, path)?;
         }
         Ok(self)
     }

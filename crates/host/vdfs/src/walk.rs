@@ -15,7 +15,7 @@ use althing_realm::{View, access::ReadCheck, kv};
 const PAGE_ITEMS_DEFAULT: usize = 100;
 
 /// `path` with a slash at each end.
-pub(crate) fn folder(path: &str) -> String {
+pub fn folder(path: &str) -> String {
     format!("{}/", path::rooted(path).trim_end_matches('/'))
 }
 
@@ -30,6 +30,7 @@ fn behind_hidden(key: Vec<u8>) -> Vec<u8> {
 }
 
 pub(crate) struct Walk {
+    /// Without a slash at its end, it is the path of the first entry, and the beginning of the other paths.
     pub(crate) folder: String,
     pub(crate) is_recursive: bool,
     pub(crate) after: Option<String>,
@@ -48,7 +49,10 @@ impl Walk {
         let limit = within("limit", self.limit.unwrap_or(PAGE_ITEMS_DEFAULT), 1..=PAGE_ITEMS_MAX)?;
         mount::check_may_have_entry(view, &self.folder)?;
         let check = ReadCheck::of_list(capsules.realm(), context, self.folder.as_str())?;
-        let mut start = self.behind(self.after.as_deref().unwrap_or_default().max(&self.folder));
+        let mut start = match &self.after {
+            None if !self.folder.ends_with('/') => self.folder.clone().into_bytes(),
+            after => self.behind(after.as_deref().unwrap_or_default().max(&self.folder)),
+        };
         let (mut page, mut last, mut looks, mut bytes) = (EntryPage::default(), None, 0, 0);
         while let Some(key) = kv::first(view, &self.folder, &start)? {
             looks += 1;

@@ -1,12 +1,13 @@
 //! Gives the entries of a folder their embeddings, a page at a time, with the caller's grants.
 
 mod content;
+pub(crate) mod follow;
 
 use crate::{Ai, limits::INDEX_ENTRIES_MAX, operations::IndexInput};
 use althing_operations::Context;
 use althing_protocol::{Hash, Kind, Result};
 use althing_vdfs::{
-    Entry,
+    Entry, folder,
     similar::{NewEmbedding, Vector},
 };
 use schemars::JsonSchema;
@@ -16,8 +17,9 @@ use std::sync::Arc;
 
 /// Name and metadata leave the model room for the content.
 const DESCRIPTION_BYTES_MAX: usize = 512;
-/// No entry has this source, so the next run tries the entry again.
-const INCOMPLETE: &str = "";
+/// If a grant or a model for the content is missing, an embedding keeps only so much of its source. That satisfies
+/// the leader, which would else read each photo again and again. A caller's run tries the entry again.
+const PARTIAL_SOURCE_BYTES: usize = 32;
 
 /// One page of indexing.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -47,7 +49,8 @@ pub(crate) async fn page(ai: Arc<Ai>, context: Context, input: IndexInput) -> Re
     let IndexInput { path, after, values } = input;
     let source_of =
         move |entry: &Entry| (values || entry.content_type.is_some()).then(|| source(entry));
-    let page = ai.tree.unembedded(&context, &path, after, INDEX_ENTRIES_MAX, source_of).await?;
+    let found = ai.tree.unembedded(&context, folder(&path), after, INDEX_ENTRIES_MAX, source_of);
+    let (page, current) = found.await?;
     let (mut embeddings, mut unread) = (Vec::new(), Vec::new());
     for entry in page.entries {
         let mut note = |reason| unread.push(Unread { path: entry.path.clone(), reason });
@@ -60,7 +63,7 @@ pub(crate) async fn page(ai: Arc<Ai>, context: Context, input: IndexInput) -> Re
     }
     let count = embeddings.len() as u64;
     let indexed = ai.tree.embed(&context, embeddings).await?;
-    Ok(Indexed { indexed, unchanged: page.current + (count - indexed), unread, next: page.next })
+    Ok(Indexed { indexed, unchanged: current + (count - indexed), unread, next: page.next })
 }
 
 /// One file that cannot be read must not stop a folder. So `note` gets the reason, and the rest of the entry counts.
@@ -74,8 +77,12 @@ async fn embed(
         Ok(words) => (words, source(entry)),
         Err(error) => {
             note(error.message);
-            let is_final = error.kind == Kind::Invalid;
-            (String::new(), if is_final { source(entry) } else { INCOMPLETE.into() })
+            let source = match error.kind {
+                Kind::Invalid => source(entry),
+                Kind::Unavailable | Kind::Exhausted => String::new(),
+                _ => partial_source(entry),
+            };
+            (String::new(), source)
         }
     };
     let text = format!("{}\n{words}", description(entry));
@@ -90,6 +97,10 @@ async fn embed(
 
 fn source(entry: &Entry) -> String {
     Hash::of(description(entry).as_bytes()).to_string()
+}
+
+fn partial_source(entry: &Entry) -> String {
+    source(entry)[..PARTIAL_SOURCE_BYTES].to_owned()
 }
 
 /// The name, and the texts of the metadata.

@@ -15,7 +15,7 @@ use std::sync::Arc;
 const LOCAL: &str = "local";
 
 /// All operations of this crate and of OCR.
-pub fn operations(ai: &Arc<Ai>) -> Vec<Operation> {
+pub(crate) fn operations(ai: &Arc<Ai>) -> Vec<Operation> {
     let of_ocr = althing_ocr::operations(&ai.ocr).into_iter();
     of_ocr.chain(text::operations(ai)).chain(search::operations(ai)).collect()
 }

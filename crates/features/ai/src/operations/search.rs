@@ -2,9 +2,11 @@
 
 use super::check_text;
 use crate::{Ai, api, index};
+use althing_capsules::need;
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
-use althing_protocol::{Error, Result, SYS};
-use althing_vdfs::similar::{NewEmbedding, Similar, Vector, check_count, folder_need};
+use althing_protocol::{Error, Result, SYS, limits::within};
+use althing_vdfs::similar::{NewEmbedding, Similar, Vector};
+use althing_vdfs::{folder, limits::EMBEDDINGS_AT_ONCE_MAX};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -18,7 +20,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
             api::VDFS_SEARCH_SIMILAR,
             "Finds the indexed entries below a folder that are nearest in meaning to a text.",
             GrantNeeded::new(SYS, "get and list").at("path"),
-            |input: &SearchInput| Ok(folder_need(&input.path)),
+            |input: &SearchInput| Ok(need("list", &folder(&input.path))),
             with(ai, search),
         )
         .example(json!({"path": "/receipts", "text": "something to eat"})),
@@ -26,7 +28,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
             api::VDFS_INDEX_ENTRIES,
             "Gives new and changed files below a folder their embeddings, a page at a time.",
             GrantNeeded::new(SYS, "get, list and put").at("path"),
-            |input: &IndexInput| Ok(folder_need(&input.path)),
+            |input: &IndexInput| Ok(need("list", &folder(&input.path))),
             with(ai, index::page),
         )
         .example(json!({"path": "/receipts"})),
@@ -131,7 +133,7 @@ pub struct Embedded {
 }
 
 async fn set(ai: Arc<Ai>, context: Context, input: SetInput) -> Result<Embedded> {
-    check_count(input.entries.len())?;
+    within("number of entries", input.entries.len(), 1..=EMBEDDINGS_AT_ONCE_MAX)?;
     let mut embeddings = Vec::new();
     for EntryEmbedding { entry, text, embedding } in input.entries {
         // A caller without the grants must not keep the model busy.

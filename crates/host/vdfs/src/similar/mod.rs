@@ -11,14 +11,13 @@ pub use nearest::{Similar, SimilarEntry};
 pub use vector::{DIMENSIONS, Vector};
 
 use crate::{
-    Entry, Tree,
+    Entry, EntryPage, Tree,
     entry::{Head, Loaded},
-    limits::EMBEDDINGS_AT_ONCE_MAX,
-    walk::{Walk, folder},
+    walk::Walk,
 };
-use althing_capsules::{Change, need};
-use althing_operations::{Context, Need};
-use althing_protocol::{Error, Result};
+use althing_capsules::Change;
+use althing_operations::Context;
+use althing_protocol::Result;
 use althing_realm::Freshness;
 use serde::{Deserialize, Serialize};
 use std::cell::Cell;
@@ -47,32 +46,6 @@ pub struct NewEmbedding {
     pub source: Option<String>,
 }
 
-/// A page of the entries whose embeddings are missing or outdated.
-pub struct Unembedded {
-    /// The entries.
-    pub entries: Vec<Entry>,
-    /// The entries that the page passed over, because their embeddings are up to date.
-    pub current: u64,
-    /// If there is another page, its `after`.
-    pub next: Option<String>,
-}
-
-/// The grant for a look through the folder at `path`.
-pub fn folder_need(path: &str) -> Need {
-    need("list", &folder(path))
-}
-
-/// Checks that one transaction can give `count` entries their embeddings.
-///
-/// # Errors
-/// `invalid`, with the limit.
-pub fn check_count(count: usize) -> Result<()> {
-    if (1..=EMBEDDINGS_AT_ONCE_MAX).contains(&count) {
-        return Ok(());
-    }
-    Err(Error::invalid(format!("entries: give 1 to {EMBEDDINGS_AT_ONCE_MAX}, not {count}")))
-}
-
 impl Loaded {
     /// The embedding, if it was made of the content that a read gives now.
     fn embedding(&self) -> Option<&Embedding> {
@@ -81,33 +54,33 @@ impl Loaded {
 }
 
 impl Tree {
-    /// Up to `limit` entries below the folder `path` that need a new embedding. `source_of` gives the source that an
-    /// embedding of the entry would have today, or none for an entry that is to be left out.
+    /// Up to `limit` entries whose paths begin with `prefix` and that need a new embedding, and the number of entries
+    /// passed over as up to date. `source_of` gives the beginning of an up-to-date source, or none to leave an entry out.
     ///
     /// # Errors
     /// `conflict` for a folder in a mount.
     pub async fn unembedded(
         &self,
         context: &Context,
-        path: &str,
+        prefix: String,
         after: Option<String>,
         limit: usize,
         source_of: impl Fn(&Entry) -> Option<String> + Send + 'static,
-    ) -> Result<Unembedded> {
-        let walk = Walk { folder: folder(path), is_recursive: true, after, limit: Some(limit) };
+    ) -> Result<(EntryPage, u64)> {
+        let walk = Walk { folder: prefix, is_recursive: true, after, limit: Some(limit) };
         let context = context.clone();
         let page = self.capsules.look(context.read, move |capsules, view| {
             let current = Cell::new(0);
             let page = walk.page(capsules, view, &context, |entry, embedding| {
                 let Some(source) = source_of(entry) else { return false };
-                let is_current = embedding.is_some_and(|embedding| {
-                    embedding.content == entry.hash
-                        && embedding.source.as_ref().is_none_or(|old| *old == source)
+                let is_current = embedding.is_some_and(|old| {
+                    old.content == entry.hash
+                        && old.source.as_ref().is_none_or(|old| old.starts_with(&source))
                 });
                 current.update(|count| count + u64::from(is_current));
                 !is_current
             })?;
-            Ok(Unembedded { entries: page.entries.into(), current: current.get(), next: page.next })
+            Ok((page, current.get()))
         });
         page.await
     }
@@ -123,7 +96,7 @@ impl Tree {
     /// Gives the entries their embeddings, in one transaction. Gives the number of entries that changed.
     ///
     /// # Errors
-    /// `denied`, `not-found`; `invalid` for more entries than [`check_count`] lets pass.
+    /// `denied`, `not-found`; `invalid` for more entries than one transaction takes.
     pub async fn embed(&self, context: &Context, embeddings: Vec<NewEmbedding>) -> Result<u64> {
         let mut placed = Vec::new();
         for new in embeddings {
@@ -158,7 +131,10 @@ fn with_embedding(entry: Loaded, new: NewEmbedding) -> Option<(Change, String, H
     let NewEmbedding { vector, if_hash, source, .. } = new;
     let embedding = Embedding { vector, content: entry.hash(), source };
     let is_late = if_hash.is_some_and(|hash| hash != embedding.content);
-    if is_late || entry.embedding() == Some(&embedding) {
+    // A caller may have chosen a text while indexing read the content.
+    let is_chosen = entry.embedding().is_some_and(|old| old.source.is_none());
+    if is_late || (is_chosen && embedding.source.is_some()) || entry.embedding() == Some(&embedding)
+    {
         return None;
     }
     Some((entry.guard(), entry.path, Head { embedding: Some(embedding), ..entry.head }))

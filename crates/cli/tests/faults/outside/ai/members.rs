@@ -1,6 +1,6 @@
 //! A node without models asks a node with models.
 
-use super::{ModelServer, install, refuses};
+use super::{ModelServer, install_without_grants, refuses};
 use crate::{
     cluster::Cluster,
     machine::{Machine, until},
@@ -14,7 +14,7 @@ const ASK: [&str; 5] = ["ai", "ask", "Rye bread", "--prompt", "Name the food"];
 async fn a_node_without_models_asks_a_member_that_has_them() {
     let mut cluster = Cluster::with(1, &[WITHOUT_MODELS]).await;
     let small = &cluster.machines[0].user;
-    install(small, "embeddings");
+    install_without_grants(small);
     refuses(small, &["ai", "embed", "bread"], "conflict", "ai.run_models");
     refuses(small, &ASK, "conflict", "no node has an endpoint");
 

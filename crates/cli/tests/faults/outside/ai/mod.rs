@@ -1,5 +1,6 @@
 //! Labels, embeddings, prompts and search. The embedding model is the real one; the language model is a script.
 
+mod following;
 mod members;
 mod prompts;
 mod search;
@@ -17,6 +18,23 @@ fn install(user: &User, model: &str) {
     let dir = format!("{}/../../target/models/{model}", env!("CARGO_MANIFEST_DIR"));
     assert!(Path::new(&dir).exists(), "{dir} is missing: cargo xtask test servers");
     user.says(&["models", "install", model, "--from", &dir]);
+}
+
+/// The ids of the grants with which the nodes index by themselves.
+fn indexing_grants(user: &User) -> Vec<String> {
+    let all = user.json(&["grants"]);
+    let is_it = |grant: &&Value| {
+        grant["subject"] == "role:node" && (grant["prefix"] == "/" || grant["method"] == "ocr")
+    };
+    all["grants"].as_array().unwrap().iter().filter(is_it).map(|it| it["id"].to_string()).collect()
+}
+
+/// Installs the embedding model, and leaves all indexing to `althing ai index`.
+fn install_without_grants(user: &User) {
+    install(user, "embeddings");
+    for id in indexing_grants(user) {
+        user.says(&["revoke", &id]);
+    }
 }
 
 #[track_caller]

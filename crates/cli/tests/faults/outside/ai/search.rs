@@ -1,6 +1,6 @@
 //! Labels, embeddings and search, with the real model.
 
-use super::{CLASSIFY, install, refuses, refuses_call, token};
+use super::{CLASSIFY, install_without_grants, refuses, refuses_call, token};
 use crate::{common::User, machine::Machine};
 use althing_ai::limits::{INDEX_ENTRIES_MAX, LABEL_BYTES_MAX, LABELS_MAX};
 use althing_vdfs::limits::{EMBEDDINGS_AT_ONCE_MAX, SIMILAR_ENTRIES_MAX};
@@ -9,11 +9,11 @@ use serde_json::{Value, json};
 const SET: &str = "action:vdfs.set_embeddings.v1";
 const SEARCH: &str = "query:vdfs.search_similar.v1";
 
-fn put(user: &User, path: &str, bytes: impl AsRef<[u8]>) {
+pub(super) fn put(user: &User, path: &str, bytes: impl AsRef<[u8]>) {
     assert_eq!(user.run_with(&["capsule", "put", "-", path], bytes.as_ref()).code, 0);
 }
 
-fn paths(user: &User, args: &[&str]) -> Vec<String> {
+pub(super) fn paths(user: &User, args: &[&str]) -> Vec<String> {
     let found = user.json(&[&["search"], args].concat());
     let results = found["results"].as_array().unwrap().iter();
     results.map(|result| result["entry"]["path"].as_str().unwrap().to_owned()).collect()
@@ -30,7 +30,7 @@ async fn texts_and_entries_are_found_by_meaning() {
     machine.start().await;
     let user = &machine.user;
     refuses(user, &["ai", "embed", "bread"], "conflict", "`althing models install embeddings`");
-    install(user, "embeddings");
+    install_without_grants(user);
     embeddings_and_labels(user);
     put(user, "/open/1.txt", "The mechanic replaced the brake pads and the clutch.");
     put(user, "/open/2.txt", "Knead flour, yeast and water, then bake for an hour.");

@@ -1,0 +1,42 @@
+//! The leader indexes files by itself.
+
+use super::{
+    indexing_grants, install,
+    search::{paths, put},
+    token,
+};
+use crate::{cluster::Cluster, common::User, machine::until};
+
+async fn until_found(user: &User, words: &str, path: &str) {
+    until(path, async || paths(user, &[words, "--limit", "1"]) == [path]).await;
+}
+
+#[tokio::test]
+async fn old_new_and_changed_files_are_indexed_also_by_the_next_leader() {
+    let mut cluster = Cluster::of(3).await;
+    let other = cluster.follower().await;
+    let user = &cluster.machines[0].user;
+    put(user, "/a/broken.pdf", "%PDF-1.4 and no more");
+    put(user, "/a/diary/1.txt", "The physician prescribed antibiotics for the infection.");
+    put(user, "/a/old.txt", "The mechanic replaced the brake pads and the clutch.");
+    let ann = token(user, "ann", &["sys/get|list", "--prefix", "/a"]);
+    user.says(&["private", "add", "/a/diary", "ann"]);
+    install(user, "embeddings");
+    assert_eq!(indexing_grants(user).len(), 2);
+    until_found(user, "car repair", "/a/old.txt").await;
+    let seen = paths(user, &["a visit to the doctor", "--in", "/a", "--token-file", &ann]);
+    assert!(seen.len() == 2 && !seen.contains(&"/a/diary/1.txt".into()), "{seen:?}");
+
+    put(user, "/a/new.txt", "Knead flour, yeast and water, then bake for an hour.");
+    until_found(user, "bread recipe", "/a/new.txt").await;
+    put(user, "/a/old.txt", "The orchestra played a violin concerto.");
+    until_found(user, "classical music", "/a/old.txt").await;
+
+    // The first leader has hardly time for this file.
+    put(user, "/a/missed.txt", "Water the roses, and mow the lawn.");
+    cluster.hand_over(other).await;
+    let user = &cluster.machines[0].user;
+    until_found(user, "gardening", "/a/missed.txt").await;
+    user.says(&["models", "remove", "embeddings"]);
+    assert_eq!(indexing_grants(user), [""; 0]);
+}

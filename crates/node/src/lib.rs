@@ -60,6 +60,7 @@ pub use doctor::{accept_clock, accept_disk, diagnose};
 pub use init::{InitOptions, Initialised, init, init_at};
 pub use join::{JoinOptions, Joined, join};
 pub use labels::{machine_labels, machine_name};
+pub use membership::join_contacts;
 pub use node::{Node, allow_many_files};
 pub use observer::{ObserveOptions, observe};
 pub use recover::Recovery;

@@ -3,8 +3,8 @@
 use crate::api;
 use crate::tokens::PROGRAM;
 use althing_operations::{Context, Need, Nothing, Operation, task::spawn, with};
-use althing_protocol::{Error, Result};
-use althing_realm::Realm;
+use althing_protocol::{Contact, Error, Result, limits, v1};
+use althing_realm::{MemberShown, Realm};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -26,6 +26,24 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         Need::new(PROGRAM, METHOD),
         with(realm, leave),
     )]
+}
+
+/// Members that a machine can ask to let it in, voters first: one of them is near the leader.
+pub fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
+    let reached = members.iter().filter_map(|member| Some((member, member.address.clone()?)));
+    let mut reached: Vec<_> = reached.collect();
+    if reached.is_empty() {
+        return Err(Error::conflict(
+            "members of the realm: no member says at which address other machines reach it, so \
+             nobody could join; set peers.advertise in the node's configuration (config/host.toml \
+             beside its data) and start the node again",
+        ));
+    }
+    reached.sort_by_key(|(member, _)| member.role != v1::MemberRole::Voter.to_string());
+    let contact = |(member, address): (&MemberShown, String)| {
+        Ok(Contact { address, key: member.key.parse()? })
+    };
+    reached.into_iter().take(limits::JOIN_CONTACTS_MAX).map(contact).collect()
 }
 
 /// A client that goes away must not leave it half done.

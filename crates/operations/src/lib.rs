@@ -37,6 +37,7 @@ pub mod memory;
 mod name;
 mod op;
 mod operation;
+pub mod presets;
 mod rate;
 mod registry;
 pub mod session;

@@ -1,12 +1,13 @@
 //! The realm takes any grant. These notes name a grant that probably opens something else than its giver means.
 
-use super::{names::Names, presets};
+use super::{names::Names, rights::Rights};
 use crate::context::Remote;
-use althing_operations::{Nothing, api::OPERATION_LIST};
+use althing_operations::{
+    Nothing,
+    api::OPERATION_LIST,
+    presets::{self, ON_KEYS},
+};
 use althing_protocol::SYS;
-
-/// Methods of `sys` whose grants hold at keys.
-pub(super) const ON_KEYS: [&str; 6] = ["get", "put", "list", "delete", "get_raw", "put_raw"];
 
 /// A name of the keystore hides a token or a machine of the same name.
 pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
@@ -33,7 +34,9 @@ pub(super) fn of_empty_list(prefix: &str) -> Option<&'static str> {
 
 /// The realm takes any name of a role.
 pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
-    presets::lacks_grants(remote, role).await.ok()?.then(|| match role {
+    let rights = Rights::of(remote).await.ok()?;
+    let lacks_grants = rights.granted_to(format!("role:{role}")).next().is_none();
+    lacks_grants.then(|| match role {
         presets::GUEST => presets::GUEST_NEEDS_FOLDER.into(),
         _ => format!("role {role} has no grants yet; `althing role --help` names the roles that are ready to use"),
     })

@@ -2,12 +2,12 @@
 
 use super::{members, token};
 use crate::{prelude::*, values};
-use althing_node::outputs::members::{InviteShown, MemberShown};
+use althing_node::{join_contacts, outputs::members::InviteShown};
 use althing_operations::{
     api::{MEMBER_INVITE, MEMBER_UNINVITE},
     sys::{self, InviteInput, UninviteInput},
 };
-use althing_protocol::{Contact, JoinToken, limits, v1};
+use althing_protocol::{JoinToken, v1};
 use std::{str::FromStr, time::Duration};
 
 /// Let one machine join the realm, and print the token that it joins with
@@ -80,7 +80,7 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     let token = JoinToken {
         realm: list.realm.parse()?,
         secret: althing_client::generate()?,
-        contacts: contacts(&list.members)?,
+        contacts: join_contacts(&list.members)?,
     };
     let invite = token.invite().to_string();
     let input = InviteInput { invite: invite.clone(), role, expires_us };
@@ -100,24 +100,6 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
             short(&invite)
         )
     })
-}
-
-/// Members that a machine can ask to let it in, voters first: one of them is near the leader.
-fn contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
-    let reached = members.iter().filter_map(|member| Some((member, member.address.clone()?)));
-    let mut reached: Vec<_> = reached.collect();
-    if reached.is_empty() {
-        return Err(Error::conflict(
-            "members of the realm: no member says at which address other machines reach it, so \
-             nobody could join; set peers.advertise in the node's configuration (config/host.toml \
-             beside its data) and start the node again",
-        ));
-    }
-    reached.sort_by_key(|(member, _)| member.role != v1::MemberRole::Voter.to_string());
-    let contact = |(member, address): (&MemberShown, String)| {
-        Ok(Contact { address, key: member.key.parse()? })
-    };
-    reached.into_iter().take(limits::JOIN_CONTACTS_MAX).map(contact).collect()
 }
 
 pub(crate) async fn uninvite(context: &Context, args: Uninvite) -> Outcome {
@@ -149,7 +131,8 @@ fn find(invites: &[InviteShown], wanted: &str) -> Result<String> {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use althing_protocol::Kind;
+    use althing_node::outputs::members::MemberShown;
+    use althing_protocol::{Kind, limits};
 
     fn member(n: u8, role: &str, address: Option<&str>) -> MemberShown {
         let key = format!("{n:02}").repeat(32);
@@ -168,13 +151,13 @@ mod tests {
             member(3, "voter", Some("nas:1")),
         ];
         let addresses = |members: &[MemberShown]| {
-            let contacts = contacts(members).unwrap().into_iter();
+            let contacts = join_contacts(members).unwrap().into_iter();
             contacts.map(|contact| contact.address).collect::<Vec<_>>()
         };
         assert_eq!(addresses(&members), ["nas:1", "pi:1"]);
         let many: Vec<_> = (10..90).map(|n| member(n, "voter", Some("pi:1"))).collect();
         assert_eq!(addresses(&many).len(), limits::JOIN_CONTACTS_MAX);
-        let error = contacts(&members[..1]).unwrap_err();
+        let error = join_contacts(&members[..1]).unwrap_err();
         assert!(
             error.kind == Kind::Conflict && error.message.contains("peers.advertise"),
             "{error}"

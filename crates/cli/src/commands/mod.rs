@@ -55,7 +55,6 @@ pub(crate) mod placement;
 pub(crate) mod plugins;
 pub(crate) mod policy;
 mod prepare;
-mod presets;
 pub(crate) mod private;
 pub(crate) mod program;
 pub(crate) mod programs;

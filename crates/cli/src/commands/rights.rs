@@ -10,6 +10,7 @@ use althing_node::{
 };
 use althing_operations::{
     api::INSTRUCTION_SUBMIT,
+    presets::{self, member},
     sys::{Instruction, SubmitInput},
     text::encode_base64,
 };
@@ -141,8 +142,15 @@ impl Rights {
     }
 }
 
-pub(super) fn member(role: &str, key: &PublicKey) -> v1::RoleMember {
-    v1::RoleMember { role: role.to_owned(), key: key.0.to_vec() }
+/// Gives `role` the grants of its preset, if it has one and the realm has no grants for the role yet. Says so.
+pub(super) async fn prepare_role(remote: &Remote, role: &str) -> Result<Option<String>> {
+    // `sys/role_add` alone is enough for `role add`, whatever the role is called.
+    let Some(rights) = none_if(&[Kind::Denied], Rights::of(remote).await)? else { return Ok(None) };
+    let grants = presets::lacking(&rights.grants, role);
+    let need = |it: &v1::Grant| Need::new(&it.program, &it.method).at(it.prefix.clone());
+    let may = Vec::from_iter(grants.iter().map(|it| need(it).to_string()));
+    let index = submit(remote, &Vec::from_iter(grants.iter().map(sys::grant))).await?;
+    Ok(index.map(|_| format!("role {role} is new, and may use {}", may.join(", "))))
 }
 
 /// Whether `grant` covers a method of `sys` that takes no path.

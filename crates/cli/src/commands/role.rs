@@ -1,6 +1,6 @@
 //! `althing role`.
 
-use super::{doubts, names::Names, presets, private::slips, token::lifetime};
+use super::{doubts, names::Names, private::slips, rights, token::lifetime};
 use crate::prelude::*;
 use althing_node::{api::realm::ROLE_LIST, outputs::admin};
 use althing_operations::{
@@ -61,7 +61,7 @@ async fn change(context: &Context, member: &Member, adds: bool) -> Outcome {
             lifetime::fix(&remote, &public, ends_us).await?;
             notes.push(format!("it ends with the token: {}", time(ends_us)));
         }
-        notes.extend(presets::prepare(&remote, &member.role).await?);
+        notes.extend(rights::prepare_role(&remote, &member.role).await?);
     }
     let input = RoleInput { role: member.role.clone(), key: key.clone() };
     let mut output = remote.answer(op, &input).await?;

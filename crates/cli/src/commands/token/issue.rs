@@ -5,7 +5,7 @@
 use super::{New, lifetime, s3};
 use crate::{
     commands::{
-        doubts, grant, members, page, presets,
+        doubts, grant, members, page,
         private::slips,
         rights::{self, Rights},
     },
@@ -14,11 +14,8 @@ use crate::{
 };
 use althing_client::{Endpoint, Token, generate};
 use althing_node::outputs::members::MemberShown;
-use althing_operations::{
-    api::{ROLE_ADD, ROLE_REMOVE},
-    sys::RoleInput,
-};
-use althing_protocol::{AccessToken, Contact, RealmId, TokenRole, check_address, limits, sys, v1};
+use althing_operations::{api::ROLE_ADD, presets, sys::RoleInput};
+use althing_protocol::{AccessToken, Contact, RealmId, TokenRole, check_address, limits, v1};
 
 /// A new token, and notes about it for a person.
 pub(super) struct Issued {
@@ -84,23 +81,20 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
     }
     match &args.role {
         Some(role) if ends == 0 && args.prefix.is_none() => {
-            notes.extend(presets::prepare(remote, role).await?);
+            notes.extend(rights::prepare_role(remote, role).await?);
             notes.extend(doubts::of_role(remote, role).await);
             remote.send(ROLE_ADD, &RoleInput { role: role.clone(), key: key.into() }).await?;
         }
         // A role has no path, and older nodes let no member of a role end. So the token gets copies.
         Some(role) => {
             let (rights, now_us) = (Rights::of(remote).await?, lifetime::now_us(remote).await);
-            grants.extend(presets::copies(&rights, role, &path, now_us)?);
+            grants.extend(presets::copies(&rights.grants, role, &path, now_us)?);
         }
         None => {}
     }
     notes.extend(grants.iter().find_map(|it| doubts::of_prefix(&it.program, &it.method, &path)));
     for grant in grants {
-        let expires_us =
-            [ends, grant.expires_us].into_iter().filter(|us| *us > 0).min().unwrap_or(0);
-        let own = v1::Grant { subject: format!("key:{key}"), expires_us, ..grant };
-        rights::submit(remote, &[sys::grant(&own)]).await?;
+        rights::submit(remote, &[presets::giving(&key.parse()?, ends, grant)]).await?;
     }
     notes.extend(slips::of_log_reader(remote, &key.parse()?).await);
     if args.grant.is_empty() && args.role.is_none() {
@@ -119,14 +113,11 @@ pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
     let (rights, public) = (Rights::of(remote).await?, key.parse()?);
     let ids = Vec::from_iter(rights.grants_of(&public).map(|(id, _)| *id));
     let mut notes = grant::revoke_all(remote, &rights, &ids).await?;
-    // The name goes last: until then, the same command finds the token again. The end goes just before it.
-    let mut roles = Vec::from_iter(rights.roles_of(&public));
-    roles.sort_by_key(|role| TokenRole::parse(role).map(|it| matches!(it, TokenRole::Name(_))));
-    for role in roles {
-        remote.send(ROLE_REMOVE, &RoleInput { role: role.clone(), key: key.into() }).await?;
-        if TokenRole::parse(role).is_none() {
-            notes.push(format!("it had the role {role}"));
-        }
+    let roles = Vec::from_iter(rights.roles_of(&public).map(String::as_str));
+    let ordinary = roles.iter().filter(|role| TokenRole::parse(role).is_none());
+    notes.extend(ordinary.map(|role| format!("it had the role {role}")));
+    for removal in presets::removals(&public, roles) {
+        rights::submit(remote, &[removal]).await?;
     }
     Ok(notes)
 }

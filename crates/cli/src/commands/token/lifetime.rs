@@ -4,11 +4,12 @@
 //! ended grants first makes that end its own.
 
 use crate::{
-    commands::rights::{self, Rights, member},
+    commands::rights::{self, Rights},
     prelude::*,
     values,
 };
 use althing_node::{api::TOKEN_LIST, outputs::tokens::Listed};
+use althing_operations::presets::member;
 use althing_protocol::{PublicKey, TokenRole, sys};
 use std::time::{Duration, UNIX_EPOCH};
 

@@ -1,15 +1,19 @@
-//! Roles that a realm gets when somebody first has them.
+//! Roles that a realm gets when somebody first has them, and the rights that a token gets and loses.
 
-use super::{
-    doubts::ON_KEYS,
-    rights::{self, Rights},
+use crate::shown::preview;
+use althing_protocol::{
+    ACTOR, Error, Need, PublicKey, Result, SYS, TokenRole, is_prefix,
+    jobs::TASKS,
+    sys,
+    v1::{Grant, Instruction, RoleMember},
 };
-use crate::prelude::*;
-use althing_protocol::{ACTOR, Need, SYS, is_prefix, jobs::TASKS, sys, v1::Grant};
 
+/// Methods of `sys` whose grants hold at keys.
+pub const ON_KEYS: [&str; 6] = ["get", "put", "list", "delete", "get_raw", "put_raw"];
 /// This role reads one folder. It has no preset, because its members would read all folders.
-pub(super) const GUEST: &str = "guest";
-pub(super) const GUEST_NEEDS_FOLDER: &str =
+pub const GUEST: &str = "guest";
+/// The refusal of a guest without a folder.
+pub const GUEST_NEEDS_FOLDER: &str =
     "role guest: may do nothing without a folder; make the token with --role guest --prefix FOLDER";
 
 /// A grant: program, methods, and perhaps a path.
@@ -61,25 +65,35 @@ fn drafts(role: &str, preset: Vec<May>) -> Vec<Grant> {
     preset.into_iter().map(draft).collect()
 }
 
-/// Gives `role` the grants of its preset, if it has one and the realm has no grants for the role yet. Says so.
-pub(super) async fn prepare(remote: &Remote, role: &str) -> Result<Option<String>> {
-    let preset = preset(role);
-    if preset.is_empty() || !lacks_grants(remote, role).await? {
-        return Ok(None);
-    }
-    let may = Vec::from_iter(preset.iter().map(|(program, method, path)| match path {
-        Some(path) => format!("{program}/{method} at {path}"),
-        None => format!("{program}/{method}"),
-    }));
-    rights::submit(remote, &Vec::from_iter(drafts(role, preset).iter().map(sys::grant))).await?;
-    Ok(Some(format!("role {role} is new, and may use {}", may.join(", "))))
+fn of_role(grants: &[(u64, Grant)], role: &str) -> Vec<Grant> {
+    let subject = format!("role:{role}");
+    grants.iter().map(|(_, it)| it).filter(|it| it.subject == subject).cloned().collect()
 }
 
-/// Whether the caller can see that `role` has no grant.
-pub(super) async fn lacks_grants(remote: &Remote, role: &str) -> Result<bool> {
-    // `sys/role_add` alone is enough for `role add`, whatever the role is called.
-    let rights = none_if(&[Kind::Denied], Rights::of(remote).await)?;
-    Ok(rights.is_some_and(|rights| rights.granted_to(format!("role:{role}")).next().is_none()))
+/// The grants of the preset of `role`, if the realm has no `grants` for the role yet.
+pub fn lacking(grants: &[(u64, Grant)], role: &str) -> Vec<Grant> {
+    if of_role(grants, role).is_empty() { drafts(role, preset(role)) } else { Vec::new() }
+}
+
+/// The membership of `key` in `role`.
+pub fn member(role: &str, key: &PublicKey) -> RoleMember {
+    RoleMember { role: role.to_owned(), key: key.0.to_vec() }
+}
+
+/// Gives `grant` to the token of `key`, at most until `ends_us`. 0 stands for never.
+pub fn giving(key: &PublicKey, ends_us: u64, grant: Grant) -> Instruction {
+    let expires_us = [ends_us, grant.expires_us].into_iter().filter(|us| *us > 0).min();
+    sys::grant(&Grant {
+        subject: format!("key:{key}"),
+        expires_us: expires_us.unwrap_or(0),
+        ..grant
+    })
+}
+
+/// Takes `roles` from a token. The name goes last, so that a second try finds the token. The end goes before it.
+pub fn removals(key: &PublicKey, mut roles: Vec<&str>) -> Vec<Instruction> {
+    roles.sort_by_key(|role| TokenRole::parse(role).map(|it| matches!(it, TokenRole::Name(_))));
+    roles.into_iter().map(|role| sys::role_remove(&member(role, key))).collect()
 }
 
 /// The grants that give a token the present rights of `role` at `path`. They take nothing from anybody, and keep
@@ -87,9 +101,8 @@ pub(super) async fn lacks_grants(remote: &Remote, role: &str) -> Result<bool> {
 ///
 /// # Errors
 /// `invalid` if there are none, or if they would open a path that is closed to the role.
-pub(super) fn copies(rights: &Rights, role: &str, path: &str, now_us: u64) -> Result<Vec<Grant>> {
-    let mut own =
-        Vec::from_iter(rights.granted_to(format!("role:{role}")).map(|(_, it)| it.clone()));
+pub fn copies(grants: &[(u64, Grant)], role: &str, path: &str, now_us: u64) -> Result<Vec<Grant>> {
+    let mut own = of_role(grants, role);
     if own.is_empty() && role == GUEST {
         if path.is_empty() {
             return Err(Error::invalid(GUEST_NEEDS_FOLDER));
@@ -99,12 +112,7 @@ pub(super) fn copies(rights: &Rights, role: &str, path: &str, now_us: u64) -> Re
         own = drafts(role, preset(role));
     }
     own.retain(|grant| grant.is_live(now_us));
-    let exclusive = rights
-        .grants
-        .iter()
-        .map(|(_, grant)| grant)
-        .filter(|it| it.exclusive && it.is_live(now_us));
-    for reserved in exclusive {
+    for (_, reserved) in grants.iter().filter(|(_, it)| it.exclusive && it.is_live(now_us)) {
         // A copy has a longer prefix than its source, so it would pass the reservation.
         let is_closed = |method: &&str| {
             let need = Need::new(SYS, *method).at(path);

@@ -3,9 +3,9 @@
 pub use crate::{
     doctor::{ClockAccepted, Diagnosis},
     house::House,
-    membership::Left,
+    membership::{JoinDraft, Left},
     names::Names,
-    tokens::{List, Revoked, Shown, TokenInput},
+    tokens::{IssueInput, List, Revoked, Shown, TokenInput},
 };
 pub use althing_drivers::api as drivers;
 pub use althing_operations::jobs::JobTypes;
@@ -22,6 +22,8 @@ pub const DOCTOR_CHECK: Op<Nothing, Diagnosis> = Op::new("query:doctor.check.v1"
 pub const NODE_ACCEPT_CLOCK: Op<Nothing, ClockAccepted> = Op::new("action:node.accept_clock.v1");
 /// Ends this node's membership.
 pub const NODE_LEAVE: Op<Nothing, Left> = Op::new("action:node.leave.v1");
+/// Makes a join token.
+pub const JOIN_DRAFT: Op<Nothing, JoinDraft> = Op::new("action:member.draft_token.v1");
 /// Says whether anything needs a person.
 pub const HOUSE_SHOW: Op<Nothing, House> = Op::new("query:house.show.v1");
 /// Lists the job types.
@@ -30,6 +32,8 @@ pub const JOBS_TYPES: Op<Nothing, JobTypes> = Op::new("query:jobs.types.v1");
 pub const NAME_LIST: Op<Nothing, Names> = Op::new("query:name.list.v1");
 /// Makes a token for this node.
 pub const TOKEN_CREATE: Op<TokenInput, Shown> = Op::new("action:token.create.v1");
+/// Makes a token for every node.
+pub const TOKEN_ISSUE: Op<IssueInput, Shown> = Op::new("action:token.issue.v1");
 /// Forgets a token.
 pub const TOKEN_REVOKE: Op<TokenInput, Revoked> = Op::new("action:token.revoke.v1");
 /// Lists the tokens.

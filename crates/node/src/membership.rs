@@ -1,15 +1,12 @@
-//! The node's own operation as a member: to leave.
+//! The node's own operations as a member: to leave, and to make the token of an invitation.
 
-use crate::api;
-use crate::tokens::PROGRAM;
+use crate::{api, tokens::PROGRAM};
 use althing_operations::{Context, Need, Nothing, Operation, task::spawn, with};
-use althing_protocol::{Contact, Error, Result, limits, v1};
+use althing_protocol::{Contact, Error, JoinToken, Result, SYS, limits, v1};
 use althing_realm::{MemberShown, Realm};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-
-const METHOD: &str = "leave";
 
 /// The end of a membership.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -19,13 +16,28 @@ pub struct Left {
     pub index: Option<u64>,
 }
 
+/// A join token that lets no machine in yet.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct JoinDraft {
+    /// The secret for `althing join`. No node keeps it.
+    pub token: String,
+    /// The public key for action:member.invite.v1.
+    pub invite: String,
+}
+
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    vec![Operation::needing(
-        api::NODE_LEAVE,
-        "Ends this node's membership, and its realm here with it.",
-        Need::new(PROGRAM, METHOD),
-        with(realm, leave),
-    )]
+    let ends = "Ends this node's membership, and its realm here with it.";
+    let drafts = "Makes a join token. It counts once action:member.invite.v1 has its key.";
+    vec![
+        Operation::needing(api::NODE_LEAVE, ends, Need::new(PROGRAM, "leave"), with(realm, leave)),
+        Operation::needing(api::JOIN_DRAFT, drafts, Need::new(SYS, "members"), with(realm, draft)),
+    ]
+}
+
+async fn draft(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<JoinDraft> {
+    let contacts = join_contacts(&realm.members_now().await?.members)?;
+    let token = JoinToken { realm: realm.id(), secret: althing_client::generate()?, contacts };
+    Ok(JoinDraft { token: token.text().to_string(), invite: token.invite().to_string() })
 }
 
 /// Members that a machine can ask to let it in, voters first: one of them is near the leader.

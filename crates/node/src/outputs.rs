@@ -9,7 +9,7 @@ pub use althing_realm::outputs::*;
 /// Outputs of `name.list`, `node.leave`, the ping and `GET /v1/identity`.
 pub mod node {
     pub use crate::{
-        membership::Left,
+        membership::{JoinDraft, Left},
         names::{Named, Names},
         ping::Pong,
         server::identity::Identity,

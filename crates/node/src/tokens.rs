@@ -1,11 +1,11 @@
-//! Tokens: the node's own, which these operations make and end, and those that every node takes.
+//! Tokens: the node's own, and those that every node takes. The caller signs each change of the realm.
 
-use crate::api;
-use crate::callers::Callers;
-use crate::visitors;
+use crate::{api, callers::Callers, visitors};
+use althing_operations::presets::{self, GUEST, member};
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
-use althing_protocol::Result;
-use althing_realm::{Realm, blocking};
+use althing_protocol::grant::{PRESENT, reservations};
+use althing_protocol::{AccessToken, PublicKey, Result, SYS, TokenRole, sys};
+use althing_realm::{Freshness, Realm, blocking, blocking_with};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -20,6 +20,20 @@ pub(crate) const PROGRAM: &str = "node";
 pub struct TokenInput {
     /// The caller's name.
     pub name: String,
+}
+
+/// A token for every node.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct IssueInput {
+    /// The caller's name.
+    pub name: String,
+    /// Its role. A `guest` reads the present of `prefix`, which the giver must be able to read.
+    pub role: String,
+    /// Only at this path and below it. A star is a part of the name.
+    pub prefix: Option<String>,
+    /// The token ends after this time.
+    pub ttl_seconds: Option<u32>,
 }
 
 /// A new token.
@@ -66,13 +80,18 @@ pub struct Listed {
     pub has_ended: bool,
 }
 
+struct Tokens {
+    callers: Arc<Callers>,
+    realm: Arc<Realm>,
+}
+
 /// The operations on the tokens of `callers` and `realm`.
 pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Operation> {
     let named = |method: &'static str| {
         move |input: &TokenInput| Ok(Need::new(PROGRAM, method).at(input.name.as_str()))
     };
     let grant = |method: &str| GrantNeeded::new(PROGRAM, method).at("name");
-    let (for_list, realm) = (Arc::clone(callers), Arc::clone(realm));
+    let tokens = Arc::new(Tokens { callers: Arc::clone(callers), realm: Arc::clone(realm) });
     vec![
         Operation::local_action(
             api::TOKEN_CREATE,
@@ -83,40 +102,92 @@ pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Oper
         ).example(json!({"name": "phone"})),
         Operation::local_action(
             api::TOKEN_REVOKE,
-            "Forgets a caller, its token and its key.",
+            "Forgets a token of this node, or else ends one of every node, with its grants and roles.",
             grant("token_revoke"),
             named("token_revoke"),
-            with(callers, revoke),
+            with(&tokens, revoke),
         ).example(json!({"name": "phone"})),
         Operation::needing(
             api::TOKEN_LIST,
             "Lists the tokens that this node takes.",
             Need::new(PROGRAM, "token_list"),
-            move |context, _: Nothing| {
-                let (callers, realm) = (Arc::clone(&for_list), Arc::clone(&realm));
-                async move {
-                    realm.view(context.read).await?;
-                    list(&callers, &realm)
-                }
-            },
+            with(&tokens, list),
         ),
+        Operation::needing(
+            api::TOKEN_ISSUE,
+            "Makes a token that every node takes. It needs sys/role_add and sys/grant too.",
+            Need::new(SYS, "grants"),
+            with(&tokens, issue),
+        ).example(json!({"name": "gran", "role": GUEST, "prefix": "/photos", "ttl_seconds": 3600})),
     ]
 }
 
 async fn create(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<Shown> {
     let created = blocking(move || callers.create(&input.name)).await?;
-    Ok(Shown {
-        name: created.caller.name,
-        key: created.caller.key.to_string(),
-        token: created.token.to_string(),
-    })
+    let (caller, token) = (created.caller, created.token.to_string());
+    Ok(Shown { name: caller.name, key: caller.key.to_string(), token })
 }
 
-async fn revoke(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<Revoked> {
-    blocking(move || callers.revoke(&input.name).map(|()| Revoked { name: input.name })).await
+async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueInput) -> Result<Shown> {
+    let (IssueInput { name, role, prefix, ttl_seconds }, realm) = (input, &tokens.realm);
+    let view = realm.view(Freshness::Linearizable).await?;
+    if listed(&tokens)?.iter().any(|token| token.name == name) {
+        return Err(presets::name_is_taken(&name));
+    }
+    let grants = blocking_with(realm, move |realm| realm.grant_list(&view)).await?;
+    let token = AccessToken::new(&althing_client::generate()?.seed(), realm.id(), Vec::new());
+    let (key, now_us) = (AccessToken::key_of(token.secret()).public(), realm.grants()?.1);
+    let ends_us = ttl_seconds.map_or(0, |seconds| now_us + u64::from(seconds) * 1_000_000);
+    let (path, add) = (prefix.unwrap_or_default(), |role: &str| sys::role_add(&member(role, &key)));
+    let mut steps = vec![add(&TokenRole::Name(&name).role())];
+    steps.extend(ttl_seconds.map(|_| add(&TokenRole::End(ends_us).role())));
+    if role == GUEST {
+        // The giver's own right decides, so only a holder shares a private folder.
+        context.allow(&Need::new(SYS, "get").at(path.as_str())).await?;
+        context.allow(&Need::new(SYS, "list").at(path.as_str())).await?;
+        for mut grant in presets::copies(&[], GUEST, &path, now_us)? {
+            grant.method = format!("{}|{PRESENT}", grant.method);
+            steps.push(presets::giving(&key, ends_us, grant));
+        }
+    } else if ends_us == 0 && path.is_empty() {
+        steps.extend(presets::lacking(&grants, &role).iter().map(sys::grant).chain([add(&role)]));
+    } else {
+        let copies = presets::copies(&grants, &role, &path, now_us)?;
+        steps.extend(copies.into_iter().map(|grant| presets::giving(&key, ends_us, grant)));
+    }
+    if let Err(error) = context.submit_each(steps).await {
+        return end(realm, &context, &key).await.and(Err(error));
+    }
+    Ok(Shown { name, key: key.to_string(), token: token.secret().into() })
 }
 
-fn list(callers: &Callers, realm: &Realm) -> Result<List> {
+/// Takes all grants and roles from `key`. Its private folders stay closed.
+async fn end(realm: &Arc<Realm>, context: &Context, key: &PublicKey) -> Result<()> {
+    let view = realm.view(Freshness::Linearizable).await?;
+    let grants = blocking_with(realm, move |realm| realm.grant_list(&view)).await?;
+    let ((table, now_us), subject) = (realm.grants()?, format!("key:{key}"));
+    let ids = Vec::from_iter(grants.iter().filter(|it| it.1.subject == subject).map(|it| it.0));
+    let mut steps = Vec::from_iter(reservations(&grants, &ids, now_us).iter().map(sys::grant));
+    steps.extend(ids.into_iter().map(sys::revoke));
+    steps.extend(presets::removals(key, table.roles(key).collect()));
+    context.submit_each(steps).await
+}
+
+async fn revoke(tokens: Arc<Tokens>, context: Context, input: TokenInput) -> Result<Revoked> {
+    let name = input.name.clone();
+    match listed(&tokens)?.into_iter().find(|token| token.name == name) {
+        Some(it) if it.is_everywhere => end(&tokens.realm, &context, &it.key.parse()?).await?,
+        _ => blocking(move || tokens.callers.revoke(&input.name)).await?,
+    }
+    Ok(Revoked { name })
+}
+
+async fn list(tokens: Arc<Tokens>, context: Context, _: Nothing) -> Result<List> {
+    tokens.realm.view(context.read).await?;
+    Ok(List { tokens: listed(&tokens)? })
+}
+
+fn listed(Tokens { callers, realm }: &Tokens) -> Result<Vec<Listed>> {
     let (grants, now_us) = realm.grants()?;
     let own = callers.list().into_iter().map(|(own, us)| (own.name, own.key, us, false));
     let everywhere = visitors::named(&grants).into_iter().map(|(name, key)| (name, key, 0, true));
@@ -128,5 +199,5 @@ fn list(callers: &Callers, realm: &Realm) -> Result<List> {
         ends_us: grants.ends_us(&key),
         has_ended: is_everywhere && !grants.names(&key, now_us),
     });
-    Ok(List { tokens: tokens.collect() })
+    Ok(tokens.collect())
 }

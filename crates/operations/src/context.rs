@@ -108,4 +108,13 @@ impl Context {
             allowed => allowed,
         }
     }
+
+    /// Submits `steps` in the caller's name, an entry for each, so that the first failure stops the rest.
+    pub async fn submit_each(&self, steps: Vec<v1::Instruction>) -> Result<()> {
+        for step in steps {
+            let outcomes = self.authority.submit(&self.caller, vec![step]).await?;
+            outcomes.into_iter().try_for_each(|outcome| outcome.into_output().map(drop))?;
+        }
+        Ok(())
+    }
 }

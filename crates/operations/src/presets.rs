@@ -75,6 +75,11 @@ pub fn lacking(grants: &[(u64, Grant)], role: &str) -> Vec<Grant> {
     if of_role(grants, role).is_empty() { drafts(role, preset(role)) } else { Vec::new() }
 }
 
+/// The refusal of a second token called `name`.
+pub fn name_is_taken(name: &str) -> Error {
+    Error::conflict(format!("token {name}: exists; revoke it first, or choose another name"))
+}
+
 /// The membership of `key` in `role`.
 pub fn member(role: &str, key: &PublicKey) -> RoleMember {
     RoleMember { role: role.to_owned(), key: key.0.to_vec() }

@@ -9,6 +9,8 @@ use crate::{Need, is_prefix, v1::Grant};
 pub const NOBODY: &str = "program:sys";
 /// A grant that names this method also shows the past from before the grant. `*` does not include it.
 pub const PAST: &str = "past";
+/// A grant that names this method shows no past at all. `*` does not include it.
+pub const PRESENT: &str = "present";
 /// A grant of this method to [`NOBODY`] marks, by its id, the entry that opened a private path.
 pub const OPENED: &str = "opened";
 

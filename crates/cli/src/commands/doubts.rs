@@ -2,11 +2,8 @@
 
 use super::{names::Names, rights::Rights};
 use crate::context::Remote;
-use althing_operations::{
-    Nothing,
-    api::OPERATION_LIST,
-    presets::{self, ON_KEYS},
-};
+use althing_operations::presets::{self, ON_KEYS};
+use althing_operations::{Nothing, api::OPERATION_LIST};
 use althing_protocol::SYS;
 
 /// A name of the keystore hides a token or a machine of the same name.

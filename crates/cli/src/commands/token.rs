@@ -10,6 +10,7 @@ use althing_node::{
     api::{TOKEN_CREATE, TOKEN_LIST, TOKEN_REVOKE, TokenInput},
     outputs::tokens::Listed,
 };
+use althing_operations::presets;
 use althing_protocol::SYS;
 use std::{
     fs::OpenOptions,
@@ -111,11 +112,7 @@ async fn new(context: &Context, args: New) -> Outcome {
     let remote = context.remote().await?;
     // A token that may not be listed may be there: then the realm has two of one name, told apart by their keys.
     if named(&remote, &args.name).await.is_ok_and(|found| !found.is_empty()) {
-        return Err(Error::conflict(format!(
-            "token {}: exists; revoke it first, or choose another name",
-            args.name
-        ))
-        .into());
+        return Err(presets::name_is_taken(&args.name).into());
     }
     if args.s3 {
         return s3::new(&remote, &args).await;

@@ -44,7 +44,9 @@ pub(super) async fn issue(remote: &Remote, args: &New, names: Names) -> Result<I
     let random = generate()?.seed();
     let token = AccessToken::new(&random, realm, nodes);
     let key = AccessToken::key_of(token.secret()).public().to_string();
-    let page = page(&token)?;
+    let url = token.nodes().first().map(|node| format!("https://{}", node.address));
+    let endpoint = url.map(|url| Endpoint::new(&url, Token::new(token.secret())));
+    let page = endpoint.as_ref().map(page::address).transpose()?;
     if args.qr && page.is_none() {
         return Err(Error::conflict(
             "--qr: no node listens for other machines, so no phone reaches the page; set http.listen to \
@@ -137,12 +139,4 @@ async fn nodes(remote: &Remote, names: Names) -> Result<(RealmId, Vec<Contact>)>
     };
     let nodes = members.into_iter().filter_map(contact).take(limits::ACCESS_CONTACTS_MAX);
     Ok((list.realm.parse()?, nodes.collect()))
-}
-
-/// Where a browser on another machine opens the page with `token`.
-fn page(token: &AccessToken) -> Result<Option<String>> {
-    let secret = Token::new(token.secret());
-    let node = token.nodes().first();
-    node.map(|node| page::address(&Endpoint::new(&format!("https://{}", node.address), secret)))
-        .transpose()
 }

@@ -1,5 +1,6 @@
 //! The things that limited tokens see, on a real node.
 
+mod issued;
 mod leaks;
 mod probe;
 mod rules;

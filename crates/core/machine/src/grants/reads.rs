@@ -3,7 +3,7 @@
 use super::{GrantTable, Held, Subject};
 use althing_protocol::{
     Need, PublicKey, SYS,
-    grant::{OPENED, PAST},
+    grant::{OPENED, PAST, PRESENT},
     is_prefix, v1,
 };
 use std::collections::BTreeSet;
@@ -28,6 +28,9 @@ impl GrantTable {
         let since = |held: &Held| {
             if held.grant.method.split('|').any(|method| method == PAST) {
                 return 0;
+            } else if held.grant.method.split('|').any(|method| method == PRESENT) {
+                // Present items count as those of the last possible entry.
+                return u64::MAX - 1;
             }
             let openings = self.openings(&need.program).filter(|mark| {
                 let path = &mark.grant.prefix;

@@ -5,7 +5,7 @@ pub use crate::trash::{FolderSnapshot, SnapshotSchedule};
 use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Change, Concluded,
-    access::{need, write_need},
+    access::{may, need, write_need},
     api, json,
     limits::SNAPSHOTS_MAX,
     mount,
@@ -13,7 +13,7 @@ use crate::{
     trash::Snapshots,
 };
 use althing_operations::{Context, Operation};
-use althing_protocol::{Error, Result, is_prefix, limits::within};
+use althing_protocol::{Error, Result, grant, is_prefix, limits::within};
 use althing_realm::{
     Freshness, View,
     access::{ReadCheck, Visible},
@@ -215,12 +215,12 @@ async fn list(
     let path = path::prefix(&input.path)?;
     let listed = capsules.look(context.read, move |this, view| {
         let check = ReadCheck::of_list(&this.realm, &context, path.as_str())?;
+        // A grant of the present alone shows no snapshot. `sys/*` covers both methods.
+        let shows = !may(&context, grant::PRESENT, &path) || may(&context, grant::PAST, &path);
         // The snapshot of a folder above the path has the path's files too.
-        let clear = |folder: &str| match is_prefix(folder.as_bytes(), path.as_bytes()) {
-            true => check.present(&path),
-            false => {
-                check.present(folder).filter(|_| is_prefix(path.as_bytes(), folder.as_bytes()))
-            }
+        let clear = |folder: &str| {
+            let inner = if is_prefix(folder.as_bytes(), path.as_bytes()) { &*path } else { folder };
+            check.present(inner).filter(|_| shows && is_prefix(path.as_bytes(), inner.as_bytes()))
         };
         let snapshots = Snapshots::of(view)?;
         let snapshots =

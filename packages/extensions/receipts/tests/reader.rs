@@ -380,6 +380,53 @@ fn the_pages_stand_in_for_broken_xml() {
 }
 
 #[test]
+fn a_payment_never_beats_the_labelled_total() {
+    for payments in [
+        "Titre restaurant  9,00|CB SANS CONTACT  12,30|MONTANT|12,30 EUR",
+        "Especes  9,00|CB  12,30|MONTANT  12,30 EUR",
+        "Especes  9,00|CARTE BANCAIRE|MONTANT  12,30 EUR",
+        "Voucher  9,00|Visa  12,30|Total  12,30",
+        "Bon  9,00|Visa  12,30|Amount  12,30",
+        "Visa  9,00|Betrag  9,00|Maestro  12,30|Betrag  12,30",
+        "Gift card  9,00|Cash  20,00|Change  7,70",
+        "Cashback  20,00|Visa  41,30|Total  41,30",
+    ] {
+        check("total", &[(&format!("Vin  21,30|TOTAL  21,30 €|{payments}"), "21.30")]);
+    }
+    check("total", &[("Total  20.00|Discount  5.00|Visa  15.00|Total  15.00", "15.00?")]);
+}
+
+#[test]
+fn a_rounding_line_explains_the_change() {
+    let paper = "ÖSSZESEN:  7 688 Ft|KÉSZPÉNZ  10 000 Ft|VISSZAJÁRÓ  2 310 Ft|KEREKÍTÉS";
+    check(
+        "total",
+        &[(&format!("{paper}  2 Ft"), "7688.00"), (&format!("{paper}  1 Ft"), "7688.00?")],
+    );
+}
+
+#[test]
+fn a_table_of_taxes_is_read_in_other_languages() {
+    for heading in ["Sazba  Základ  DPH  Celkem", "Stopa  Osnovica  PDV  Ukupno"] {
+        let text =
+            format!("Total  99,40|{heading}|12%  59,38  7,12  66,50|21%  27,19  5,71  32,90");
+        check("tax", &[(&text, "12.83")]);
+    }
+}
+
+#[test]
+fn the_name_above_the_street_beats_a_phrase() {
+    check(
+        "merchant",
+        &[
+            ("Frisch vom Feld|Kornblume|Hauptstr. 12|Summe 6,28", "Kornblume?"),
+            ("Mer för pengarna|Nära Söder|Götgatan 31|Totalt 6,28", "Nära Söder?"),
+            ("Zum alten Hirsch|Inh. Eva Roth|Hauptstr. 12|Summe 6,28", "Zum alten Hirsch?"),
+        ],
+    );
+}
+
+#[test]
 fn a_file_with_too_many_lines_needs_review() {
     let receipt = receipt(&"Nail 1.00|".repeat(4_001));
     assert_eq!(values(&receipt, "file"), "-?");

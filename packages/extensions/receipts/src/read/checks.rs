@@ -30,6 +30,12 @@ pub(super) fn is_paid(figures: &[Figure], value: Money) -> bool {
     })
 }
 
+/// Whether several payments add up to `total`.
+pub(super) fn is_paid_in_parts(figures: &[Figure], total: Money) -> bool {
+    let parts = values(figures, Role::Cash).chain(values(figures, Role::Paid));
+    total != Money::ZERO && parts.filter(|part| *part != total).sum::<Money>() == total
+}
+
 /// Whether taxes, fees and discounts among `steps` lead from the sum `from` to the sum `to`.
 pub(super) fn leads(from: Money, steps: &[Figure], to: Money) -> bool {
     let is_step = |step: &&Figure| {

@@ -38,7 +38,7 @@ pub(super) enum Role {
     Total,
     /// Often the total, but a prepayment or a count may hide behind the label.
     Due,
-    /// The part of the total that a gift card or an advance payment leaves.
+    /// The part of the total that another payment leaves, or the amount of a card slip.
     Rest,
     /// A sum before tax or discount.
     Net,
@@ -95,6 +95,7 @@ pub(super) fn of(rows: &[Row]) -> Vec<Figure<'_>> {
                 Role::Final | Role::Total | Role::Due if is_rest(&figures, amount.value) => {
                     Role::Rest
                 }
+                Role::Plain | Role::Discount if has_total && row.words.has(PREPAID) => Role::Paid,
                 Role::Cash | Role::Paid if pays_old_bill(&figures, amount.value) => Role::Aside,
                 Role::Tax if is_greatest && row.words.position(TOTAL) == Some(0) => Role::Total,
                 Role::Due if row.words.has("balance") && is_overpaid(&figures) => Role::Change,
@@ -124,10 +125,14 @@ fn is_overpaid(figures: &[Figure]) -> bool {
     })
 }
 
-/// Whether the last figures are a total and a prepaid part of it, and leave `value`.
+/// Whether the payments below the last total leave `value`, or a slip repeats one of them.
 fn is_rest(figures: &[Figure], value: Money) -> bool {
-    let [.., total, part] = figures else { return false };
-    total.role.is_total() && total.value - part.value == value && part.row.words.has(PREPAID)
+    let mut upwards = figures.iter().enumerate().rev().take(FIGURES_MAX);
+    let Some((at, total)) = upwards.find(|(_, total)| total.role.is_total()) else { return false };
+    let sum = |role| values(&figures[at..], role).sum::<Money>();
+    let is_left = sum(Role::Cash) + sum(Role::Paid) + value == total.value;
+    let sums = [total.value, total.value + sum(Role::Tax), total.value - sum(Role::Discount)];
+    !sums.contains(&value) && (is_left || values(&figures[at..], Role::Paid).any(|by| by == value))
 }
 
 fn pays_old_bill(figures: &[Figure], payment: Money) -> bool {

@@ -1,6 +1,6 @@
 //! Finds the name of the seller.
 
-use super::{category, rows::Row, words::Words};
+use super::{category, rows::Row, seller::is_street, words::Words};
 use crate::receipt::{self, Doubt, Field, Subject};
 use std::{cmp::Reverse, collections::BTreeSet};
 
@@ -60,6 +60,7 @@ pub(super) fn find(rows: &[Row], doubts: &mut Vec<Doubt>) -> Option<Field<String
             evidence.score += place + 6 * (i32::from(is_introduced) - i32::from(is_buyer));
             evidence.score += i32::from(is_repeated) - 3 * i32::from(row.is_blurred);
             evidence.is_confirmed |= is_repeated || is_introduced || heads_imprint;
+            evidence.score -= 2 * i32::from(is_motto(name, evidence, &rows[at + 1..]));
             if above.into_iter().chain(below).any(|row| is_only_trade(&row.text)) {
                 (evidence.score, evidence.is_likely) = (evidence.score + 1, true);
             }
@@ -75,6 +76,14 @@ pub(super) fn find(rows: &[Row], doubts: &mut Vec<Doubt>) -> Option<Field<String
         doubts.push(doubt.between(names.iter().take(3).map(|(_, name)| &name.value)));
     }
     names.into_iter().next().map(|(_, name)| name)
+}
+
+/// Whether `text` is a mere phrase, and another name stands between it and the street.
+fn is_motto(text: &str, evidence: Evidence, below: &[Row]) -> bool {
+    let [name, street, ..] = below else { return false };
+    let is_phrase = text.split(' ').skip(1).any(|word| word.starts_with(char::is_lowercase));
+    let is_name = weigh(&name.text, &[]).is_some() && !name.words.has("inh|inhaber*|famil*|owner");
+    is_phrase && !evidence.is_confirmed && !evidence.is_likely && is_name && is_street(street)
 }
 
 /// Whether the foot of the receipt has `name` again.

@@ -31,7 +31,7 @@ pub(super) fn find(rows: &[Row], name_line: Option<usize>) -> Seller {
 }
 
 /// "Table No 5" and "Bon No 2" have a word of addresses, too.
-fn is_street(Row { words, text, .. }: &Row) -> bool {
+pub(super) fn is_street(Row { words, text, .. }: &Row) -> bool {
     let is_long = words.letters().len() > 7 && text.contains(char::is_numeric);
     is_long && words.has(merchant::STREETS) && !words.has(merchant::NO_NAMES)
 }

@@ -79,7 +79,7 @@ fn weigh<'a>(figures: &'a [Figure], at: usize, settled: &[Money], items: Money) 
     let figure = &figures[at];
     let value = figure.value;
     let is_sum = figure.role.is_total() || figure.role == Role::Due;
-    let is_settled = settled.contains(&value);
+    let is_settled = settled.contains(&value) || checks::is_paid_in_parts(figures, value);
     let is_paid = is_settled || checks::is_paid(figures, value);
     let is_repeated =
         figures.iter().any(|other| other.value == value && other.row.line != figure.row.line);
@@ -101,7 +101,10 @@ fn weigh<'a>(figures: &'a [Figure], at: usize, settled: &[Money], items: Money) 
     ];
     let points = evidence.iter().filter(|(holds, _)| *holds).map(|(_, points)| points);
     let score = label_points(figure.role) + points.sum::<i32>();
-    let is_computed = is_settled || (is_sum && tax::confirms(figures, value));
+    let is_off = |by| settled.contains(&(value + by)) || settled.contains(&(value - by));
+    let is_rounded = is_sum && !is_superseded && values(figures, Role::Rounding).any(is_off);
+    let is_paid = is_paid || is_rounded;
+    let is_computed = is_settled || is_rounded || (is_sum && tax::confirms(figures, value));
     Candidate { figure, score, is_paid, is_computed, is_repeated, is_superseded, follows_from_net }
 }
 

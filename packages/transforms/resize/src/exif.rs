@@ -6,14 +6,22 @@ use std::io::Cursor;
 /// Notes in formats of their own, which may repeat the place: the maker's, XMP, IPTC and Photoshop's.
 const NESTED: [u16; 4] = [Tag::MakerNote.1, 0x02BC, 0x83BB, 0x8649];
 
+fn tells_place(field: &Field) -> bool {
+    field.tag.context() == Context::Gps || NESTED.contains(&field.tag.1)
+}
+
+/// Whether `file` is a readable TIFF in which no note can tell the place.
+pub(crate) fn is_placeless(file: &[u8]) -> bool {
+    Reader::new().read_raw(file.into()).is_ok_and(|notes| !notes.fields().any(tells_place))
+}
+
 /// Writes the notes anew, without their preview and in no more bytes. Damaged notes are lost.
 pub(crate) fn rewrite(old: &[u8], keeps_place: bool) -> Option<Vec<u8>> {
     let notes = Reader::new().continue_on_error(true).read_raw(old.to_vec());
     let notes = notes.or_else(|error| error.distill_partial_result(drop)).ok()?;
     let stays = |field: &&Field| {
-        let tells_place = field.tag.context() == Context::Gps || NESTED.contains(&field.tag.1);
         let is_known = !matches!(field.value, Value::Unknown(..));
-        field.ifd_num == In::PRIMARY && is_known && (keeps_place || !tells_place)
+        field.ifd_num == In::PRIMARY && is_known && (keeps_place || !tells_place(field))
     };
     let (mut writer, mut new) = (Writer::new(), Vec::new());
     notes.fields().filter(stays).for_each(|field| writer.push_field(field));

@@ -7,7 +7,7 @@
 //! | `place` | where the photo was taken: `remove`, which is the default, or `keep` |
 //!
 //! The first bytes tell the format. Other files come out unchanged, because photos lie beside them. HEIC, AVIF,
-//! animations and images that fit already keep their pixels.
+//! animations and images that fit already keep their pixels. A TIFF or raw photo that may tell the place is refused.
 
 mod exif;
 mod picture;
@@ -54,7 +54,8 @@ impl Transform for Resize {
         let fits = file.len() + chunk.len() <= FILE_BYTES_MAX;
         ensure!(fits, "the image has more than {FILE_BYTES_MAX} bytes");
         file.extend(chunk);
-        if file.len() >= Format::HEAD_BYTES && Format::of(file).is_none() && !is_heif(file) {
+        let is_checked = is_heif(file) || (is_tiff_or_raw(file) && !self.keeps_place);
+        if file.len() >= Format::HEAD_BYTES && Format::of(file).is_none() && !is_checked {
             output.append(file);
             self.file = None;
         }
@@ -63,6 +64,8 @@ impl Transform for Resize {
 
     fn finish(&mut self, output: &mut Vec<u8>) -> Result<()> {
         let file = self.file.take().unwrap_or_default();
+        let may_pass = self.keeps_place || !is_tiff_or_raw(&file) || exif::is_placeless(&file);
+        ensure!(may_pass, "a TIFF or raw photo cannot lose its place; use a JPEG, or `place=keep`");
         output.extend(match Format::of(&file) {
             Some(format) => self.fit(format, file)?,
             None if is_heif(&file) && !self.keeps_place => {
@@ -76,7 +79,15 @@ impl Transform for Resize {
 
 /// Videos have the same container, with other brands.
 fn is_heif(head: &[u8]) -> bool {
-    matches!(head.get(4..12), Some(b"ftypheic" | b"ftypheix" | b"ftypmif1" | b"ftypavif"))
+    let brand = head.get(4..12).and_then(|head| head.strip_prefix(b"ftyp"));
+    matches!(brand, Some(b"heic" | b"heix" | b"mif1" | b"avif" | b"avis"))
+}
+
+/// Most raw photos begin like a TIFF. The other heads are of BigTIFF, ORF, RW2, RAF, CRW and CR3.
+fn is_tiff_or_raw(head: &[u8]) -> bool {
+    let heads = "II*\0|MM\0*|II+\0|MM\0+|IIRO\x08|IIRS\x08|MMOR\0|IIU\0|FUJIFILMCCD|II\x1a\0";
+    heads.split('|').any(|known| head.starts_with(known.as_bytes()))
+        || head.get(4..12) == Some(b"ftypcrx ")
 }
 
 transform!(Resize);

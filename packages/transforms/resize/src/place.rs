@@ -44,9 +44,9 @@ pub(crate) fn remove_from_heif(file: &[u8]) -> heic_rs::Result<Vec<u8>> {
         let notes = &mut output[at..at + old.len()];
         notes.fill(0);
         if let Some(start) = old.windows(4).position(|head| matches!(head, b"II*\0" | b"MM\0*")) {
-            let new =
-                [&old[..start], &exif::rewrite(&old[start..], false).unwrap_or_default()].concat();
-            notes[..new.len()].copy_from_slice(&new);
+            // Decoders refuse an item that is no EXIF. A header before the zeros is an empty one.
+            let new = exif::rewrite(&old[start..], false).unwrap_or_else(|| b"II*\0\x08".into());
+            notes.iter_mut().zip(old[..start].iter().chain(&new)).for_each(|(to, by)| *to = *by);
         }
     }
     Ok(output)

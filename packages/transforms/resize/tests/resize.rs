@@ -167,6 +167,31 @@ fn the_place_goes_and_the_date_stays() {
 }
 
 #[test]
+fn notes_with_nothing_but_the_place_leave_a_valid_file() {
+    // Pillow wrote this file with GPS as its only note.
+    let output = run(&[("width", "9")], include_bytes!("only-place.avif")).unwrap();
+    let meta = heic_rs::meta::parse(&output).unwrap();
+    let item = meta.items.iter().find(|item| &item.item_type == b"Exif").unwrap();
+    let notes = meta.item_data(&output, item.id).unwrap();
+    let start = 4 + u32::from_be_bytes(notes[..4].try_into().unwrap()) as usize;
+    assert_eq!(::exif::Reader::new().read_raw(notes[start..].into()).unwrap().fields().len(), 0);
+    assert!(!has(&output, "Hidden Valley"));
+    let moving = run(&[("width", "9")], include_bytes!("moving-place.avif")).unwrap();
+    assert!(!has(&moving, "Hidden Valley"));
+}
+
+#[test]
+fn a_tiff_or_raw_photo_that_may_tell_the_place_is_refused() {
+    let tiff = include_bytes!("only-place.tif");
+    for file in [&tiff[..], b"FUJIFILMCCD-RAW 0201", b"\0\0\0\x18ftypcrx and so on"] {
+        let error = run(&[("width", "9")], file).unwrap_err();
+        assert!(error.to_string().contains("place=keep"), "{error}");
+        assert_eq!(run(&[("width", "9"), ("place", "keep")], file).unwrap(), file);
+    }
+    assert_eq!(run(&[("width", "9")], &exif(1)).unwrap(), exif(1));
+}
+
+#[test]
 fn a_photo_that_fits_keeps_its_pixels() {
     for file in &PLACED[..3] {
         let output = run(&[("width", "1000")], file).unwrap();

@@ -26,6 +26,10 @@ fn the_sample_folder_becomes_totals() {
     let user = User::new();
     let _node = user.up();
     assert!(user.fails(&["receipts", "totals"]).2.contains("extension install receipts"));
+    assert!(user.run(&["receipts", "list"]).err.contains("extension install receipts"));
+    for command in ["show", "correct"] {
+        assert!(user.fails(&["receipts", command, "a.pdf"]).2.contains("althing receipts list"));
+    }
     let folder = user.path("receipts").display().to_string();
     user.says(&["receipts", "samples", &folder, "--seed", "1", "--count", "3"]);
     user.says(&["capsule", "put", &folder, "/"]);

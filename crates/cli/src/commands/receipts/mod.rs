@@ -71,7 +71,14 @@ async fn entry(remote: &Remote, file: &str) -> Result<Entry> {
             "receipt {file:?}: is not below {FOLDER}; move it there"
         )));
     }
-    remote.send(VDFS_GET_ENTRY, &EntryInput { entry: format!("{FOLDER}{name}") }).await
+    let input = EntryInput { entry: format!("{FOLDER}{name}") };
+    remote.send(VDFS_GET_ENTRY, &input).await.map_err(|mut error| {
+        if error.kind == Kind::NotFound {
+            let remedy = "`althing receipts list` shows the paths";
+            error.message = format!("receipt {:?}: does not exist; {remedy}", input.entry);
+        }
+        error
+    })
 }
 
 /// The results of `pick` for the entries of the folder whose summary has these fields.

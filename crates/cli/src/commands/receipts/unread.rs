@@ -11,9 +11,10 @@ use althing_vdfs::api::{UnreadInput, VDFS_COUNT_UNREAD};
 /// The endings that the extension passes over; see `packages/extensions/receipts/src/worker.rs`.
 const OTHER_ENDINGS: [&str; 9] =
     ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
+const MISSING: &str = "the extension is missing: run `althing extension install receipts`";
 const SEE_STATE: &str = "`althing extension list` shows the state of the extension";
 
-/// If the output lacks files that are not read yet, prints a note.
+/// If the output lacks files that are not read yet, or the extension is missing, prints a note.
 pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     if context.out.json() {
         return Ok(());
@@ -28,6 +29,8 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     if unread > 0 {
         let (files, reason) = (counted(unread, "file"), reason(remote).await);
         context.out.note(&format!("{files} not read yet; {reason}"));
+    } else if reason(remote).await == MISSING {
+        context.out.note(MISSING);
     }
     Ok(())
 }
@@ -38,7 +41,7 @@ pub(super) async fn reason(remote: &Remote) -> &'static str {
         return SEE_STATE;
     };
     let Some(extension) = list.extensions.iter().find(|found| found.name == "receipts") else {
-        return "the extension is missing: run `althing extension install receipts`";
+        return MISSING;
     };
     match extension.state {
         State::Disabled => "the extension is disabled: run `althing extension enable receipts`",

@@ -1,7 +1,7 @@
 //! `include_dir!` notices changed files, not files that were added: those have to be watched.
 
 fn main() {
-    for dir in ["templates", "../../packages", "../../sdk", "../../wit"] {
+    for dir in ["samples", "templates", "../../packages", "../../sdk", "../../wit"] {
         println!("cargo:rerun-if-changed={dir}");
     }
 }

@@ -41,10 +41,8 @@ pub(crate) fn names() -> Result<Vec<String>> {
     let programs = shipped::all()?.into_iter().map(|program| ("guests", program.name));
     let extensions = shipped::EXTENSIONS.map(|name| ("extensions", name));
     let tasks = shipped::TASKS.map(|name| ("tasks", name));
-    let mut names = Vec::new();
-    for (folder, name) in programs.chain(extensions).chain(tasks) {
-        names.extend(["wasm", "toml"].map(|ending| format!("{folder}/{name}.{ending}")));
-    }
+    let files = |(folder, name)| ["wasm", "toml"].map(|ending| format!("{folder}/{name}.{ending}"));
+    let mut names = Vec::from_iter(programs.chain(extensions).chain(tasks).flat_map(files));
     names.extend(shipped::transforms()?.iter().map(|it| format!("transforms/{}.wasm", it.name)));
     names.extend(plugins::projects().iter().map(|name| format!("plugins/{name}.wasm")));
     Ok(names)
@@ -127,6 +125,11 @@ pub(crate) fn unpack(folder: &str, name: &str, dir: &Path) -> Result<Option<Path
         write_with_folders(&dir.join(file), &bytes)?;
     }
     Ok(Some(dir.join(format!("{name}.wasm"))))
+}
+
+/// Whether this binary has a bundle.
+pub(crate) fn exists() -> bool {
+    File::open(OWN_BINARY).and_then(|file| locate(&file)).is_ok_and(|found| found.is_some())
 }
 
 /// The hash of the interpreter whose compiled image this binary has.

@@ -218,6 +218,12 @@ impl Context {
         self.connect(ANSWER_WAIT).await
     }
 
+    /// Connects to the node of the data directory as its caller `local`, whatever the other flags say.
+    pub(crate) async fn own_remote(&self) -> Result<Remote> {
+        let globals = Globals { url: None, token_file: None, key: None, ..self.globals.clone() };
+        Self::new(globals).patient_remote().await
+    }
+
     /// Connects to the node, for the command that flushes the outbox itself.
     pub(crate) async fn unflushed_remote(&self) -> Result<Remote> {
         self.dial(ANSWER_WAIT).await

@@ -19,7 +19,7 @@ use crate::visitors::{Visitors, by_name};
 use crate::watch;
 use althing_context::{NeedReport, RunningNode};
 use althing_extensions::api::EVENTS_SUBSCRIBE;
-use althing_operations::{Authority, Caller, Context, Freshness, Need, Registry};
+use althing_operations::{Authority, Caller, Context, Freshness, Need, Operation, Registry};
 use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
 use althing_realm::{Realm, access::ReadCheck};
 use futures::{FutureExt, future::BoxFuture};
@@ -78,8 +78,10 @@ impl Host {
         features: NodeFeatures,
         (node, reach): (PublicKey, Reach),
         observer: Option<Arc<Observer>>,
+        more: Vec<Operation>,
     ) -> Result<Arc<Self>> {
         let mut operations = realm.operations();
+        operations.extend(more);
         operations.extend(tokens::operations(&callers, &realm));
         operations.extend(membership::operations(&realm));
         operations.extend(names::operations(&realm, &callers));

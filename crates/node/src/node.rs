@@ -17,7 +17,7 @@ use crate::worker::{self, Working};
 use althing_capsules::{Outside, Supplier};
 use althing_client::Keystore;
 use althing_context::RunningNode;
-use althing_operations::task::spawn;
+use althing_operations::{Operation, task::spawn};
 use althing_protocol::{Error, PublicKey, Result, prefix};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
 use futures::future::{BoxFuture, OptionFuture};
@@ -60,11 +60,16 @@ impl Node {
     /// `unavailable` when another process holds the directory or the address; whatever keeps the
     /// realm from opening.
     pub fn start(config: Config) -> BoxFuture<'static, Result<Self>> {
-        // As an `async fn`, the whole server would be compiled in the caller's crate, which is hardly optimised.
-        Box::pin(Self::open(config))
+        Self::start_with(config, Vec::new())
     }
 
-    async fn open(config: Config) -> Result<Self> {
+    /// As [`start`](Self::start), and the node also offers the operations `more`.
+    pub fn start_with(config: Config, more: Vec<Operation>) -> BoxFuture<'static, Result<Self>> {
+        // As an `async fn`, the whole server would be compiled in the caller's crate, which is hardly optimised.
+        Box::pin(Self::open(config, more))
+    }
+
+    async fn open(config: Config, more: Vec<Operation>) -> Result<Self> {
         let Config { dir, settings, meet } = config;
         settings.check()?;
         allow_many_files();
@@ -102,7 +107,7 @@ impl Node {
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
         let features = NodeFeatures::new(&dir, &settings, &realm, secret, supplier).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
-        let host = Host::new(realm, callers, settings, features, (key, reach), observer)?;
+        let host = Host::new(realm, callers, settings, features, (key, reach), observer, more)?;
         write_address(&dir, address)?;
         host.features.all.start(&(Arc::downgrade(&host) as Weak<dyn RunningNode>));
         tracing::info!(%address, realm = %host.realm.id(), "listening");
@@ -149,6 +154,21 @@ impl Node {
     /// The realm it runs.
     pub fn realm(&self) -> &Arc<Realm> {
         &self.host.realm
+    }
+
+    /// Starts this node's worker, unless it runs. Gives the worker's key, which needs grants of its own.
+    ///
+    /// # Errors
+    /// `invalid` on an observer, and those of the file system.
+    pub fn start_worker(&self) -> Result<PublicKey> {
+        if let Some(Running { working: working @ None, .. }) = &mut *self.running.lock() {
+            let mut settings = self.host.settings.clone();
+            settings.worker.get_or_insert_default();
+            let worker = worker::prepare(&self.dir, &settings, &url_here(self.address))?;
+            let (realm, key) = (Arc::clone(self.realm()), self.key().to_string());
+            *working = worker.map(|worker| Working::start(worker, realm, key));
+        }
+        Ok(worker::key(&self.dir)?.public())
     }
 
     /// Why the other members do not let this node in, if they do not: it was removed, perhaps while it was

@@ -58,14 +58,14 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         joined = althing_node::join(options) => joined?,
         () = signals.any() => return context.out.say("stopped; run the same command again to go on"),
     };
-    let node = up::start(context, &mut signals, joined.config.clone()).await?;
+    let (node, installer) = up::start(context, &mut signals, joined.config.clone()).await?;
     let life = async {
         catch_up(context, &node).await?;
         node.realm().announced().await;
         welcome(context, &data, &node, &joined, args.exit)?;
         if args.exit { Ok(()) } else { future::pending().await }
     };
-    up::serve(context, &node, signals, life).await
+    up::serve(context, &node, &installer, signals, life).await
 }
 
 fn token(source: &Source) -> Result<JoinToken> {

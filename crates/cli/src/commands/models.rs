@@ -113,7 +113,7 @@ fn list(all: &Models) -> String {
 }
 
 /// The realm keeps a model even if no member can run it yet. So a lack that remains is only a note.
-async fn provide_program(context: &Context, remote: &Remote) -> Result<()> {
+pub(super) async fn provide_program(context: &Context, remote: &Remote) -> Result<()> {
     let is_here =
         context.globals.url.is_none() && Endpoint::discover(&context.find_data()?).is_ok();
     let built = if is_here { models_program::find_or_build().await.err() } else { None };
@@ -125,13 +125,13 @@ async fn provide_program(context: &Context, remote: &Remote) -> Result<()> {
     Ok(())
 }
 
-async fn install(remote: &Remote, model: &Model, origin: &Origin) -> Result<Option<u64>> {
+pub(super) async fn install(remote: &Remote, model: &Model, from: &Origin) -> Result<Option<u64>> {
     let mut fetched = Vec::new();
     for file in &model.files {
-        remote.out.note(&format!("getting {} ({})", origin.place(model, file), size(file.size)));
+        remote.out.note(&format!("getting {} ({})", from.place(model, file), size(file.size)));
         let bar = remote.out.bar("{wide_bar} {bytes} of {total_bytes}");
         bar.set_length(file.size);
-        fetched.push((model.path(file), origin.fetch(model, file, |bytes| bar.inc(bytes)).await?));
+        fetched.push((model.path(file), from.fetch(model, file, |bytes| bar.inc(bytes)).await?));
     }
     // An upload would expire during a slow download. So all downloads come first.
     let mut uploads = Vec::new();

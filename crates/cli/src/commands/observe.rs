@@ -68,12 +68,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         config = althing_node::observe(options) => config?,
         () = signals.any() => return context.out.say("stopped"),
     };
-    let node = up::start(context, &mut signals, config).await?;
+    let (node, installer) = up::start(context, &mut signals, config).await?;
     let life = async {
         welcome(context, &data, &node)?;
         future::pending().await
     };
-    up::serve(context, &node, signals, life).await
+    up::serve(context, &node, &installer, signals, life).await
 }
 
 pub(super) fn welcome(context: &Context, data: &Path, node: &Node) -> Outcome {

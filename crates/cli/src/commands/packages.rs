@@ -107,13 +107,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 async fn list(remote: &Remote) -> Outcome {
     let active = active(remote).await?;
     let packages = shipped::all()?;
-    let document = packages.iter().map(|package| {
+    let document = Vec::from_iter(packages.iter().map(|package| {
         json!({
             "package": package.name, "version": package.manifest.version,
             "description": package.manifest.description, "active": active.get(package.name),
         })
-    });
-    let document: Vec<Value> = document.collect();
+    }));
     let transforms = names(&shipped::transforms()?);
     let document =
         json!({ "packages": document, "transforms": transforms, "tasks": shipped::TASKS });
@@ -233,11 +232,8 @@ pub(super) async fn install_missing(remote: &Remote) -> Outcome {
 
 /// Deploys the sample `name`, unless a program of the realm has this name.
 pub(super) async fn install_if_missing(remote: &Remote, name: &str) -> Result<()> {
-    let active = active(remote).await?;
-    for package in chosen(shipped::all()?, &[name.to_owned()], false)? {
-        if !active.contains_key(name) {
-            bring(remote, &package).await?;
-        }
+    if !active(remote).await?.contains_key(name) {
+        bring(remote, &chosen(shipped::all()?, &[name.to_owned()], false)?[0]).await?;
     }
     Ok(())
 }

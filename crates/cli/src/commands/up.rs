@@ -1,7 +1,8 @@
 //! `althing up`.
 
 use super::{
-    deploy, init, observe, packages, page, plugins, semantics::unless_too_new, settings::Settings,
+    deploy, init, installer::Installer, observe, packages, page, plugins, samples,
+    semantics::unless_too_new, settings::Settings,
 };
 use crate::{
     allocator, models_program,
@@ -14,6 +15,7 @@ use althing_node::{BoardKind, Config, Elsewhere, Node, Overrides};
 use std::{
     future,
     path::{Path, PathBuf},
+    sync::Arc,
     time::Duration,
 };
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -35,8 +37,9 @@ pub(crate) struct Args {
     /// Deploy the packages of this directory: each NAME.wasm with its manifest
     #[arg(long, value_name = "DIR")]
     packages: Option<PathBuf>,
-    /// Build althing-models and deploy the sample programs that this binary brings along, while the node
-    /// serves. A program of the realm that has the name of a sample stays as it is
+    /// While the node serves, build althing-models and deploy the sample programs. Once, add sample
+    /// pictures and receipts, and on the simulated board an alarm and an automation; the page removes
+    /// them. Nothing is granted, and a program with the name of a sample stays as it is
     #[arg(long)]
     samples: bool,
     /// Where another member is by now: its key or number, and an address. For a realm whose machines have
@@ -63,7 +66,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         let has_files = args.packages.is_some() || context.globals.config.is_some();
         let has_settings = !(is_new || args.settings.pairs().is_empty());
         service::start::up(context, has_files || has_settings || !args.meet.is_empty()).await?;
-        return if args.samples { samples(context, &data).await } else { Ok(()) };
+        if args.samples {
+            samples::add_files(context).await;
+            packages::install_missing(&context.own_remote().await?).await?;
+        }
+        return Ok(());
     }
     let overrides = Overrides { flags: args.settings.pairs(), ..overrides(context) };
     let config = Config { meet: args.meet.clone(), ..Config::load(&data, &overrides)? };
@@ -73,7 +80,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if let Err(error) = plugins::renew_interpreter(&data).await {
         context.out.note(&format!("the interpreter for Python stays as it is: {}", error.message));
     }
-    let node = start(context, &mut signals, config).await?;
+    let (node, installer) = start(context, &mut signals, config).await?;
     let _share = match &args.share {
         Some(dir) => Some(Share::open(&data, dir).await?),
         None => None,
@@ -87,18 +94,24 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         tell_refusal(context, &node).await?;
         tell_clock(context, &node)?;
         tell_grants(context, &node)?;
+        if args.samples {
+            samples::add_files(context).await;
+        }
         if is_simulated {
             plugins::install_missing(context, &data).await?;
+            if args.samples {
+                samples::add_rules(context, &node).await;
+            }
         }
         if args.samples {
             if needs_program && let Err(error) = models_program::provide().await {
                 context.out.note(&error.message);
             }
-            samples(context, &data).await?;
+            packages::install_missing(&context.own_remote().await?).await?;
         }
         future::pending().await
     };
-    serve(context, &node, signals, life).await
+    serve(context, &node, &installer, signals, life).await
 }
 
 /// What tells a node to stop.
@@ -131,10 +144,11 @@ pub(super) async fn start(
     context: &Context,
     signals: &mut Signals,
     config: Config,
-) -> Result<Node> {
+) -> Result<(Node, Arc<Installer>)> {
     supervision::starting();
+    let installer = Arc::new(Installer::default());
     tokio::select! {
-        node = Node::start(config) => node,
+        node = Node::start_with(config, installer.operations()) => Ok((node?, installer)),
         () = signals.any() => {
             let said = context.out.say("stopping before it has started");
             // Its threads can be waited for no sooner than they are done. They may end anywhere: what is
@@ -148,6 +162,7 @@ pub(super) async fn start(
 pub(super) async fn serve(
     context: &Context,
     node: &Node,
+    installer: &Installer,
     mut signals: Signals,
     life: impl Future<Output = Outcome>,
 ) -> Outcome {
@@ -156,6 +171,7 @@ pub(super) async fn serve(
         () = signals.any() => context.out.say("stopping"),
         ended = end(context, node) => ended,
         never = supervision::supervise(node) => match never {},
+        never = installer.run(context, node) => match never {},
         never = allocator::give_back() => match never {},
     };
     supervision::stopping();
@@ -198,7 +214,7 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
     let url = endpoint.url.clone();
     let mut deployed = Vec::new();
     if let Some(dir) = packages {
-        let remote = Remote::connect(&endpoint, context.out).await?;
+        let remote = context.own_remote().await?;
         for package in Package::read_all(dir)? {
             let name = package.program.to_string();
             let done = deploy::deploy_package(&remote, &package).await;
@@ -275,11 +291,6 @@ fn tell_grants(context: &Context, node: &Node) -> Outcome {
         "\nThis realm lacks grants that capsules, readings or commands need. Run this once, on the machine \
          that made the realm:\n  {commands}"
     ))
-}
-
-async fn samples(context: &Context, data: &Path) -> Outcome {
-    let remote = Remote::connect(&Endpoint::discover(data)?, context.out).await?;
-    packages::install_missing(&remote).await
 }
 
 /// What a user types to reach this node.

@@ -117,25 +117,35 @@ pub(super) async fn bring(
     package: &Package,
     choices: &Choices,
 ) -> Result<Extension> {
-    let Package { manifest, image, signature, .. } = package;
-    choices.check(manifest)?;
-    let upload = upload(&remote.client, FOLDER, image.clone()).await?;
-    remote.out.note(&format!("{}: the node compiles {}", manifest.name, size(image.len() as u64)));
-    let signature =
-        signature.clone().map(|it| Signature { publisher: it.publisher, signature: it.signature });
-    let input = StageInput { manifest: manifest.clone(), upload, signature };
-    let staged = remote.send(EXTENSION_STAGE, &input).await?;
+    choices.check(&package.manifest)?;
+    let staged = stage(remote, package).await?;
     let decided = decide(remote, staged, choices).await;
     // A version that failed must not go on asking for its owner. After a conflict, another version may be staged.
     if decided
         .as_ref()
         .is_err_and(|error| !matches!(error.kind, Kind::Unavailable | Kind::Conflict))
         && let Err(error) =
-            remote.send(EXTENSION_DISCARD, &NameInput { name: input.manifest.name }).await
+            remote.send(EXTENSION_DISCARD, &NameInput { name: package.manifest.name.clone() }).await
     {
         remote.out.note(&format!("the version stays staged: {}", error.message));
     }
     decided
+}
+
+async fn stage(remote: &Remote, package: &Package) -> Result<Extension> {
+    let Package { manifest, image, signature, .. } = package;
+    let upload = upload(&remote.client, FOLDER, image.clone()).await?;
+    remote.out.note(&format!("{}: the node compiles {}", manifest.name, size(image.len() as u64)));
+    let signature =
+        signature.clone().map(|it| Signature { publisher: it.publisher, signature: it.signature });
+    let input = StageInput { manifest: manifest.clone(), upload, signature };
+    remote.send(EXTENSION_STAGE, &input).await
+}
+
+/// Stages the shipped extension `name`, which then waits for the owner's answer.
+pub(crate) async fn stage_shipped(remote: &Remote, name: &str) -> Result<()> {
+    let package = Files::default().package(remote.out, name.as_ref()).await?;
+    stage(remote, &package).await.map(drop)
 }
 
 /// Asks about the staged version. If the owner agrees, the version runs.

@@ -2,7 +2,7 @@
 
 mod consent;
 mod grants;
-mod install;
+pub(super) mod install;
 mod journal;
 mod life;
 mod list;

@@ -37,10 +37,10 @@ Examples:
   althing job install build/sieve.wasm --name finder")]
 pub(crate) struct Args {
     /// A shipped task, the folder of a project, or a .wasm file
-    source: PathBuf,
+    pub source: PathBuf,
     /// Name of the job type [default: the name in the manifest, else the name of the file]
     #[arg(long, visible_alias = "as")]
-    name: Option<String>,
+    pub name: Option<String>,
 }
 
 /// Remove a task; its queued jobs stay
@@ -56,7 +56,15 @@ pub(crate) struct Uninstall {
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     // A node that is down should not cost a build first.
     let remote = context.remote().await?;
-    let file = component(context.out, ShippedPackages::TASKS, &args.source).await?;
+    let (name, document) = install(&remote, args).await?;
+    context.out.show(&document, || {
+        format!("{name}: installed; `althing job types {name}` shows its arguments")
+    })
+}
+
+/// Gives the name of the task, and the answer for `--json`.
+pub(crate) async fn install(remote: &Remote, args: Args) -> Result<(ProgramId, Value)> {
+    let file = component(remote.out, ShippedPackages::TASKS, &args.source).await?;
     let Package { name, bytes, metadata } =
         blocking(move || Package::read(&file, args.name)).await?;
     let path = package_path(name.as_str());
@@ -72,9 +80,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     };
     let index = remote.transact(CAPSULE_PUT, &input).await?;
     let document = json!({ "task": name.as_str(), "path": path, "hash": hash, "index": index });
-    context.out.show(&document, || {
-        format!("{name}: installed; `althing job types {name}` shows its arguments")
-    })
+    Ok((name, document))
 }
 
 pub(super) async fn uninstall(context: &Context, args: Uninstall) -> Outcome {

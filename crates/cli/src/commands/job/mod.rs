@@ -4,7 +4,7 @@ mod bar;
 mod catalogue;
 mod change;
 mod follow;
-mod install;
+pub(super) mod install;
 mod list;
 mod logs;
 mod map;

@@ -56,6 +56,7 @@ async fn with_every_grant_the_rules_of_the_realm_stay_closed() {
         "keys",
         "extension",
         "models",
+        "package",
         "snapshot",
         "semantics",
     ];

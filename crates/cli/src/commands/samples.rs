@@ -1,0 +1,81 @@
+//! The sample files and rules of `althing up --samples`. The page removes them, in `samples.ts`.
+
+use super::{capsule::upload, packages, poll, readings};
+use crate::prelude::*;
+use althing_capsules::Upload;
+use althing_capsules::api::{CAPSULE_PUT, PutInput};
+use althing_node::{Node, outputs::readings::Reading};
+use include_dir::{Dir, include_dir};
+use std::time::Duration;
+
+static FILES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/samples");
+
+/// Each part that had its turn has a key below this one. The key outlasts the samples, so they come only once.
+const MARKS: &str = "/page/samples";
+const SENSOR: &str = "/dht22/humidity";
+/// The time for the sensor's first reading. A first start compiles the plugins.
+const WAIT: Duration = Duration::from_secs(180);
+
+/// Fills `/photos` and `/receipts`, if they are empty: invented receipts would spoil real totals.
+pub(super) async fn add_files(context: &Context) {
+    for folder in FILES.dirs() {
+        let part = folder.path().display().to_string();
+        let add = async |remote: &Remote| -> Result<bool> {
+            if has_keys(remote, &format!("/{part}/")).await? {
+                return Ok(false);
+            }
+            for file in folder.files() {
+                let name = file.path().file_name().unwrap_or_default().display();
+                let (path, bytes) = (format!("/{part}/samples/{name}"), file.contents().to_vec());
+                let Upload { name: upload, size } = upload(&remote.client, &path, bytes).await?;
+                let metadata = [("sample".into(), "true".into())].into();
+                let input = PutInput { path, upload, size, metadata, ..PutInput::default() };
+                remote.transact(CAPSULE_PUT, &input).await?;
+            }
+            Ok(true)
+        };
+        once(context, &part, add).await;
+    }
+}
+
+/// Sets an alarm and an automation on the simulated board of `node`.
+pub(super) async fn add_rules(context: &Context, node: &Node) {
+    let add = async |remote: &Remote| -> Result<bool> {
+        let read = async || readings::read(remote, None).await;
+        let has_sensor = |all: &[Reading]| all.iter().any(|it| it.series.ends_with(SENSOR));
+        poll(Duration::from_secs(1), WAIT, read, |it| has_sensor(&it.readings)).await?;
+        let machine = althing_readings::node_name(node.realm(), &node.key(), "machine").await?;
+        let series = format!("{machine}{SENSOR}");
+        packages::install_if_missing(remote, "alarm").await?;
+        let alarm = json!({"name": "sample-damp", "series": series, "above": 80});
+        remote.call("action:alarm.set.v1", alarm).await?;
+        let fan = |speed: Option<u8>| json!({"node": machine, "speed": speed});
+        let [on, off] = [Some(1), None]
+            .map(|speed| json!({"operation": "action:command.fan.v1", "input": fan(speed)}));
+        let when = json!({"kind": "limit", "series": series, "above": 65, "release": 55});
+        let rule = json!({"name": "sample-fan", "when": when, "on": on, "off": off});
+        remote.call("action:automation.set.v1", rule).await.map(|_| true)
+    };
+    once(context, "rules", add).await;
+}
+
+/// `add` gives whether it has added samples. The node serves without them, so a failure is only told.
+async fn once(context: &Context, part: &str, add: impl AsyncFnOnce(&Remote) -> Result<bool>) {
+    let key = format!("{MARKS}/{part}");
+    let added = async {
+        let remote = context.own_remote().await?;
+        if !has_keys(&remote, &key).await? {
+            let value = if add(&remote).await? { "added" } else { "skipped" };
+            remote.call("action:kv.put.v1", json!({"key": key, "value": value})).await?;
+        }
+        Ok::<_, Error>(())
+    };
+    if let Err(error) = added.await {
+        context.out.note(&format!("the sample {part} are left out: {}", error.message));
+    }
+}
+
+async fn has_keys(remote: &Remote, prefix: &str) -> Result<bool> {
+    let page = remote.call("query:kv.list.v1", json!({"prefix": prefix, "limit": 1})).await?;
+    Ok(page["items"].get(0).is_some())
+}

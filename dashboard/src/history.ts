@@ -40,7 +40,7 @@ export function useHistory(series: string, span: Span): Answered<Past> {
   return useAsked(`${span.name} of ${series}`, () => pastOf(series, span), { everyMs, ages: true });
 }
 
-async function pastOf(series: string, { seconds, step }: Span): Promise<Past> {
+export async function pastOf(series: string, { seconds, step }: Span): Promise<Past> {
   // The node makes steps of this length from one point more, which may be cut at both ends. They begin
   // at whole multiples: values of before stay what they were, and the line does not tremble.
   const to = (Math.floor(nodeNow() / 1_000 / step) + 1) * step;

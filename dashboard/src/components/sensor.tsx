@@ -7,6 +7,7 @@ import { glance, nameWords, scaleOf } from "../measure.ts";
 import { to } from "../route.ts";
 import type { Reading } from "../types.ts";
 import { moment, plain } from "../words.ts";
+import { LastDay } from "./last-day.tsx";
 import { Time } from "./time.tsx";
 
 interface CardProps {
@@ -28,6 +29,7 @@ export function SensorCard({ reading, hasPlace = false, children }: CardProps) {
         </small>
       )}
       <Value reading={reading} />
+      <LastDay series={series} />
       <State reading={reading} />
     </li>
   );

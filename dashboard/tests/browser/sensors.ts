@@ -173,6 +173,21 @@ export function sensors({ node, open }: MadeUpWorld): void {
     await page.context().close();
   });
 
+  test("a card in sight shows its last day with its gap, and asks for it once", async () => {
+    const before = node.called.length;
+    const page = await open("#/sensors", "phone");
+    const line = cardOf(page, "Humidity").getByRole("img", { name: /^Last day: .+ to .+ %$/ });
+    await cardOf(page, "Humidity").scrollIntoViewIfNeeded();
+    const path = await line.locator("path").getAttribute("d");
+    assert.equal(path?.match(/M/g)?.length, 2);
+    await page.locator("nav a", { hasText: "House" }).click();
+    await page.getByRole("heading", { name: "Machines" }).waitFor();
+    await line.waitFor();
+    const asked = node.called.slice(before).filter(({ input }) => input.series === HUMIDITY);
+    assert.equal(asked.length, 1);
+    await page.context().close();
+  });
+
   test("a star puts a sensor on the first page", async () => {
     const page = await open("#/sensors");
     const star = (name: string) => page.getByRole("button", { name: `${name} on the first page` });

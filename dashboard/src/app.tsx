@@ -5,6 +5,7 @@ import { forgetAnswers } from "./answer.ts";
 import { Away, isDenied } from "./api.ts";
 import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
+import { lazy } from "./components/lazy.tsx";
 import {
   Navigation,
   OF_CAPSULES,
@@ -52,6 +53,8 @@ import { forgetReceipts } from "./receipts/store.ts";
 import { parse, type Route, route } from "./route.ts";
 import { signOut, token } from "./session.ts";
 import { plain } from "./words.ts";
+
+const Automations = lazy(() => import("./pages/automations.tsx").then((it) => it.Automations));
 
 export function App() {
   const used = useCell(token);
@@ -143,6 +146,10 @@ function Page({ here }: { here: Route }) {
       return <AlarmPage name={here.name} />;
     case "new-alarm":
       return <NewAlarmPage series={here.series} />;
+    case "automations":
+    case "automation":
+    case "new-automation":
+      return <Automations here={here} />;
     case "devices":
       return <DevicesPage />;
     case "plugin":

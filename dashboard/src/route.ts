@@ -13,6 +13,9 @@ export type Route =
   | { page: "job"; id: number }
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
   | { page: "series" | "new-alarm"; series: string }
+  | { page: "automations" }
+  | { page: "automation"; name: string }
+  | { page: "new-automation"; series: string }
   | { page: "plugin"; plugin: string }
   | { page: "program"; program: string }
   | { page: "actor"; actor: string }
@@ -38,6 +41,9 @@ export const to = {
   alarms: "#/alarms",
   alarm: (name: string) => `#/alarms/${encodeURIComponent(name)}`,
   newAlarm: (series = "") => `#/new-alarm/${pathOf(series)}`,
+  automations: "#/automations",
+  automation: (name: string) => `#/automations/${encodeURIComponent(name)}`,
+  newAutomation: (series = "") => `#/new-automation/${pathOf(series)}`,
   job: (id: number) => `#/jobs/${id}`,
   jobGroup: (name: string) => `#/jobs/groups/${encodeURIComponent(name)}`,
   /** A file outside the folder of receipts opens as a capsule. */
@@ -99,7 +105,8 @@ export function parse(hash: string): Route {
   if (page === "sensors") return name === "" ? { page } : { page: "series", series: name };
   if (page === "alarms") return name === "" ? { page } : { page: "alarm", name };
   if (page === "datasets") return name === "" ? { page } : { page: "dataset", name };
-  if (page === "new-alarm") return { page, series: name };
+  if (page === "automations") return name === "" ? { page } : { page: "automation", name };
+  if (page === "new-alarm" || page === "new-automation") return { page, series: name };
   if (page === "devices") return name === "" ? { page } : { page: "plugin", plugin: name };
   if (page === "programs") return name === "" ? { page } : { page: "program", program: name };
   if (page === "extensions") return name === "" ? { page } : { page: "extension", name };

@@ -34,6 +34,13 @@ export function count(value: number, one: string, many = `${one}s`): string {
   return `${number(value)} ${value === 1 ? one : many}`;
 }
 
+/** `5 minutes`, `90 seconds`. */
+export function spanWords(seconds: number): string {
+  if (seconds === 0) return "no time";
+  if (seconds % 3_600 === 0) return count(seconds / 3_600, "hour");
+  return seconds % 60 === 0 ? count(seconds / 60, "minute") : count(seconds, "second");
+}
+
 /** `12 bytes`, `1.5 KiB`, `340 MiB`. */
 export function size(bytes: number): string {
   const units = ["KiB", "MiB", "GiB", "TiB"];

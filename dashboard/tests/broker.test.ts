@@ -2,12 +2,11 @@
 
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
 import { complaints, launch, visitor } from "./support/browser.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
+import { freePort } from "./support/mosquitto.ts";
 import { Machine } from "./support/node.ts";
 import { HARMLESS, HOSTILE, openIn } from "./support/world.ts";
 
@@ -25,14 +24,6 @@ after(async () => {
   await browser.close();
   await home.remove();
 });
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), "close");
-  return port;
-}
 
 test("the page follows the broker: none, down, and connected", async () => {
   const page = await openIn(await visitor(browser, "phone"), home, "#/devices");

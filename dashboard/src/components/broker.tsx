@@ -1,25 +1,18 @@
-import { useAnswer } from "../answer.ts";
+import { useState } from "preact/hooks";
 import { isDenied } from "../api.ts";
 import { useCell } from "../cell.ts";
 import { house } from "../live.ts";
+import { type Mqtt, useMqtt } from "../mqtt.ts";
 import { plain } from "../words.ts";
 import { Command } from "./command.tsx";
+import { Announced } from "./mqtt/announced.tsx";
+import { BrokerForm } from "./mqtt/broker-form.tsx";
 import { Problem } from "./problem.tsx";
 import { Time } from "./time.tsx";
 
-/** The output of `query:mqtt.show.v1`. */
-interface Mqtt {
-  state: "off" | "connecting" | "connected" | "failing";
-  broker?: { address: string; topic: string };
-  inputs: Record<string, { topic: string }>;
-  member?: number;
-  since_us?: number;
-  trouble?: { reason: string; remedy: string; command?: string };
-}
-
 /** The MQTT broker of the house, and how the connection to it is. */
 export function Broker() {
-  const { value, error } = useAnswer<Mqtt>("query:mqtt.show.v1");
+  const { value, error } = useMqtt();
   // A token for the devices of one machine need not know that a broker exists.
   if (value === null && (error === null || isDenied(error))) return null;
   return (
@@ -35,10 +28,10 @@ function Off() {
   return (
     <div class="empty">
       <p>
-        <b>The house has no broker.</b> With one, Home Assistant finds each sensor, and the values
-        of other devices become readings.
+        <b>The house has no broker.</b> With one, automations switch plugs and lamps, the values of
+        other devices become readings, and Home Assistant finds each sensor.
       </p>
-      <Command>althing mqtt set mqtt://HOST</Command>
+      <BrokerForm />
     </div>
   );
 }
@@ -46,6 +39,7 @@ function Off() {
 function Connection({ value }: { value: Mqtt }) {
   const { state, broker, inputs, member, since_us, trouble } = value;
   const holder = useCell(house)?.machines.find((machine) => machine.id === member);
+  const [isChanging, setChanging] = useState(false);
   return (
     <>
       {trouble && (
@@ -70,6 +64,11 @@ function Connection({ value }: { value: Mqtt }) {
         <Fact name="Publishes below" text={broker?.topic} />
         <Inputs inputs={inputs} />
       </dl>
+      <button type="button" aria-expanded={isChanging} onClick={() => setChanging(!isChanging)}>
+        Change the broker…
+      </button>
+      {isChanging && broker && <BrokerForm broker={broker} done={() => setChanging(false)} />}
+      {state === "connected" && <Announced mqtt={value} />}
     </>
   );
 }

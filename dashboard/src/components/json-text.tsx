@@ -1,4 +1,4 @@
-import { readOrNot } from "../json.ts";
+import { isObject, readOrNot } from "../json.ts";
 
 interface Props {
   label: string;
@@ -9,13 +9,24 @@ interface Props {
   placeholder?: string;
   /** Whether a person may write nothing. */
   mayBeEmpty?: boolean;
+  objectOnly?: boolean;
 }
 
 /** A field for JSON. It says where the text breaks. */
-export function JsonText({ label, text, onChange, hint = "", mayBeEmpty, ...area }: Props) {
+export function JsonText({
+  label,
+  text,
+  onChange,
+  hint = "",
+  mayBeEmpty,
+  objectOnly,
+  ...area
+}: Props) {
   const isEmpty = text.trim() === "";
-  const written = isEmpty && mayBeEmpty ? null : readOrNot(text);
-  const problem = written instanceof Error ? written.message : "";
+  const written = isEmpty && mayBeEmpty ? {} : readOrNot(text);
+  const isWrong = objectOnly && !(written instanceof Error) && !isObject(written);
+  const wrong = isWrong ? 'Write an object, such as {"name": 1}.' : "";
+  const problem = written instanceof Error ? written.message : wrong;
   return (
     <label class="field">
       <span>{label}, as JSON</span>

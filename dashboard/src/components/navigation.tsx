@@ -42,6 +42,7 @@ export function partsFor(access: Access): Part[] {
   return [
     part("House", to.house, ["house"], status),
     part("Sensors", to.sensors, ["sensors", "series"], readings),
+    rare("Automations", to.automations, ["automations", "automation", "new-automation"], status),
     rare("Alarms", to.alarms, ["alarms", "alarm", "new-alarm"], status),
     rare("Devices", to.devices, ["devices", "plugin"], status),
     part("Capsules", to.capsule(access.home ?? "/"), OF_CAPSULES, access.home !== null),

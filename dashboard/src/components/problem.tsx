@@ -25,6 +25,7 @@ const GRANTS: Record<string, string> = {
   "actor/state": "see the state of this actor",
   "node/board_fault": "let a device fail",
   "sys/alarm": "set, try or remove this alarm",
+  "sys/automation": "set, pause or remove this automation",
   "sys/delete": "remove this",
   "sys/gc": "free unused space",
   "sys/get": "read this",

@@ -48,9 +48,12 @@ export function SeriesPage({ series }: { series: string }) {
       )}
       <PastCharts series={series} name={name} />
       {reading && (
-        <p class="more">
+        <p class="more buttons">
           <a class="button" href={to.newAlarm(series)}>
             Set an alarm
+          </a>
+          <a class="button" href={to.newAutomation(series)}>
+            Make an automation
           </a>
         </p>
       )}

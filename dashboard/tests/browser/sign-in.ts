@@ -56,7 +56,15 @@ export function signIn(world: World): void {
       const parts = await page
         .locator("#page > nav a")
         .evaluateAll((all) => all.map((it) => it.firstChild?.textContent));
-      assert.deepEqual(parts, ["House", "Alarms", "Devices", "Programs", "Extensions", "Care"]);
+      assert.deepEqual(parts, [
+        "House",
+        "Automations",
+        "Alarms",
+        "Devices",
+        "Programs",
+        "Extensions",
+        "Care",
+      ]);
       await page.goto(`${home.address}/#/log`);
       await page.getByText("This token may not read the log.").waitFor();
       assert.equal(await page.getByLabel("Search the log").count(), 0);

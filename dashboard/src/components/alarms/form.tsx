@@ -3,7 +3,7 @@ import { type Draft, inputOf, nameOf } from "../../alarms.ts";
 import { useAnswer } from "../../answer.ts";
 import { useReadings } from "../../readings.ts";
 import { useSender } from "../../send.ts";
-import { count, plain } from "../../words.ts";
+import { plain, spanWords } from "../../words.ts";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
 
@@ -196,10 +196,4 @@ function Span(props: {
       </select>
     </label>
   );
-}
-
-function spanWords(seconds: number): string {
-  if (seconds === 0) return "no time";
-  if (seconds % 3_600 === 0) return count(seconds / 3_600, "hour");
-  return seconds % 60 === 0 ? count(seconds / 60, "minute") : count(seconds, "second");
 }

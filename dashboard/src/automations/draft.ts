@@ -1,0 +1,160 @@
+// A rule while a person edits it. Numbers stay text until the rule is sent.
+
+import { isObject, type JsonObject, readOrNot, write } from "../json.ts";
+import type { Action, Rule, When } from "./types.ts";
+
+/** The operations that the form has fields for. */
+export const OPERATIONS = {
+  publish: "action:mqtt.publish.v1",
+  notice: "action:alarm.notify.v1",
+  fan: "action:command.fan.v1",
+  led: "action:command.led.v1",
+  beep: "action:command.beep.v1",
+  job: "action:jobs.dispatch.v1",
+};
+
+export type Kind = keyof typeof OPERATIONS;
+
+/** `input` keeps the fields that the form does not show. */
+export type Step =
+  | { kind: "none" }
+  | { kind: Exclude<Kind, "job">; input: JsonObject; isTyped?: true }
+  | { kind: "job"; input: JsonObject; json: string }
+  | { kind: "other"; operation: string; json: string };
+
+export interface Draft {
+  name: string;
+  subject: "series" | "time" | "need";
+  series: string;
+  verb: "above" | "below" | "change";
+  limit: string;
+  release: string;
+  at: string;
+  until: string;
+  need: string;
+  forSeconds: number;
+  on: Step;
+  off: Step;
+  from: string;
+  to: string;
+  ifSeries: string;
+  ifAbove: string;
+  ifBelow: string;
+  /** Empty leaves the choice to the node. */
+  silent: "" | "keep" | "on" | "off";
+  gapSeconds: number;
+  zone: string;
+}
+
+export function newDraft(series: string): Draft {
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const draft = draftOf({ name: "", when: { kind: "limit", series }, on: NOTHING, zone });
+  return { ...draft, on: { kind: "none" } };
+}
+
+const NOTHING: Action = { operation: "", input: {} };
+
+export function draftOf(rule: Rule): Draft {
+  const { when, only_between: between, only_if: proviso } = rule;
+  const limit = when.kind === "limit" ? when : null;
+  const side = limit?.below == null ? "above" : "below";
+  return {
+    name: rule.name,
+    subject: when.kind === "time" || when.kind === "need" ? when.kind : "series",
+    series: "series" in when ? when.series : "",
+    verb: when.kind === "change" ? "change" : side,
+    limit: String(limit?.[side] ?? ""),
+    release: String(limit?.release ?? ""),
+    at: when.kind === "time" ? when.at : "",
+    until: when.kind === "time" ? (when.until ?? "") : "",
+    need: when.kind === "need" ? (when.id ?? "") : "",
+    forSeconds: rule.for_seconds ?? 0,
+    on: stepOf(rule.on),
+    off: rule.off ? stepOf(rule.off) : { kind: "none" },
+    from: between?.from ?? "",
+    to: between?.to ?? "",
+    ifSeries: proviso?.series ?? "",
+    ifAbove: String(proviso?.above ?? ""),
+    ifBelow: String(proviso?.below ?? ""),
+    silent: rule.silent ?? "",
+    gapSeconds: rule.gap_seconds ?? 0,
+    zone: rule.zone ?? "UTC",
+  };
+}
+
+function stepOf({ operation, input }: Action): Step {
+  const kind = (Object.keys(OPERATIONS) as Kind[]).find((it) => OPERATIONS[it] === operation);
+  if (kind === undefined) return { kind: "other", operation, json: write(input, 2) };
+  return kind === "job" ? { kind, input, json: write(input.arguments ?? {}, 2) } : { kind, input };
+}
+
+/** A change is over at once, so nothing follows it. */
+export function hasEnd({ subject, verb }: Draft): boolean {
+  return subject !== "series" || verb !== "change";
+}
+
+export function hasLimit(draft: Draft): boolean {
+  return draft.subject === "series" && hasEnd(draft);
+}
+
+export function canLast(draft: Draft): boolean {
+  return draft.subject === "time" ? draft.until !== "" : hasEnd(draft);
+}
+
+/** Fields that the form hides for this kind of rule are left out. */
+export function ruleOf(draft: Draft): Rule {
+  const { from, to, ifSeries: series, silent } = draft;
+  const off = hasEnd(draft) ? actionOf(draft.off) : null;
+  const proviso = { series, above: numberOf(draft.ifAbove), below: numberOf(draft.ifBelow) };
+  return {
+    name: nameOf(draft),
+    when: whenOf(draft),
+    for_seconds: canLast(draft) ? draft.forSeconds : 0,
+    zone: draft.zone.trim() || "UTC",
+    on: actionOf(draft.on) ?? NOTHING,
+    ...(off && { off }),
+    ...(from !== "" && to !== "" && { only_between: { from, to } }),
+    ...(series !== "" && { only_if: proviso }),
+    ...(hasLimit(draft) && silent !== "" && { silent }),
+    gap_seconds: draft.gapSeconds,
+  };
+}
+
+function whenOf({ subject, series, verb, limit, release, at, until, need }: Draft): When {
+  if (subject === "time") return { kind: "time", at, ...(until !== "" && { until }) };
+  if (subject === "need") return { kind: "need", ...(need.trim() !== "" && { id: need.trim() }) };
+  if (verb === "change") return { kind: "change", series };
+  return { kind: "limit", series, [verb]: numberOf(limit), release: numberOf(release) };
+}
+
+function actionOf(step: Step): Action | null {
+  if (step.kind === "none") return null;
+  if (step.kind === "other")
+    return { operation: step.operation.trim(), input: objectOf(step.json) };
+  const input =
+    step.kind === "job" ? { ...step.input, arguments: objectOf(step.json) } : step.input;
+  return { operation: OPERATIONS[step.kind], input };
+}
+
+/** The field has refused any other text than an object or nothing. */
+function objectOf(text: string): JsonObject {
+  const value = readOrNot(text);
+  return !(value instanceof Error) && isObject(value) ? value : {};
+}
+
+/** Reads `65`, `-2,5` and `−2.5`. Null for any other text. */
+export function numberOf(text: string): number | null {
+  const written = text.trim().replace("−", "-").replace(",", ".");
+  const isNumber = /^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d+)?$/i.test(written);
+  return isNumber && Number.isFinite(Number(written)) ? Number(written) : null;
+}
+
+/** The keyboard of a phone begins with a capital, and people write spaces. */
+export function nameOf(draft: Draft): string {
+  return draft.name.trim().toLowerCase().replace(/\s+/g, "-") || suggestedName(draft);
+}
+
+export function suggestedName({ subject, series, at }: Draft): string {
+  const about = { series: series.split("/").slice(-2).join("-"), time: `at-${at}`, need: "needs" };
+  return (about[subject].toLowerCase().match(/[a-z0-9]+/g) ?? []).join("-").slice(0, 48);
+}

@@ -1,0 +1,254 @@
+// The rule as a sentence with blanks, and its rare parts.
+
+import { canLast, type Draft, hasEnd, hasLimit, type Step } from "../../automations/draft.ts";
+import { type Offers, seriesWords } from "../../automations/offers.ts";
+import { glance } from "../../measure.ts";
+import { plain } from "../../words.ts";
+import { Amount, Choice, Clock, type Option, spanOptions, Text } from "./fields.tsx";
+import { opposite, StepFields } from "./step.tsx";
+
+const WAITS_SECONDS = [0, 10, 60, 300, 600, 1_800, 3_600];
+const GAPS_SECONDS = [0, 10, 60, 300, 900, 3_600, 86_400];
+
+/** The name of a series has slashes, so it is none of these. */
+const SUBJECTS: Option[] = [
+  ["time", "the time of day"],
+  ["need", "the house needs somebody"],
+];
+const VERBS: Option[] = [
+  ["above", "is above"],
+  ["below", "is below"],
+  ["change", "changes"],
+];
+
+interface Props {
+  draft: Draft;
+  change: (fields: Partial<Draft>) => void;
+  offers: Offers;
+}
+
+function seriesOptions({ series }: Offers, chosen: string): Option[] {
+  const all = chosen === "" || series.includes(chosen) ? series : [chosen, ...series];
+  return all.map((each) => [each, seriesWords(each)]);
+}
+
+export function Sentence({ draft, change, offers }: Props) {
+  const setOn = (on: Step) => {
+    // The way back follows the switch, unless the person has chosen another one.
+    const before = opposite(draft.on, offers.switches) ?? { kind: "none" };
+    const follows = JSON.stringify(draft.off) === JSON.stringify(before);
+    change({ on, off: follows ? (opposite(on, offers.switches) ?? { kind: "none" }) : draft.off });
+  };
+  return (
+    <>
+      <div class="half">
+        <Beginning draft={draft} change={change} offers={offers} />
+        <StepFields required word="then" label="Then" step={draft.on} set={setOn} offers={offers} />
+      </div>
+      {hasEnd(draft) && (
+        <div class="half">
+          <End draft={draft} change={change} offers={offers} />
+          <StepFields
+            word="then"
+            label="Afterwards"
+            step={draft.off}
+            set={(off) => change({ off })}
+            offers={offers}
+          />
+        </div>
+      )}
+    </>
+  );
+}
+
+function Beginning({ draft, change, offers }: Props) {
+  const { subject, series } = draft;
+  const now = offers.readings.find((reading) => reading.series === series);
+  const choose = (value: string) =>
+    change(
+      value === "time" || value === "need"
+        ? { subject: value }
+        : { subject: "series", series: value },
+    );
+  return (
+    <>
+      <p class="clause">
+        When
+        <Choice
+          wide
+          required
+          label="When"
+          value={subject === "series" ? series : subject}
+          options={[...seriesOptions(offers, series), ...SUBJECTS]}
+          set={choose}
+        />
+      </p>
+      {subject === "series" && now?.value != null && !now.stale && (
+        <small>
+          Now {glance(now.value)} {plain(now.unit)}
+        </small>
+      )}
+      {subject === "series" && series !== "" && now === undefined && (
+        <small>No value yet. You can save once the first one has come.</small>
+      )}
+      <p class="clause">
+        {subject === "series" && (
+          <Choice
+            label="Condition"
+            value={draft.verb}
+            options={VERBS}
+            set={(verb) => change({ verb: verb as Draft["verb"] })}
+          />
+        )}
+        {hasLimit(draft) && (
+          <Amount
+            required
+            label="Limit"
+            unit={offers.unitOf(series)}
+            value={draft.limit}
+            set={(limit) => change({ limit })}
+          />
+        )}
+        {subject === "time" && (
+          <span class="together">
+            is
+            <Clock required label="Time" value={draft.at} set={(at) => change({ at })} />
+          </span>
+        )}
+        {canLast(draft) && (subject !== "time" || draft.forSeconds > 0) && (
+          <span class="together">
+            for
+            <Choice
+              label="For how long"
+              value={String(draft.forSeconds)}
+              options={spanOptions(WAITS_SECONDS, draft.forSeconds).map(([value, words]) => [
+                value,
+                value === "0" ? "a moment" : words,
+              ])}
+              set={(seconds) => change({ forSeconds: Number(seconds) })}
+            />
+          </span>
+        )}
+      </p>
+    </>
+  );
+}
+
+function End({ draft, change, offers }: Props) {
+  if (draft.subject === "need") return <p class="clause">When that is over,</p>;
+  if (draft.subject === "time") {
+    return (
+      <p class="clause">
+        When it is
+        <Clock
+          label="Until"
+          required={draft.off.kind !== "none"}
+          value={draft.until}
+          set={(until) => change({ until })}
+        />
+      </p>
+    );
+  }
+  return (
+    <p class="clause">
+      When it is {draft.verb === "above" ? "below" : "above"}
+      <Amount
+        label="Limit of the way back"
+        unit={offers.unitOf(draft.series)}
+        placeholder={draft.limit}
+        value={draft.release}
+        set={(release) => change({ release })}
+      />
+    </p>
+  );
+}
+
+export function RareParts({ draft, change, offers }: Props) {
+  const { from, to, ifSeries, ifAbove, ifBelow, gapSeconds } = draft;
+  const unit = offers.unitOf(ifSeries);
+  const hasOff = draft.off.kind !== "none";
+  return (
+    <>
+      <p class="clause">
+        Only between
+        <span class="together">
+          <Clock
+            label="Only from"
+            required={to !== ""}
+            value={from}
+            set={(from) => change({ from })}
+          />
+          and
+          <Clock
+            label="Only until"
+            required={from !== ""}
+            value={to}
+            set={(to) => change({ to })}
+          />
+        </span>
+      </p>
+      <p class="clause">
+        Only if
+        <Choice
+          wide
+          label="Only if"
+          value={ifSeries}
+          options={[["", "(no other sensor)"], ...seriesOptions(offers, ifSeries)]}
+          set={(ifSeries) => change({ ifSeries })}
+        />
+      </p>
+      {ifSeries !== "" && (
+        <p class="clause detail">
+          <span class="together">
+            is above
+            <Amount
+              label="Only above"
+              required={ifBelow.trim() === ""}
+              unit={unit}
+              value={ifAbove}
+              set={(ifAbove) => change({ ifAbove })}
+            />
+          </span>
+          <span class="together">
+            is below
+            <Amount
+              label="Only below"
+              unit={unit}
+              value={ifBelow}
+              set={(ifBelow) => change({ ifBelow })}
+            />
+          </span>
+        </p>
+      )}
+      {hasLimit(draft) && (
+        <p class="clause">
+          If the sensor is silent,
+          <Choice
+            wide
+            label="If the sensor is silent"
+            value={draft.silent || (hasOff ? "off" : "keep")}
+            options={[
+              ["keep", "leave all as it is"],
+              ["on", "do the first action"],
+              ["off", hasOff ? "do the second action" : "count that as over"],
+            ]}
+            set={(silent) => change({ silent: silent as Draft["silent"] })}
+          />
+        </p>
+      )}
+      <p class="clause">
+        Between two switchings, wait
+        <Choice
+          label="Least time between two switchings"
+          value={String(gapSeconds)}
+          options={spanOptions(GAPS_SECONDS, gapSeconds)}
+          set={(seconds) => change({ gapSeconds: Number(seconds) })}
+        />
+      </p>
+      <p class="clause">
+        Times are those of
+        <Text label="Time zone" value={draft.zone} set={(zone) => change({ zone })} />
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,73 @@
+// The devices that announce themselves at the broker.
+
+import { askAgain } from "../../answer.ts";
+import { nameWords } from "../../measure.ts";
+import { type Entity, type Mqtt, useEntities } from "../../mqtt.ts";
+import { useSender } from "../../send.ts";
+import { plain } from "../../words.ts";
+import { Failure } from "../failure.tsx";
+import { Problem } from "../problem.tsx";
+
+type Named = [name: string, entity: Entity];
+
+export function Announced({ mqtt }: { mqtt: Mqtt }) {
+  const { value, error } = useEntities(mqtt);
+  const devices = new Map<string, Named[]>();
+  for (const named of Object.entries(value ?? {})) {
+    const [device = ""] = named[0].split("/");
+    devices.set(device, [...(devices.get(device) ?? []), named]);
+  }
+  return (
+    <div class="announced">
+      <h3>Devices at the broker</h3>
+      <Problem error={error} />
+      {value === null && error === null && <p class="soft">Listening…</p>}
+      {value !== null && devices.size === 0 && <p class="soft">No device announces itself.</p>}
+      <ul class="list padded">
+        {[...devices].map(([device, entities]) => (
+          <Device key={device} device={device} entities={entities} recorded={mqtt.inputs} />
+        ))}
+      </ul>
+      <button type="button" onClick={askAgain}>
+        Look again
+      </button>
+    </div>
+  );
+}
+
+function Device(props: { device: string; entities: Named[]; recorded: Mqtt["inputs"] }) {
+  const { device, entities, recorded } = props;
+  const { sending, send } = useSender();
+  const known = entities.filter(([, { input }]) => input !== null);
+  const open = known.filter(([name]) => !Object.hasOwn(recorded, name));
+  const record = async () => {
+    for (const [name, { input }] of open) {
+      if (!(await send("action:mqtt.add.v1", { name, ...input }))) return;
+    }
+  };
+  const short = (name: string) => plain(name.slice(device.length + 1));
+  const title = plain(nameWords(device));
+  return (
+    <li>
+      <div class="apart">
+        <b>{title}</b>
+        {open.length > 0 && (
+          <button type="button" disabled={sending.state === "waiting"} onClick={record}>
+            Record<span class="unseen"> {title}</span>
+          </button>
+        )}
+        {open.length === 0 && known.length > 0 && <span class="soft">recorded</span>}
+      </div>
+      <small>{known.map(([name]) => short(name)).join(", ")}</small>
+      {entities.map(
+        ([name, { reason }]) =>
+          reason !== null && (
+            <small key={name}>
+              Without {short(name)}: {plain(reason)}
+            </small>
+          ),
+      )}
+      <Failure sending={sending} />
+    </li>
+  );
+}

@@ -1,0 +1,72 @@
+import { useState } from "preact/hooks";
+import type { JsonObject } from "../../json.ts";
+import type { Broker } from "../../mqtt.ts";
+import { useSender } from "../../send.ts";
+import { Failure } from "../failure.tsx";
+
+const CREDENTIAL = "mqtt-broker";
+
+/** Sets the broker. The settings of `broker` that have no field here stay. */
+export function BrokerForm({ broker, done }: { broker?: Broker; done?: () => void }) {
+  const [typed, setTyped] = useState(broker?.address ?? "");
+  const [user, setUser] = useState(broker?.user ?? "");
+  const [secret, setSecret] = useState("");
+  const { sending, send } = useSender();
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault();
+    const address = typed.includes("://") ? typed.trim() : `mqtt://${typed.trim()}`;
+    const input: JsonObject = { ...broker, address, user: user.trim() || null };
+    if (input.user === null) input.credential = null;
+    if (input.user !== null && secret !== "") {
+      const credential = { name: CREDENTIAL, secret, receivers: [address] };
+      if (!(await send("action:credentials.store.v1", credential))) return;
+      input.credential = CREDENTIAL;
+    }
+    if (await send("action:mqtt.set.v1", input)) done?.();
+  };
+  return (
+    <form class="card broker" onSubmit={submit}>
+      <label class="field">
+        <span>Address of the broker</span>
+        <input
+          required
+          value={typed}
+          placeholder="mqtt://192.168.1.20"
+          inputMode="url"
+          autocapitalize="off"
+          spellcheck={false}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
+      </label>
+      <label class="field">
+        <span>User, if the broker asks for one</span>
+        <input
+          value={user}
+          required={secret !== ""}
+          autocomplete="off"
+          autocapitalize="off"
+          onInput={(event) => setUser(event.currentTarget.value)}
+        />
+      </label>
+      <label class="field">
+        <span>Password</span>
+        <input
+          type="password"
+          value={secret}
+          placeholder={broker?.credential === undefined ? "" : "as before"}
+          autocomplete="new-password"
+          onInput={(event) => setSecret(event.currentTarget.value)}
+        />
+      </label>
+      <small>
+        The broker gets all readings of the house. The password goes only to the broker.
+      </small>
+      <div aria-live="polite">
+        <Failure sending={sending} />
+      </div>
+      <button type="submit" disabled={sending.state === "waiting"}>
+        Connect
+      </button>
+    </form>
+  );
+}

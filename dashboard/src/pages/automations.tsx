@@ -1,0 +1,85 @@
+import { useState } from "preact/hooks";
+import { useAsked } from "../answer.ts";
+import { call } from "../api.ts";
+import { newDraft } from "../automations/draft.ts";
+import type { Automation } from "../automations/types.ts";
+import { AutomationForm } from "../components/automations/form.tsx";
+import { AutomationState } from "../components/automations/parts.tsx";
+import { Broker } from "../components/broker.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Title } from "../components/title.tsx";
+import { go, type Route, to } from "../route.ts";
+import "../style/automations.css";
+import { capital, plain } from "../words.ts";
+import { AutomationPage } from "./automation.tsx";
+
+const LIST = "query:automation.list.v1";
+
+/** The pages of this part load together. */
+export function Automations({ here }: { here: Route }) {
+  if (here.page === "automation") return <AutomationPage name={here.name} />;
+  if (here.page === "new-automation") return <NewAutomationPage series={here.series} />;
+  return <AutomationsPage />;
+}
+
+function useAutomations() {
+  return useAsked(LIST, () => call<{ automations: Automation[] }>(LIST));
+}
+
+function AutomationsPage() {
+  const { value, error } = useAutomations();
+  return (
+    <div class="automations">
+      <Title tab="Automations">Automations</Title>
+      <p class="lead">
+        An automation acts by itself, on a sensor, a time of day or a need of the house.
+      </p>
+      <Problem error={error} />
+      {value?.automations.length === 0 && (
+        <p class="lead">
+          <b>There is none yet.</b> One could be: when the cellar's humidity is above 65 % for 5
+          minutes, switch the plug on; below 55 %, switch it off.
+        </p>
+      )}
+      <p class="more">
+        <a class="button" href={to.newAutomation()}>
+          Make an automation
+        </a>
+      </p>
+      <ul class="list padded">
+        {value?.automations.map(({ rule: { name }, state, sentence, failure }) => (
+          <li key={name}>
+            <div class="apart">
+              <a href={to.automation(name)}>{plain(name)}</a>
+              <AutomationState state={state} />
+            </div>
+            <small>{capital(plain(sentence))}</small>
+            {failure && <small class="attention">{capital(plain(failure))}</small>}
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+function NewAutomationPage({ series }: { series: string }) {
+  const { value } = useAutomations();
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <div class="automations">
+      <p class="path">
+        <a href={to.automations}>Automations</a>
+      </p>
+      <Title tab="New automation">New automation</Title>
+      <AutomationForm
+        first={newDraft(series)}
+        taken={value?.automations.map(({ rule }) => rule.name) ?? []}
+        done={(name) => go(to.automation(name))}
+      />
+      <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <summary>Is a plug or a sensor missing?</summary>
+        {isOpen && <Broker />}
+      </details>
+    </div>
+  );
+}

@@ -1,0 +1,91 @@
+// Automations on the page, against a real node.
+
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import type { Browser, Page } from "playwright-core";
+import { complaints, launch, visitor } from "./support/browser.ts";
+import { press } from "./support/capsules.ts";
+import { checkAccess, checkWidth } from "./support/checks.ts";
+import { Machine } from "./support/node.ts";
+import { HOSTILE, openIn } from "./support/world.ts";
+
+const SERIES = "cellar/probe/temperature";
+
+const node = new Machine();
+let browser: Browser;
+
+before(async () => {
+  [browser] = await Promise.all([launch(), node.up()]);
+});
+after(async () => {
+  await browser.close();
+  await node.remove();
+});
+
+function measure(value: number): Promise<unknown> {
+  const times = { time_us: Date.now() * 1_000, interval_us: 3_600_000_000 };
+  const reading = { value, unit: "<img src=x>", quality: "good", ...times };
+  return node.put(`/readings/${SERIES}`, JSON.stringify(reading));
+}
+
+async function check(page: Page): Promise<void> {
+  await checkWidth(page, page.url());
+  await checkAccess(page, page.url());
+  assert.equal(await page.locator("#page img, #page script").count(), 0);
+}
+
+test("an automation is made from a chart, and then paused, changed and removed", async () => {
+  await measure(4);
+  const context = await visitor(browser, "phone", { timezoneId: "Europe/Berlin" });
+  const page = await openIn(context, node, `#/sensors/${SERIES}`);
+  const field = (label: string) => page.getByLabel(label, { exact: true });
+  await page.getByRole("link", { name: "Make an automation" }).click();
+  await field("Condition").selectOption("is below");
+  await field("Limit").fill("−2,5");
+  await field("Then").selectOption("call an operation");
+  await field("Operation").selectOption("action:kv.put.v1");
+  await page.getByLabel("Input").fill(JSON.stringify({ key: "/frost", value: HOSTILE }));
+  await field("Name").fill("Frost guard");
+
+  // A wrong field that is folded away comes into sight.
+  await page.getByText("Only at times").click();
+  await field("Only if").selectOption(SERIES);
+  await page.getByText("Only at times").click();
+  await press(page, "Save");
+  await field("Only above").fill("-40");
+  await check(page);
+  await press(page, "Save");
+  await page.getByRole("heading", { name: "frost-guard" }).waitFor();
+
+  await measure(-3);
+  await page.locator(".present").getByText("On", { exact: true }).waitFor();
+  await page.getByRole("region", { name: "History" }).getByText("On", { exact: true }).waitFor();
+  await check(page);
+  await press(page, "Pause");
+  await page.locator(".present").getByText("Paused", { exact: true }).waitFor();
+  await press(page, "Resume");
+  await page.getByRole("button", { name: "Pause" }).waitFor();
+
+  await press(page, "Change…");
+  assert.equal(await field("Time zone").inputValue(), "Europe/Berlin");
+  await field("Limit").fill("-7.5");
+  await press(page, "Save");
+  await page.locator(".lead", { hasText: "7.5" }).waitFor();
+
+  await page.getByRole("main").getByRole("link", { name: "Automations" }).click();
+  await page.getByRole("link", { name: "frost-guard" }).waitFor();
+  await check(page);
+  await page.getByRole("link", { name: "Make an automation" }).click();
+  await field("Name").fill("frost-guard");
+  await page.getByText("Another automation has this name.").waitFor();
+
+  await page.goto(`${node.address}/#/automations/frost-guard`);
+  await press(page, "Remove…");
+  await press(page, "Remove it");
+  await page.getByText("There is none yet.").waitFor();
+  // The page may ask for the automation once more while it goes.
+  assert.deepEqual(
+    complaints.filter((complaint) => !complaint.includes("status of 404")),
+    [],
+  );
+});

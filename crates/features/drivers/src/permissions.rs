@@ -24,7 +24,6 @@ type Sections = BTreeMap<String, (usize, Permit)>;
 /// The permissions that are in force.
 pub(crate) struct Permissions {
     path: PathBuf,
-    shipped: Sections,
     state: Mutex<State>,
 }
 
@@ -44,8 +43,7 @@ type Found = Result<Option<String>, String>;
 impl Permissions {
     /// Nothing is allowed before the first look.
     pub(crate) fn new(path: PathBuf) -> Self {
-        let shipped = parse(&path, SHIPPED).unwrap_or_default();
-        Self { path, shipped, state: Mutex::default() }
+        Self { path, state: Mutex::default() }
     }
 
     /// Reads the file. Returns whether other permissions may be in force now.
@@ -105,8 +103,8 @@ impl Permissions {
     /// Tells the owner of sections whose name is nearly that of a plugin without a section.
     pub(crate) fn notices(&self, plugins: &[&str]) -> Vec<String> {
         let state = self.state.lock();
-        let is_spare =
-            |name: &String| !plugins.contains(&name.as_str()) && !self.shipped.contains_key(name);
+        let is_shipped = |name: &str| SHIPPED.contains(&format!("[plugins.{name}]"));
+        let is_spare = |name: &String| !plugins.contains(&name.as_str()) && !is_shipped(name);
         let notice = |(name, (line, _)): (&String, &(usize, Permit))| {
             let bare = plugins.iter().copied().filter(|name| !state.sections.contains_key(*name));
             let near = toml_file::nearest(name, bare)?;

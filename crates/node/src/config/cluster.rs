@@ -44,14 +44,12 @@ impl Cluster {
     /// `invalid`, naming the key that does not fit the role.
     pub(crate) fn role(&self, dir: &Path) -> Result<Role> {
         let (url, key) = (self.hub_url.trim(), self.hub_key.trim());
-        let named =
-            |name: &str, error: Error| Error::invalid(format!("cluster.{name}: {}", error.message));
         match self.role {
             ClusterRole::Spoke => {
                 let key = (!key.is_empty()).then(|| key.parse::<PublicKey>()).transpose();
                 Ok(Role::Spoke(HubOptions {
-                    address: url.parse().map_err(|error| named("hub_url", error))?,
-                    key: key.map_err(|error| named("hub_key", error))?,
+                    address: url.parse().map_err(|error: Error| error.at("cluster.hub_url"))?,
+                    key: key.map_err(|error| error.at("cluster.hub_key"))?,
                     pin_file: dir.join(PIN_FILE),
                 }))
             }

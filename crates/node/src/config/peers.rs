@@ -61,8 +61,7 @@ impl Peers {
             ))),
             (Some(listen), "") => Ok(listen.to_string()),
             (Some(_), advertise) => {
-                let named = |e: Error| Error::invalid(format!("peers.advertise: {}", e.message));
-                check_address(advertise).map_err(named)?;
+                check_address(advertise).map_err(|error| error.at("peers.advertise"))?;
                 Ok(advertise.to_owned())
             }
         }

@@ -2,13 +2,13 @@
 
 use crate::{
     commands::{
-        access, actor, ai, alarm, audit, board, build, capsule, command, completions, credentials,
-        deploy, describe, doctor, entry, events, explain, extension, grant, ingest, init, inspect,
-        invite, job, join, key, keys, kv, leases, leave, lifecycle, lock, log, mail, man, mcp,
-        members, models, mqtt, new, observe, ocr, ops, outbox, packages, page, placement, plugins,
-        policy, private, program, programs, readings, receipts, recover, repair, role, search,
-        semantics, service, sidecar, sign, snapshot, spokes, status, test, token, transform, trust,
-        up, worker, zfs,
+        access, actor, ai, alarm, audit, board, build, capsule, command, completions, config,
+        credentials, deploy, describe, doctor, entry, events, explain, extension, grant, ingest,
+        init, inspect, invite, job, join, key, keys, kv, leases, leave, lifecycle, lock, log, mail,
+        man, mcp, members, models, mqtt, new, observe, ocr, ops, outbox, packages, page, placement,
+        plugins, policy, private, program, programs, readings, receipts, recover, repair, role,
+        search, semantics, service, sidecar, sign, snapshot, spokes, status, test, token,
+        transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -56,6 +56,8 @@ enum Command {
     Status(status::Args),
     Doctor(doctor::Args),
     Page(page::Args),
+    #[command(subcommand)]
+    Config(config::Command),
     #[command(subcommand)]
     Kv(kv::Command),
     #[command(subcommand)]
@@ -215,6 +217,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Status(args) => status::run(&context, args).await,
         Command::Doctor(args) => doctor::run(&context, args).await,
         Command::Page(args) => page::run(&context, &args).await,
+        Command::Config(command) => config::run(&context, command).await,
         Command::Kv(command) => kv::run(&context, command).await,
         Command::Capsule(command) => capsule::run(&context, command).await,
         Command::Policy(command) => policy::run(&context, command).await,

@@ -42,7 +42,7 @@ pub(crate) struct Globals {
     /// Data directory of the node on this machine [default: althing in the user's data directory; without a node there, /var/lib/althing of the Debian package]
     #[arg(long, global = true, env = "ALTHING_DATA", value_name = "DIR", hide_env_values = true, help_heading = NODE)]
     pub data: Option<PathBuf>,
-    /// Configuration file of the node, for `up` [default: config/host.toml in the data directory]
+    /// Configuration file of the node, for `up` and `config` [default: config/host.toml in the data directory]
     #[arg(long, global = true, env = "ALTHING_CONFIG", value_name = "FILE", hide_env_values = true, help_heading = NODE)]
     pub config: Option<PathBuf>,
     /// URL of the node [default: that of this machine's node, or of a node that the token names]

@@ -3,7 +3,7 @@
 use clap::Command;
 
 const GROUPS: [(&str, &str); 12] = [
-    ("This node", "up init status doctor page service"),
+    ("This node", "up init status doctor page config service"),
     (
         "Keys and files",
         "kv capsule ingest zfs entry sidecar policy transform trust placement lock leases",

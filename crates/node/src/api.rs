@@ -1,6 +1,7 @@
 //! The node's own operations, with their inputs and outputs. The modules have the operations of the parts of a node.
 
 pub use crate::{
+    config::operations::{ConfigGetInput, ConfigSetInput, Setting},
     doctor::{ClockAccepted, Diagnosis},
     house::House,
     membership::{JoinDraft, Left},
@@ -16,6 +17,10 @@ pub use althing_spokes::api as spokes;
 
 use althing_operations::{Nothing, Op};
 
+/// Shows a setting of this node.
+pub const CONFIG_GET: Op<ConfigGetInput, Setting> = Op::new("query:config.get.v1");
+/// Changes a setting of this node.
+pub const CONFIG_SET: Op<ConfigSetInput, Setting> = Op::new("action:config.set.v1");
 /// Checks the node and its realm.
 pub const DOCTOR_CHECK: Op<Nothing, Diagnosis> = Op::new("query:doctor.check.v1");
 /// Notes that this machine's clock is right.

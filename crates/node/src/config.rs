@@ -39,7 +39,9 @@ mod backup;
 mod board;
 mod capsules;
 mod cluster;
+pub(crate) mod edit;
 mod http;
+pub(crate) mod operations;
 mod peers;
 
 pub use althing_drivers::Settings as Plugin;
@@ -222,10 +224,12 @@ pub struct Config {
     pub settings: Settings,
     /// Where other members are by now, if they have moved while this node was off.
     pub meet: Vec<Elsewhere>,
+    /// What stands above the file. A change of a setting reads the file again with it.
+    pub overrides: Overrides,
 }
 
 /// What stands above the file. The command line fills it in.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overrides {
     /// The file to read instead of `DATA/config/host.toml`; it must exist.
     pub file: Option<PathBuf>,
@@ -236,13 +240,6 @@ pub struct Overrides {
     pub flags: Vec<(String, String)>,
 }
 
-impl Overrides {
-    /// Nothing but this process's environment.
-    pub fn from_environment() -> Self {
-        Self { environment: std::env::vars().collect(), ..Self::default() }
-    }
-}
-
 impl Config {
     /// Reads the configuration of the data directory `dir`.
     ///
@@ -251,10 +248,10 @@ impl Config {
     /// variable or flag, for anything in it that is not understood or not allowed.
     pub fn load(dir: impl Into<PathBuf>, overrides: &Overrides) -> Result<Self> {
         let dir = dir.into();
-        let path = overrides.file.clone().unwrap_or_else(|| crate::data_dir::config_file(&dir));
+        let path = overrides.path(&dir);
         let settings = overrides.apply(&path, &read(&path, overrides.file.is_some())?)?;
         settings.check()?;
-        Ok(Self { dir, settings, meet: Vec::new() })
+        Ok(Self { dir, settings, meet: Vec::new(), overrides: overrides.clone() })
     }
 
     /// Reads the section `[worker]` for a worker without a node.
@@ -274,7 +271,7 @@ impl Config {
     }
 }
 
-fn read(path: &Path, required: bool) -> Result<String> {
+pub(crate) fn read(path: &Path, required: bool) -> Result<String> {
     let name = format!("configuration {}", path.display());
     match if_exists(fs::read(path)).map_err(|e| Error::unavailable(format!("{name}: {e}")))? {
         Some(bytes) => text_of(&name, bytes),
@@ -284,6 +281,15 @@ fn read(path: &Path, required: bool) -> Result<String> {
 }
 
 impl Overrides {
+    /// Nothing but this process's environment.
+    pub fn from_environment() -> Self {
+        Self { environment: std::env::vars().collect(), ..Self::default() }
+    }
+
+    fn path(&self, dir: &Path) -> PathBuf {
+        self.file.clone().unwrap_or_else(|| crate::data_dir::config_file(dir))
+    }
+
     fn apply(&self, path: &Path, text: &str) -> Result<Settings> {
         let refused = |error: toml::de::Error| {
             let words = parser_words(text, error);
@@ -292,22 +298,14 @@ impl Overrides {
         // Typed first: its errors name the line.
         toml::from_str::<Settings>(text).map_err(refused)?;
         let mut table: toml::Table = toml::from_str(text).map_err(refused)?;
-        let mut known = known_keys()?;
+        let known = defaults()?;
         for (name, value) in &self.environment {
             if let Some(key) = key_of_variable(&known, name)? {
                 set(&mut table, key, value, &format!("variable {name}"))?;
             }
         }
         for (name, value) in &self.flags {
-            if !known.contains(name) {
-                if known.iter().any(|key| key.starts_with(section_of(name))) {
-                    known.retain(|key| key.starts_with(section_of(name)));
-                }
-                let known = known.join(", ");
-                return Err(Error::invalid(format!(
-                    "setting {name}: not known; known are {known}"
-                )));
-            }
+            default_of(name)?;
             set(&mut table, name, value, &format!("setting {name}"))?;
         }
         // Each override was checked when it was set.
@@ -320,22 +318,42 @@ fn section_of(key: &str) -> &str {
     key.split_inclusive('.').next().unwrap_or_default()
 }
 
-/// Every `section.key` there is, as the defaults have them.
-fn known_keys() -> Result<Vec<String>> {
-    let defaults = toml::Table::try_from(Settings::with_all_sections())
-        .map_err(|error| Error::internal(format!("default settings: {error}")))?;
-    let mut keys = Vec::new();
-    for (section, value) in &defaults {
-        let names = value.as_table().into_iter().flat_map(toml::Table::keys);
-        keys.extend(names.map(|name| format!("{section}.{name}")));
-    }
-    Ok(keys)
+/// Every `section.key` there is, with its default.
+fn defaults() -> Result<toml::Table> {
+    flat(&Settings { worker: Some(Default::default()), ..Settings::default() })
 }
 
-fn key_of_variable<'a>(known: &'a [String], name: &str) -> Result<Option<&'a String>> {
-    let variable = |key: &str| format!("ALTHING_{}", key.replace('.', "_")).to_uppercase();
-    let found = known.iter().find(|key| variable(key) == name);
-    let section = known.iter().filter(|key| name.starts_with(&variable(section_of(key))));
+/// Refuses a key that is not known.
+fn default_of(name: &str) -> Result<toml::Value> {
+    let mut known = defaults()?;
+    if known.keys().any(|key| key.starts_with(section_of(name))) {
+        known.retain(|key, _| key.starts_with(section_of(name)));
+    }
+    known.remove(name).ok_or_else(|| {
+        let known = Vec::from_iter(known.keys().cloned()).join(", ");
+        Error::invalid(format!("setting {name}: not known; known are {known}"))
+    })
+}
+
+/// The values of `settings` by `section.key`.
+fn flat(settings: &Settings) -> Result<toml::Table> {
+    let sections = toml::Table::try_from(settings)
+        .map_err(|error| Error::internal(format!("settings: {error}")))?;
+    let mut all = toml::Table::new();
+    for (section, keys) in &sections {
+        let keys = keys.as_table().into_iter().flatten();
+        all.extend(keys.map(|(name, value)| (format!("{section}.{name}"), value.clone())));
+    }
+    Ok(all)
+}
+
+fn variable(key: &str) -> String {
+    format!("ALTHING_{}", key.replace('.', "_")).to_uppercase()
+}
+
+fn key_of_variable<'a>(known: &'a toml::Table, name: &str) -> Result<Option<&'a String>> {
+    let found = known.keys().find(|key| variable(key) == name);
+    let section = known.keys().filter(|key| name.starts_with(&variable(section_of(key))));
     let section = Vec::from_iter(section.map(|key| variable(key)));
     if found.is_some() || section.is_empty() {
         return Ok(found);
@@ -348,16 +366,12 @@ fn set(table: &mut toml::Table, key: &str, value: &str, origin: &str) -> Result<
     let (section, name) = key.split_once('.').unwrap_or_default();
     let keys = table.entry(section).or_insert_with(|| toml::Table::new().into()).as_table_mut();
     let keys = keys.ok_or_else(|| Error::invalid(format!("{origin}: {section} is no section")))?;
-    keys.insert(name.to_owned(), value_of(value));
+    keys.insert(name.to_owned(), value_of(key, value));
     let read = Settings::deserialize(table.clone());
     read.map(drop).map_err(|error| Error::invalid(format!("{origin}: {error}")))
 }
 
 impl Settings {
-    fn with_all_sections() -> Self {
-        Self { worker: Some(Default::default()), ..Self::default() }
-    }
-
     /// Checks what types alone do not say.
     pub(crate) fn check(&self) -> Result<()> {
         self.http.check()?;
@@ -391,10 +405,8 @@ impl Settings {
             ("polling.interval_seconds", self.polling.interval_seconds as usize),
             ("sandbox.query_deadline_ms", self.sandbox.query_deadline_ms as usize),
         ];
-        match positive.iter().find(|(_, value)| *value == 0) {
-            Some((name, _)) => Err(Error::invalid(format!("{name}: is 0; use 1 or more"))),
-            None => Ok(()),
-        }
+        let zero = positive.iter().find(|(_, value)| *value == 0);
+        zero.map_or(Ok(()), |(name, _)| Err(Error::invalid(format!("{name}: is 0; use 1 or more"))))
     }
 }
 
@@ -405,34 +417,23 @@ impl Settings {
 pub(crate) fn file_with(set: &[(String, String)]) -> Result<String> {
     let overrides = Overrides { flags: set.to_vec(), ..Overrides::default() };
     overrides.apply(Path::new("host.toml"), DEFAULT_FILE)?.check()?;
-    let mut section = String::new();
-    let mut text = String::new();
-    let is_set =
-        |section: &str| set.iter().any(|(name, _)| name.starts_with(&format!("{section}.")));
-    for line in DEFAULT_FILE.lines() {
-        let line = if section_off(line).is_some_and(is_set) { &line[2..] } else { line };
-        // A section that stays off ends the one before it, because two sections may have keys of one name.
-        let on = line.strip_prefix('[').and_then(|line| line.strip_suffix(']'));
-        if let Some(name) = on.or(section_off(line)) {
-            section = name.to_owned();
-        }
-        let key = line.strip_prefix("# ").and_then(|line| line.split_once(" = "));
-        let dotted = key.map(|(key, _)| format!("{section}.{key}"));
-        match set.iter().rfind(|(name, _)| dotted.as_ref() == Some(name)) {
-            Some((name, value)) => {
-                let key = name.rsplit('.').next().unwrap_or_default();
-                text.push_str(&format!("{key} = {}\n", value_of(value)));
-            }
-            None => text.extend([line, "\n"]),
-        }
-    }
-    Ok(text)
+    let add = |text: String, (key, value): &(String, String)| with_setting(&text, key, Some(value));
+    set.iter().try_fold(DEFAULT_FILE.to_owned(), add)
 }
 
-/// What is no TOML value is a text: `127.0.0.1:3000` needs no quotes in an environment.
-fn value_of(text: &str) -> toml::Value {
+/// `text` with `value` for `key`. Without a value, the key becomes a comment with its default.
+fn with_setting(text: &str, key: &str, value: Option<&str>) -> Result<String> {
+    let (default, (section, name)) = (default_of(key)?, key.split_once('.').unwrap_or_default());
+    let line = value.map(|value| format!("{name} = {}", value_of(key, value)));
+    edit::with_line(text, section, &line.unwrap_or_else(|| format!("# {name} = {default}")))
+}
+
+/// A text needs no quotes: neither `127.0.0.1:3000`, which is no TOML value, nor `03:00`, which is one.
+fn value_of(key: &str, text: &str) -> toml::Value {
     let parsed = toml::from_str::<toml::Table>(&format!("value = {text}")).ok();
-    parsed.and_then(|mut parsed| parsed.remove("value")).unwrap_or_else(|| text.into())
+    let value = parsed.and_then(|mut parsed| parsed.remove("value")).unwrap_or_else(|| text.into());
+    let fits = |it: &toml::Value| toml::from_str::<Settings>(&format!("{key} = {it}")).is_ok();
+    if !fits(&value) && fits(&text.into()) { text.into() } else { value }
 }
 
 #[cfg(test)]

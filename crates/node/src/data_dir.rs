@@ -4,7 +4,7 @@ use althing_client::Keystore;
 use althing_protocol::{Error, Result, SecretKey, if_exists};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -140,12 +140,26 @@ pub(crate) fn make_private(dir: &Path) -> Result<()> {
 
 /// Writes a file whole or not at all, for its owner alone, and makes it survive a power loss.
 pub(crate) fn write_private(path: &Path, bytes: &[u8]) -> Result<()> {
+    write_whole(path, bytes, None)
+}
+
+/// As [`write_private`], for a file that people edit. A link stays a link, and the file keeps its owner and its mode.
+pub(crate) fn rewrite(path: &Path, text: &str) -> Result<()> {
+    let target = fs::canonicalize(path).unwrap_or_else(|_| path.into());
+    write_whole(&target, text.as_bytes(), fs::metadata(&target).ok().as_ref())
+}
+
+fn write_whole(path: &Path, bytes: &[u8], old: Option<&fs::Metadata>) -> Result<()> {
     let dir = path.parent().unwrap_or(Path::new("."));
     let write = || -> io::Result<()> {
         let mut file = tempfile::Builder::new()
             .prefix(".new-")
             .permissions(fs::Permissions::from_mode(0o600))
             .tempfile_in(dir)?;
+        if let Some(old) = old {
+            fchown(file.as_file(), Some(old.uid()), Some(old.gid()))?;
+            file.as_file().set_permissions(old.permissions())?;
+        }
         file.write_all(bytes)?;
         file.as_file().sync_all()?;
         file.persist(path).map_err(|error| error.error)?;

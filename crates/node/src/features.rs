@@ -1,6 +1,6 @@
 //! The one list of a node's features, and the grants with which they found a realm.
 
-use crate::config::Settings;
+use crate::config::{Config, operations::Live};
 use crate::plugins::Plugins;
 use crate::{job_types, spokes};
 use althing_ai::Ai;
@@ -16,7 +16,7 @@ use althing_protocol::{PublicKey, Result, SecretKey, v1};
 use althing_realm::Realm;
 use althing_spokes::Spokes;
 use althing_vdfs::Tree;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// The list, and those of its features that the node's own routes and checks use.
@@ -29,20 +29,21 @@ pub(crate) struct NodeFeatures {
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
     pub(crate) spokes: Arc<Spokes>,
-    pub(crate) schedule: Arc<Schedule>,
+    /// The settings in force, with the schedule of backups.
+    pub(crate) live: Arc<Live>,
     /// `DATA/pages`: the pages of this machine's owner.
     pub(crate) own_pages: PathBuf,
 }
 
 impl NodeFeatures {
-    /// Makes the features of the node in `dir`. The node stops them in reverse.
+    /// Makes the features of the node of `config`. The node stops them in reverse.
     pub(crate) async fn new(
-        dir: &Path,
-        settings: &Settings,
+        config: &Config,
         realm: &Arc<Realm>,
         secret: SecretKey,
         supplier: Arc<Supplier>,
     ) -> Result<Self> {
+        let Config { dir, settings, .. } = config;
         let mut all = Features::new(realm, secret.clone());
         let capsules = all.try_add(|node| Capsules::start(node, settings.for_capsules(dir)?))?;
         supplier.attach(&capsules);
@@ -64,15 +65,13 @@ impl NodeFeatures {
             let reserve_bytes = settings.data.disk_low_water_bytes.saturating_mul(2);
             let webhook = &settings.backup.heartbeat;
             let backups =
-                Backups::new(node, &capsules, &outbound, dir.into(), reserve_bytes, webhook);
+                Backups::new(node, &capsules, &outbound, dir.clone(), reserve_bytes, webhook);
             Ok(Schedule::new(backups, settings.backup.schedule()?))
         })?;
-        let usual = settings.backup.clone();
-        all.offer(&schedule.backups, move |backups| {
-            vec![althing_backup::operation(backups, crate::LOCAL, usual.to.clone(), usual.s3())]
-        });
+        let live = Arc::new(Live { schedule, config: config.clone().into() });
+        all.offer(&live, Live::operations);
         let own_pages = dir.join("pages");
-        Ok(Self { all, capsules, supplier, extensions, drivers, spokes, schedule, own_pages })
+        Ok(Self { all, capsules, supplier, extensions, drivers, spokes, live, own_pages })
     }
 }
 

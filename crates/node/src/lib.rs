@@ -63,6 +63,7 @@ pub use labels::{machine_labels, machine_name};
 pub use membership::join_contacts;
 pub use node::{Node, allow_many_files};
 pub use observer::{ObserveOptions, observe};
+pub use plugins::allow_plugin;
 pub use recover::Recovery;
 pub use repair::repair;
 pub use restore::backup::{RestoredBackup, restore_backup};

@@ -97,7 +97,7 @@ pub(crate) async fn render(host: Arc<Host>, check: ReadCheck) -> Result<String> 
     let jobs = host.realm.jobs_overview().await.ok();
     let readings = althing_readings::current(&host.realm, check).await.unwrap_or_default();
     let house = host.house.lately().await.ok().map(|seen| seen.house);
-    let backups = host.features.schedule.status(Freshness::Local).await.ok();
+    let backups = host.features.live.schedule.status(Freshness::Local).await.ok();
     let text = blocking(move || {
         let mut registry = Registry::with_prefix("althing");
         register_requests(&mut registry, &host);

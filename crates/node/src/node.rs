@@ -70,7 +70,7 @@ impl Node {
     }
 
     async fn open(config: Config, more: Vec<Operation>) -> Result<Self> {
-        let Config { dir, settings, meet } = config;
+        let Config { dir, settings, meet, .. } = config.clone();
         settings.check()?;
         allow_many_files();
         let lock = Lock::take(&dir)?;
@@ -105,7 +105,7 @@ impl Node {
         let supplier =
             Supplier::open(&opening, secret.clone(), &settings.for_capsules(&dir)?, outside);
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
-        let features = NodeFeatures::new(&dir, &settings, &realm, secret, supplier).await?;
+        let features = NodeFeatures::new(&config, &realm, secret, supplier).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
         let host = Host::new(realm, callers, settings, features, (key, reach), observer, more)?;
         write_address(&dir, address)?;

@@ -1,9 +1,9 @@
 //! The plugins of this machine, and the way of their readings into the realm.
 
-use crate::config::Settings;
+use crate::config::{self, Settings, edit::with_line};
 use crate::{data_dir, house, names};
 use althing_context::{Feature, Features, NeedKinds, Needs};
-use althing_drivers::{Drivers, Options};
+use althing_drivers::{Denial, Drivers, Options};
 use althing_operations::{Operation, task::spawn};
 use althing_protocol::{Result, SecretKey};
 use althing_readings::{Measurement, Recorder};
@@ -17,6 +17,7 @@ use tokio::sync::mpsc;
 
 /// Cycles that wait for the recorder. It keeps what the realm does not take, so it is hardly ever late.
 const CYCLES_MAX: usize = 64;
+const PERMISSIONS: &str = "config/permission.toml";
 
 /// The plugins as a feature. A machine without a board has only their operations.
 pub(crate) struct Plugins {
@@ -95,7 +96,7 @@ async fn start(
         cache_dir: dir.join("compiled-plugins"),
         node: node.clone(),
         interval: Duration::from_secs(settings.polling.interval_seconds.into()),
-        permission_file: data_dir::config_file(dir).with_file_name("permission.toml"),
+        permission_file: dir.join(PERMISSIONS),
         settings: settings.plugins.clone(),
         board,
         board_kind: json!(settings.board.kind).as_str().unwrap_or_default().into(),
@@ -109,6 +110,16 @@ async fn start(
         }
     })?;
     Ok(Some(Arc::new(drivers)))
+}
+
+/// Writes the lines that end these `denials` into the permissions of the node in `dir`, all or none.
+pub fn allow_plugin(dir: &Path, denials: &[Denial]) -> Result<()> {
+    let path = dir.join(PERMISSIONS);
+    let mut text = config::read(&path, true)?;
+    for Denial { section, line, .. } in denials {
+        text = with_line(&text, section.trim_matches(['[', ']']), line)?;
+    }
+    data_dir::rewrite(&path, &text)
 }
 
 /// Records cycle by cycle, until the plugins end.

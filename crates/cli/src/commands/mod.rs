@@ -12,6 +12,7 @@ pub(crate) mod build;
 pub(crate) mod capsule;
 pub(crate) mod command;
 pub(crate) mod completions;
+pub(crate) mod config;
 pub(crate) mod credentials;
 pub(crate) mod deploy;
 pub(crate) mod describe;

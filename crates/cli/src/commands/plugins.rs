@@ -9,13 +9,15 @@ use crate::{
     prelude::*,
     values::file_error,
 };
+use althing_client::Endpoint;
 use althing_node::{
     Plugin,
     api::drivers::DEVICE_LIST,
-    outputs::devices::{Devices, PluginShown},
+    outputs::devices::{Denial, Devices, PluginShown},
 };
 use althing_operations::{api::KV_DELETE, sys::DeleteInput};
 use std::{fs, path::Path, time::Duration};
+use tokio::sync::OnceCell;
 
 /// How often the node is asked whether it has noticed that plugins are gone.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -31,12 +33,13 @@ const NO_BOARD: &str = "no plugin runs here, because the node has no board; set 
 A node runs plugins if its configuration names a board: board.kind = \"simulated\" makes one up.
 This binary brings some plugins along. A running node notices within a second that a plugin is
 new, changed or gone. A plugin reaches only the hardware that config/permission.toml in the data
-directory allows. The list shows each denial, with the line that grants it.
+directory allows. The list shows each denial, and `althing plugins allow NAME` grants it.
 
 Examples:
   althing plugins
   althing plugins install bme680 oled
   althing plugins install thermometer.py
+  althing plugins allow thermometer
   althing plugins log thermometer
   althing plugins remove oled")]
 pub(crate) struct Args {
@@ -57,6 +60,11 @@ enum Command {
         #[arg(long, conflicts_with = "plugins")]
         all: bool,
     },
+    /// Grant a plugin the hardware that it was denied, as the list shows it
+    Allow {
+        /// Name of the plugin
+        name: String,
+    },
     /// Print the last lines of a plugin's log: what it printed, and why it failed
     Log {
         /// Name of the plugin
@@ -74,6 +82,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     match args.command {
         None | Some(Command::List) => list(context).await,
         Some(Command::Install { plugins, all }) => install(context, plugins, all).await,
+        Some(Command::Allow { name }) => allow(context, &name).await,
         Some(Command::Log { name }) => log(context, &name).await,
         Some(Command::Remove { names }) => remove(context, &names).await,
     }
@@ -108,31 +117,42 @@ async fn list(context: &Context) -> Outcome {
 
 /// What needs the machine's owner, a paragraph each.
 fn needs(devices: &Devices) -> Vec<String> {
-    let file = devices.permission_file.as_deref().unwrap_or("permission.toml");
     let mut needs = Vec::from_iter(devices.permission_error.clone());
     for PluginShown { name, reload_error, denials, .. } in &devices.plugins {
         let stays = |error| format!("{name} is not reloaded, and its old version stays: {error}");
         needs.extend(reload_error.iter().map(stays));
-        let Some(first) = denials.first() else { continue };
-        let what: Vec<_> = denials.iter().map(|denial| denial.what.as_str()).collect();
-        let lines: Vec<_> = denials.iter().map(|denial| denial.line.as_str()).collect();
-        needs.push(format!(
-            "{name} has no permission for {}. Write into {file}:\n  {}\n  {}\n\
-             If the file has this section already, change that section.",
-            what.join(", "),
-            first.section,
-            lines.join("\n  ")
-        ));
+        let Some(what) = denied(denials) else { continue };
+        let remedy = format!("run `althing plugins allow {name}`");
+        needs.push(format!("{name} has no permission for {what}; {remedy}"));
     }
     needs.extend(devices.notices.iter().cloned());
     needs
 }
 
-async fn install(context: &Context, named: Vec<String>, takes_all: bool) -> Outcome {
+fn denied(denials: &[Denial]) -> Option<String> {
+    denials.iter().map(|denial| denial.what.clone()).reduce(|all, what| format!("{all}, {what}"))
+}
+
+async fn allow(context: &Context, name: &str) -> Outcome {
+    // The file is that of this machine, so the denials must come from its node, whatever --url says.
     let data = context.data()?;
-    let folder = Folder::of(&data)?;
+    let remote = Remote::connect(&Endpoint::discover(&data)?, context.out).await?;
+    let devices = remote.send(DEVICE_LIST, &Nothing {}).await?;
+    // The lines of denials keep only the permissions that are in force.
+    devices.permission_error.map_or(Ok(()), |error| Err(Error::invalid(error)))?;
+    let plugin = devices.plugins.iter().find(|plugin| plugin.name == name);
+    let denials = &plugin.ok_or_else(|| absent(name))?.denials;
+    althing_node::allow_plugin(&data, denials)?;
+    context.out.show(&json!({ "allowed": denials }), || match denied(denials) {
+        Some(what) => format!("{name} may now reach {}", printable(&what)),
+        None => format!("{name} lacks no permission"),
+    })
+}
+
+async fn install(context: &Context, named: Vec<String>, takes_all: bool) -> Outcome {
+    let folder = Folder::of(&context.data()?)?;
     let shipped = plugins::all();
-    let mut interpreter = Interpreter::default();
+    let interpreter = OnceCell::new();
     let mut installed = Vec::new();
     let all = || shipped.iter().map(|plugin| plugin.name.to_owned()).collect();
     let names = if takes_all { all() } else { named };
@@ -141,24 +161,21 @@ async fn install(context: &Context, named: Vec<String>, takes_all: bool) -> Outc
     let lacks_board = devices.await.is_ok_and(|devices| devices.board.is_none());
     for name in names {
         if name == INTERPRETER {
-            interpreter.provide(&folder).await?;
+            provide(&folder, &interpreter).await?;
             context.out.say(format!("{name}: the interpreter is installed"))?;
             installed.push(name);
             continue;
         }
         let plugin = shipped.iter().find(|plugin| plugin.name == name);
         let name = match plugin {
-            Some(plugin) => bring(&folder, *plugin, &mut interpreter).await.map(|()| name)?,
-            None => take(&folder, Path::new(&name), &mut interpreter).await?,
+            Some(plugin) => bring(&folder, *plugin, &interpreter).await.map(|()| name)?,
+            None => take(&folder, Path::new(&name), &interpreter).await?,
         };
         context.out.say(format!("{name}: installed"))?;
         if plugin.is_none() && name != INTERPRETER && !lacks_board {
             context.out.say(format!(
-                "A running node with a board loads it within a second. It reaches only the hardware \
-                 that [plugins.{name}] allows in {}.\n\
-                 Next, run `althing plugins`: it shows whether {name} runs, and the line for each \
-                 permission that {name} lacks.",
-                data.join("config/permission.toml").display()
+                "A running node with a board loads it within a second. Next, run `althing plugins`: it \
+                 shows whether {name} runs, and which hardware {name} was denied."
             ))?;
         }
         installed.push(name);
@@ -239,21 +256,18 @@ async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
 pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
     let folder = Folder::of(data)?;
     let known = folder.noted()?;
-    let is_missing = |plugin: &Shipped| {
-        !folder.has(plugin.name) && !known.iter().any(|name| name == plugin.name)
-    };
-    let missing: Vec<_> = plugins::all().into_iter().filter(is_missing).collect();
+    let is_new = |it: &Shipped| !folder.has(it.name) && !known.iter().any(|name| name == it.name);
+    let missing: Vec<_> = plugins::all().into_iter().filter(is_new).collect();
     if missing.is_empty() {
         return Ok(());
     }
-    context
-        .out
-        .say("\nInstalling the plugins of the simulated board; the node serves meanwhile.")?;
-    let mut interpreter = Interpreter::default();
+    let out = context.out;
+    out.say("\nInstalling the plugins of the simulated board; the node serves meanwhile.")?;
+    let interpreter = OnceCell::new();
     for plugin in missing {
         let name = plugin.name;
-        match bring(&folder, plugin, &mut interpreter).await {
-            Ok(()) => context.out.say(format!("  {name} is installed"))?,
+        match bring(&folder, plugin, &interpreter).await {
+            Ok(()) => out.say(format!("  {name} is installed"))?,
             Err(error) => {
                 let again = format!("`althing plugins install {name}` tries again");
                 eprintln!("  {name} is left out: {}; {again}", error.message);
@@ -263,10 +277,10 @@ pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
     Ok(())
 }
 
-async fn bring(folder: &Folder, plugin: Shipped, python: &mut Interpreter) -> Result<()> {
+async fn bring(folder: &Folder, plugin: Shipped, python: &OnceCell<()>) -> Result<()> {
     match plugin.script {
         Some(source) => {
-            python.provide(folder).await?;
+            provide(folder, python).await?;
             folder.put(plugin.name, "py", source)?;
         }
         None => folder.put(plugin.name, "wasm", &build(plugin.name).await?)?,
@@ -275,7 +289,7 @@ async fn bring(folder: &Folder, plugin: Shipped, python: &mut Interpreter) -> Re
 }
 
 /// Takes a file of the user's own. Its name becomes that of the plugin.
-async fn take(folder: &Folder, file: &Path, python: &mut Interpreter) -> Result<String> {
+async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<String> {
     let name = file.file_stem().and_then(|name| name.to_str()).unwrap_or_default();
     let ending = file.extension().and_then(|ending| ending.to_str()).unwrap_or_default();
     if !ENDINGS.contains(&ending) || Plugin::default().check(name).is_err() {
@@ -293,7 +307,7 @@ async fn take(folder: &Folder, file: &Path, python: &mut Interpreter) -> Result<
         return Ok(name.to_owned());
     }
     if ending == "py" {
-        python.provide(folder).await?;
+        provide(folder, python).await?;
     }
     folder.put(name, ending, &bytes)?;
     Ok(name.to_owned())
@@ -305,24 +319,13 @@ pub(super) async fn renew_interpreter(data: &Path) -> Result<()> {
     let Some(compiled) = bundle::compiled_interpreter()? else { return Ok(()) };
     let folder = Folder::of(data)?;
     let is_old = folder.interpreter().is_some_and(|installed| installed != compiled);
-    if is_old { Interpreter::default().provide(&folder).await } else { Ok(()) }
+    if is_old { provide(&folder, &OnceCell::new()).await } else { Ok(()) }
 }
 
-/// The interpreter for Python, which a command needs once at most.
-#[derive(Default)]
-struct Interpreter {
-    is_here: bool,
-}
-
-impl Interpreter {
-    /// Builds it, unless the one that is there was built of the same sources.
-    async fn provide(&mut self, folder: &Folder) -> Result<()> {
-        if !self.is_here {
-            folder.put_interpreter(&build(INTERPRETER).await?)?;
-            self.is_here = true;
-        }
-        Ok(())
-    }
+/// Puts the interpreter for Python in. A command builds it once at most, and notes that in `python`.
+async fn provide(folder: &Folder, python: &OnceCell<()>) -> Result<()> {
+    let put = async || folder.put_interpreter(&build(INTERPRETER).await?);
+    python.get_or_try_init(put).await.copied()
 }
 
 /// The component of a shipped project. Without a bundle, builds it in the directory of the user's tools.

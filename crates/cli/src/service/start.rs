@@ -23,8 +23,8 @@ pub(crate) async fn up(context: &Context, for_one_run: bool) -> Outcome {
     if for_one_run && (runs || !machine::is_root()) {
         return Err(Error::conflict(
             "the machine's node: takes flags only from root, and only while it is stopped; for a node of \
-             your own, add --data DIR; to change settings, edit config/host.toml in its data directory and \
-             run `sudo systemctl restart althing`",
+             your own, add --data DIR; to change settings, run `sudo althing config set KEY VALUE` and \
+             `sudo systemctl restart althing`",
         )
         .into());
     }

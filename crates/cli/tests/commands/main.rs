@@ -11,6 +11,7 @@ mod cli;
 mod cluster;
 #[path = "../common/mod.rs"]
 mod common;
+mod config;
 mod describe;
 #[path = "../../../core/sandbox/tests/common/mod.rs"]
 mod guests;

@@ -116,6 +116,29 @@ fn a_driver_in_python_keeps_its_state_and_shares_its_sensor() {
 }
 
 #[test]
+fn allow_grants_what_a_plugin_was_denied_and_keeps_the_rest_of_the_file() {
+    let author = Author::new("python");
+    let user = &author.user;
+    let _node = author.node("# Mine.\n[plugins.aht20]\nallow_i2c = [0x10] # the old one\n");
+    let shipped = checkout().join("packages/plugins/aht20.py");
+    fs::copy(shipped, user.path("data/plugins/aht20.py")).unwrap();
+    let begun = Instant::now();
+    while !user.says(&["plugins"]).contains("0x38; run `althing plugins allow aht20`") {
+        assert!(begun.elapsed() < PATIENCE, "{}", user.says(&["plugins"]));
+        thread::sleep(Duration::from_millis(300));
+    }
+    assert_eq!(user.fails(&["plugins", "allow", "aht21"]).1, "not-found");
+    let said = user.says(&["plugins", "allow", "aht20"]);
+    assert!(said.contains("aht20 may now reach the I²C address 0x38"), "{said}");
+    assert_eq!(
+        fs::read_to_string(user.path("data/config/permission.toml")).unwrap(),
+        "# Mine.\n[plugins.aht20]\nallow_i2c = [0x10, 0x38] # the old one\n"
+    );
+    author.until("aht20/temperature", |it| it["value"].is_number());
+    assert!(user.says(&["plugins", "allow", "aht20"]).contains("lacks no permission"));
+}
+
+#[test]
 fn a_driver_in_javascript_keeps_its_state() {
     check("js");
 }

@@ -16,7 +16,7 @@ use std::{sync::Arc, time::Duration};
 
 const RUNNERS: Others = Others {
     topic: "embeddings",
-    lack: "no node runs the embedding model; set ai.run_models = true in the host.toml of one node",
+    lack: "no node runs the embedding model; run `althing config set ai.run_models true` on one",
 };
 /// A member may have to fetch and load the model first.
 const ANSWER_WAIT: Duration = Duration::from_secs(300);

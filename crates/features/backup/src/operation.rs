@@ -30,13 +30,18 @@ pub struct TakeInput {
     pub secrets: bool,
 }
 
-/// `operator` is the name of the caller on the node's own machine. `to` and `s3` come from the node's settings.
-pub fn operation(backups: &Arc<Backups>, operator: &'static str, to: String, s3: S3) -> Operation {
+/// `operator` is the name of the caller on the node's own machine. `usual` gives the place of the node's settings.
+pub fn operation(
+    backups: &Arc<Backups>,
+    operator: &'static str,
+    usual: impl Fn() -> (String, S3) + Send + Sync + 'static,
+) -> Operation {
     Operation::needing(
         api::BACKUP_TAKE,
         "Writes a backup of the realm to a file or folder of this node's machine, or to a bucket.",
         Need::new(SYS, METHOD),
         with(backups, move |backups, context: Context, input: TakeInput| {
+            let (to, s3) = usual();
             take(backups, input.request(context.caller.name == operator, &to, &s3))
         }),
     )

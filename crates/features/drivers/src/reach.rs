@@ -34,7 +34,7 @@ impl Reach {
         self.shared.permissions.allows(&self.name, access)
     }
 
-    /// The error is the denial, with the line that grants the access.
+    /// The error is the denial, with the command that grants the access.
     pub(crate) fn check(&self, access: &Access) -> Result<(), String> {
         let is_on_bus =
             matches!(access, Access::I2c(_) | Access::Gpio(_) | Access::Spi | Access::Uart);
@@ -44,16 +44,12 @@ impl Reach {
 
     fn deny(&self, access: &Access) -> String {
         let plugin = &self.name;
-        let line = self.shared.permissions.of(plugin).line(access.key(), [access].into_iter());
-        let text = format!(
-            "no permission for {access}; in permission.toml, under [plugins.{plugin}], write {line}"
-        );
+        let text = format!("no permission for {access}; run `althing plugins allow {plugin}`");
         let mut denied = self.denied.lock();
         if denied.len() < DENIALS_MAX && denied.insert(access.clone()) {
             drop(denied);
             self.lines.add(Level::Warn, &text);
-            let file = self.shared.options.permission_file.display();
-            tracing::warn!(plugin, %file, "{text}");
+            tracing::warn!(plugin, "{text}");
         }
         text
     }
@@ -70,8 +66,7 @@ pub(crate) fn denials(versions: &[Arc<Reach>]) -> Vec<Denial> {
         return Vec::new();
     };
     let permit = shared.permissions.of(name);
-    let denied: BTreeSet<_> =
-        versions.iter().flat_map(|reach| reach.denied.lock().clone()).collect();
+    let denied = BTreeSet::from_iter(versions.iter().flat_map(|it| it.denied.lock().clone()));
     let open: Vec<_> = denied.into_iter().filter(|access| !permit.allows(access)).collect();
     let denial = |of_key: &[Access]| Denial {
         what: of_key.iter().map(Access::to_string).collect::<Vec<_>>().join(", "),

@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 pub(crate) const READERS: Others = Others {
     topic: "ocr",
-    lack: "no node runs the OCR model; set ai.run_models = true in the host.toml of one node",
+    lack: "no node runs the OCR model; run `althing config set ai.run_models true` on one",
 };
 
 /// Reads pictures and PDFs.

@@ -30,7 +30,8 @@ fn the_commented_file_says_the_defaults() {
         .flat_map(|line| [line, "\n"])
         .collect();
     let table: toml::Table = toml::from_str(&uncommented).unwrap();
-    assert_eq!(table, toml::Table::try_from(Settings::with_all_sections()).unwrap());
+    let all = Settings { worker: Some(Default::default()), ..Settings::default() };
+    assert_eq!(table, toml::Table::try_from(all).unwrap());
 }
 
 #[test]
@@ -174,4 +175,48 @@ fn sections_of_plugins_are_read_and_checked() {
         let error = load(text, &[], &[]).unwrap_err();
         assert!(error.message.contains(words), "{error}");
     }
+}
+
+#[test]
+fn each_key_can_be_set_to_its_default_and_unset_again() {
+    for (key, default) in defaults().unwrap() {
+        let set = with_setting(DEFAULT_FILE, &key, Some(&default.to_string())).unwrap();
+        assert_eq!(set.lines().count(), DEFAULT_FILE.lines().count(), "{key}");
+        let (section, name) = key.split_once('.').unwrap();
+        assert_eq!(toml::from_str::<toml::Table>(&set).unwrap()[section][name], default, "{key}");
+        // A section that was off stays on.
+        let on = DEFAULT_FILE.replace(&format!("# [{section}]\n"), &format!("[{section}]\n"));
+        assert_eq!(with_setting(&set, &key, None).unwrap(), on, "{key}");
+    }
+}
+
+#[test]
+fn a_change_keeps_the_owners_lines() {
+    for (before, key, value, after) in [
+        ("", "backup.at", Some("03:00"), "\n[backup]\nat = \"03:00\"\n"),
+        ("[backup]", "backup.secret_key", Some("12"), "[backup]\nsecret_key = \"12\""),
+        ("[ai]\nmodel = 'a' # why\r\n", "ai.model", Some("b"), "[ai]\nmodel = \"b\" # why\r\n"),
+        ("[ai]\n# model = 'a'\n", "ai.model", Some("b"), "[ai]\nmodel = \"b\"\n# model = 'a'\n"),
+        ("ai.model = 'a'\n", "ai.model", Some("b"), "ai.model = \"b\"\n"),
+        ("[http]\nnames = [\n 'a',\n]\n", "http.names", None, "[http]\n# names = []\n"),
+        (
+            "[backup]\nsecret_key = 'hush'",
+            "backup.secret_key",
+            None,
+            "[backup]\n# secret_key = \"\"",
+        ),
+        ("# Mine.\n", "backup.to", None, "# Mine.\n"),
+    ] {
+        assert_eq!(with_setting(before, key, value).unwrap(), after);
+    }
+    let refusal = with_setting("[node.labels]\na = 'b'\n", "node.labels", Some("{}")).unwrap_err();
+    assert!(refusal.message.contains("use an editor"), "{refusal}");
+}
+
+#[test]
+fn a_value_adds_no_other_key() {
+    let value = "x\"\nprogram = \"/other\"\n[worker]";
+    let settings = load(&with_setting(DEFAULT_FILE, "ai.model", Some(value)).unwrap(), &[], &[]);
+    let ai = althing_ai::Settings { model: value.into(), ..Default::default() };
+    assert_eq!(settings.unwrap(), Settings { ai, ..Settings::default() });
 }

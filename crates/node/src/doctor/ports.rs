@@ -33,7 +33,7 @@ pub(super) fn at_rest(settings: &Settings) -> Notes {
                 format!("port-{setting}"),
                 format!("The node cannot listen on {address}: {error}."),
                 format!(
-                    "Stop the program that listens there, or set {setting} in config/host.toml."
+                    "Stop the program that listens there, or run `althing config set {setting} ADDRESS`."
                 ),
                 None,
             ),

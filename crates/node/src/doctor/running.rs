@@ -127,7 +127,8 @@ impl Doctor {
             let status = self.features.capsules.look(Freshness::Local, |capsules, view| {
                 Status::of(view, &capsules.realm().grant_list(view)?)
             });
-            let (status, to) = (status.await, self.settings.backup.to.clone());
+            let (status, to) =
+                (status.await, self.features.live.config.lock().settings.backup.to.clone());
             let backup = blocking(move || Ok(backup::check(status, &to, true, now_us)));
             of_member = vec![
                 ("images", contents::images(&examined)),

@@ -5,6 +5,7 @@
 #![allow(missing_docs)]
 
 mod common;
+mod config;
 mod data_dir;
 mod doctor;
 mod door;

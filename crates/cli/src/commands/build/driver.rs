@@ -57,10 +57,7 @@ pub(super) fn advice(context: &Context, name: &str, file: &Path, section: Option
             let lines = section.lines().map(|line| format!("\n  {}", printable(line)));
             format!("{name} needs this section in {permissions}:{}", lines.collect::<String>())
         }
-        None => format!(
-            "{name} needs a section [plugins.{name}] in {permissions}. After a denial, `althing plugins` \
-             shows the line to add."
-        ),
+        None => format!("After a denial, `althing plugins allow {name}` grants the hardware."),
     };
     format!(
         "\n\nA running node loads the file from its folder of plugins. Either command puts it there:\n  \

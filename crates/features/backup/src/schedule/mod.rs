@@ -25,6 +25,7 @@ use std::{
     sync::{Arc, Weak},
     time::Duration,
 };
+use tokio_util::sync::CancellationToken;
 
 /// The schedule of one node.
 #[derive(Clone, Debug)]
@@ -45,7 +46,8 @@ pub struct Options {
 pub struct Schedule {
     /// Takes the backups, also those that a person asks for.
     pub backups: Arc<Backups>,
-    options: Option<Options>,
+    /// The options in force, and the token that a change or the node's stop cancels.
+    options: Mutex<(Option<Options>, CancellationToken)>,
     /// The state that the realm has not taken. Without it, the node would take one backup after the other.
     unwritten: Mutex<Option<Scheduled>>,
     recovery_key: recovery::Cache,
@@ -55,7 +57,14 @@ impl Schedule {
     /// Without `options`, the node only ends the schedule that it had before.
     pub fn new(backups: Arc<Backups>, options: Option<Options>) -> Arc<Self> {
         let (unwritten, recovery_key) = (Mutex::default(), recovery::Cache::default());
+        let options = Mutex::new((options, backups.node.stopping().child_token()));
         Arc::new(Self { backups, options, unwritten, recovery_key })
+    }
+
+    /// Goes on with other `options`. A scheduled backup that is under way ends.
+    pub fn change(&self, options: Option<Options>) {
+        let next = (options, self.backups.node.stopping().child_token());
+        std::mem::replace(&mut *self.options.lock(), next).1.cancel();
     }
 
     /// The last good backup and the state of the schedule, whichever node runs it.
@@ -92,13 +101,8 @@ impl Feature for Schedule {
     }
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
-        let node = &self.backups.node;
-        match self.options.clone() {
-            _ if node.realm.observes() => {}
-            Some(options) => {
-                node.spawn_graceful("the schedule", run::run(Arc::clone(&self), options))
-            }
-            None => node.spawn("ending an earlier schedule", run::withdraw(Arc::clone(&self))),
+        if !self.backups.node.realm.observes() {
+            self.backups.node.spawn_graceful("the schedule", run::follow(Arc::clone(&self)));
         }
     }
 

@@ -13,6 +13,7 @@ use althing_realm::{Freshness, blocking, now_us};
 use futures::FutureExt;
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
 
 const LEASE: &str = "althing/backup";
 /// A lease lasts one interval, but within these bounds.
@@ -25,9 +26,19 @@ const WAIT_MAX: Duration = Duration::from_secs(60);
 /// The pause after a failure doubles, from the first of these times to the second. It never exceeds the interval.
 const PAUSES: Backoff = Backoff::new(Duration::from_secs(30), Duration::from_hours(1));
 
-pub(super) async fn run(schedule: Arc<Schedule>, options: Options) {
-    let stopping = schedule.backups.node.stopping();
-    let member = Member { schedule: &schedule, options };
+/// Runs the schedule with the options that are in force, until the node stops.
+pub(super) async fn follow(schedule: Arc<Schedule>) {
+    while !schedule.backups.node.stopping().is_cancelled() {
+        let (options, ended) = schedule.options.lock().clone();
+        match options {
+            Some(options) => run(Member { schedule: &schedule, options }, &ended).await,
+            None => _ = ended.run_until_cancelled(withdraw(&schedule)).await,
+        }
+        ended.cancelled().await;
+    }
+}
+
+async fn run(member: Member<'_>, stopping: &CancellationToken) {
     let mut backoff = PAUSES;
     while let Some(lease) = stopping.run_until_cancelled(member.wait_for_turn()).await {
         let turn = stopping.run_until_cancelled(member.take_turn().boxed());
@@ -47,7 +58,8 @@ pub(super) async fn run(schedule: Arc<Schedule>, options: Options) {
 }
 
 /// If this node ran the schedule last and has none now, the schedule has ended. Another member may begin it again.
-pub(super) async fn withdraw(schedule: Arc<Schedule>) {
+async fn withdraw(schedule: &Schedule) {
+    *schedule.unwritten.lock() = None;
     let backups = &schedule.backups;
     let delete = || async {
         let status = schedule.status(Freshness::Linearizable).await?;
@@ -90,10 +102,9 @@ impl Member<'_> {
 
     async fn has_leases(&self) -> bool {
         let backups = &self.schedule.backups;
-        let is_switched = backups.capsules.look(Freshness::Local, |_, view| {
-            Ok(view.semantics().is_ok_and(|number| number > althing_protocol::SEMANTICS_FIRST))
-        });
-        is_switched.await == Ok(true) && lease::missing_grant(&backups.node, LEASE).is_none()
+        let number = backups.capsules.look(Freshness::Local, |_, view| Ok(view.semantics().ok()));
+        number.await.is_ok_and(|number| number > Some(althing_protocol::SEMANTICS_FIRST))
+            && lease::missing_grant(&backups.node, LEASE).is_none()
     }
 
     /// The state of the schedule. If the realm has none, or this node's settings have changed, the state is that

@@ -63,7 +63,7 @@ fn a_version_that_is_denied_at_its_start_starts_when_it_is_granted() {
     let machine = Machine::with(&[("a.py", &counter(1, ""))], INTERVAL);
     machine.next("a", "n");
     machine.write("a.py", counter(1_000, "gpio.read(5)"));
-    machine.hear("a", "reload_error", "under [plugins.a], write allow_gpio = [5]");
+    machine.hear("a", "reload_error", "no permission for pin 5; run `althing plugins allow a`");
     machine.write("permission.toml", granted(&machine.plugin("a")));
     machine.until("the new version", |cycle| value(cycle, "a", "n") > Some(1_000.0));
 }

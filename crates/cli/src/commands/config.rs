@@ -1,0 +1,52 @@
+//! `althing config`: the settings of a node, without an editor.
+
+use crate::{context::Globals, prelude::*};
+use althing_client::Endpoint;
+use althing_node::Config;
+use althing_node::api::{CONFIG_GET, CONFIG_SET, ConfigGetInput, ConfigSetInput, Setting};
+
+/// Show and change a setting of this machine's node, whether the node runs or not
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    /// Print a setting. A secret stays hidden
+    Get {
+        /// SECTION.KEY, like backup.to
+        key: String,
+    },
+    /// Check a value, and write it into the file. The comments of the file stay
+    Set {
+        /// SECTION.KEY, like backup.to
+        key: String,
+        /// A TOML value, or a text without quotes
+        value: String,
+    },
+    /// Give a setting its default again
+    Unset {
+        /// SECTION.KEY, like backup.to
+        key: String,
+    },
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    let Globals { url, token_file, config, .. } = &context.globals;
+    let runs = || context.find_data().is_ok_and(|data| Endpoint::discover(&data).is_ok());
+    // Only a running node knows its flags. But it may read another file than the one of --config.
+    let asks_node = url.is_some() || token_file.is_some() || (config.is_none() && runs());
+    let file = || Config::load(context.data()?, &super::up::overrides(context));
+    let set = async |input: ConfigSetInput| match asks_node {
+        true => context.remote().await?.send(CONFIG_SET, &input).await,
+        false => file()?.set(input),
+    };
+    let setting = match command {
+        Command::Get { key } if asks_node => {
+            context.remote().await?.send(CONFIG_GET, &ConfigGetInput { key }).await?
+        }
+        Command::Get { key } => file()?.get(ConfigGetInput { key })?,
+        Command::Set { key, value } => set(ConfigSetInput { key, value: Some(value) }).await?,
+        Command::Unset { key } => set(ConfigSetInput { key, value: None }).await?,
+    };
+    let Setting { key, value, needs_restart, overridden_by } = &setting;
+    let origin = or_blank(overridden_by.as_ref().map(|it| format!(" ({it} overrides the file)")));
+    let restart = if *needs_restart { " (from the next start of the node)" } else { "" };
+    context.out.show(&setting, || format!("{key} = {}{origin}{restart}", printable(value)))
+}

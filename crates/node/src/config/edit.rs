@@ -1,0 +1,38 @@
+//! Changes one line of a TOML file that people edit too. All other lines and comments stay.
+
+use super::{DEFAULT_FILE, section_off};
+use althing_protocol::{Error, Result, parser_words};
+use toml::de::DeTable;
+
+/// `text` with `line` in place of the key that `line` names. A line like `# key = 1` takes the key out.
+pub(crate) fn with_line(text: &str, section: &str, line: &str) -> Result<String> {
+    let (name, _) = line.trim_start_matches("# ").split_once(" = ").unwrap_or_default();
+    let root = DeTable::parse(text).map_err(|error| Error::invalid(parser_words(text, error)))?;
+    let keys = section.split('.').try_fold(root.as_ref(), |it, at| it.get(at)?.as_ref().as_table());
+    let changed = match keys.and_then(|keys| keys.get_key_value(name)) {
+        Some((key, value)) => [&text[..key.span().start], line, &text[value.span().end..]].concat(),
+        None if line.starts_with('#') => text.to_owned(),
+        None => with_new_key(text, section, name, line),
+    };
+    let refusal = format!("{section}.{name}: is no plain line of the file; use an editor for it");
+    if DeTable::parse(&changed).is_ok() { Ok(changed) } else { Err(Error::invalid(refusal)) }
+}
+
+/// The line takes the place of the comment with its default, because the explanation stands there.
+fn with_new_key(text: &str, section: &str, name: &str, line: &str) -> String {
+    let (header, comment) = (format!("[{section}]"), format!("# {name} = "));
+    let mut lines = Vec::from_iter(text.split('\n'));
+    let on = lines.iter().position(|it| it.trim_start().starts_with(&header));
+    let Some(at) = on.or(lines.iter().position(|it| section_off(it) == Some(section))) else {
+        return format!("{text}\n{header}\n{line}\n");
+    };
+    lines[at] = lines[at].trim_start_matches("# ");
+    // A section that is off ends the one before it, because two sections may have keys of one name.
+    let is_inside = |it: &&&str| !it.starts_with('[') && section_off(it).is_none();
+    let is_default = |it: &&str| it.starts_with(&comment) && DEFAULT_FILE.contains(*it);
+    match lines[at + 1..].iter().take_while(is_inside).position(is_default) {
+        Some(below) => lines[at + 1 + below] = line,
+        None => lines.insert(at + 1, line),
+    }
+    lines.join("\n")
+}

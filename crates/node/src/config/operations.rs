@@ -1,0 +1,124 @@
+//! Shows and changes single settings: for a stopped node, and as operations of a running one.
+
+use super::{Backup, Config, Overrides, default_of, flat, read, variable, with_setting};
+use crate::{LOCAL, api, data_dir};
+use althing_backup::schedule::Schedule;
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_protocol::{Error, Result};
+use althing_realm::blocking;
+use parking_lot::{Mutex, MutexGuard};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// Names a setting.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfigGetInput {
+    /// A key like `backup.to`.
+    pub key: String,
+}
+
+/// A new value for a setting.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfigSetInput {
+    /// A key like `backup.to`.
+    pub key: String,
+    /// A TOML value, or a text without quotes. Null gives the key its default.
+    pub value: Option<String>,
+}
+
+/// A setting of one node, as its next start finds it.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Setting {
+    /// Its section, a dot, and its name.
+    pub key: String,
+    /// A text without quotes, or a TOML value. A secret is `(hidden)`.
+    pub value: String,
+    /// Whether the node has another value until it starts again.
+    pub needs_restart: bool,
+    /// The flag or the variable that gives the value in place of the file.
+    pub overridden_by: Option<String>,
+}
+
+impl Config {
+    /// The setting `key` as the file has it now. `self` is the configuration in force.
+    pub fn get(&self, ConfigGetInput { key }: ConfigGetInput) -> Result<Setting> {
+        let next = Self::load(&self.dir, &self.overrides)?.settings;
+        let (default, own) = (default_of(&key)?, flat(&next)?.remove(&key));
+        let needs_restart = flat(&self.settings)?.remove(&key) != own;
+        let value = match own.as_ref().unwrap_or(&default) {
+            value if key.ends_with(".secret_key") && *value != default => "(hidden)".into(),
+            value => value.as_str().map_or_else(|| value.to_string(), str::to_owned),
+        };
+        let Overrides { flags, environment, .. } = &self.overrides;
+        let flag = flags.iter().find(|it| it.0 == key).map(|_| "a flag".into());
+        let variable = environment.iter().find(|it| it.0 == variable(&key)).map(|it| it.0.clone());
+        Ok(Setting { key, value, needs_restart, overridden_by: flag.or(variable) })
+    }
+
+    /// Writes `input` into the file, unless a node would refuse the new file.
+    pub fn set(&self, ConfigSetInput { key, value }: ConfigSetInput) -> Result<Setting> {
+        let (path, mut overrides) = (self.overrides.path(&self.dir), self.overrides.clone());
+        let text = with_setting(&read(&path, overrides.file.is_some())?, &key, value.as_deref())?;
+        // The check must see the value even behind a flag: a later start may lack the flag.
+        overrides.flags.extend(value.map(|value| (key.clone(), value)));
+        overrides.apply(&path, &text)?.check()?;
+        data_dir::rewrite(&path, &text)?;
+        self.get(ConfigGetInput { key })
+    }
+}
+
+/// The configuration of a running node. Only its schedule follows a change without a restart.
+pub(crate) struct Live {
+    pub(crate) schedule: Arc<Schedule>,
+    /// The lock also keeps two changes of the file apart.
+    pub(crate) config: Mutex<Config>,
+}
+
+impl Live {
+    pub(crate) fn operations(self: &Arc<Self>) -> Vec<Operation> {
+        let live = Arc::clone(self);
+        let usual = move || {
+            let backup = &live.config.lock().settings.backup;
+            (backup.to.clone(), backup.s3())
+        };
+        vec![
+            althing_backup::operation(&self.schedule.backups, LOCAL, usual),
+            Operation::query(
+                api::CONFIG_GET,
+                "Shows a setting of this node. Only for the caller local.",
+                GrantNeeded::none(),
+                |_| Ok(None::<Need>),
+                with(self, |it, context, input| blocking(move || it.open(&context)?.get(input))),
+            ),
+            Operation::local_action(
+                api::CONFIG_SET,
+                "Checks a setting, and writes it into this node's file. Only for the caller local.",
+                GrantNeeded::none(),
+                |_| Ok(None::<Need>),
+                with(self, |it, context, input| blocking(move || it.set(&context, input))),
+            ),
+        ]
+    }
+
+    /// Settings name programs and folders of the machine, so no grant opens them.
+    fn open(&self, context: &Context) -> Result<MutexGuard<'_, Config>> {
+        let refusal = "settings: only the caller local may see or change them; on the node's machine, run \
+                       `althing config`, or open the address that `althing page` prints";
+        (context.caller.name == LOCAL).then(|| self.config.lock()).ok_or(Error::denied(refusal))
+    }
+
+    fn set(&self, context: &Context, input: ConfigSetInput) -> Result<Setting> {
+        let mut running = self.open(context)?;
+        let key = running.set(input)?.key;
+        let next = Config::load(&running.dir, &running.overrides)?.settings;
+        let backup = Backup { heartbeat: running.settings.backup.heartbeat.clone(), ..next.backup };
+        if backup != running.settings.backup {
+            self.schedule.change(backup.schedule()?);
+            running.settings.backup = backup;
+        }
+        running.get(ConfigGetInput { key })
+    }
+}

@@ -48,9 +48,9 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await field("Name").fill("Frost guard");
 
   // A wrong field that is folded away comes into sight.
-  await page.getByText("Only at times").click();
+  await page.getByText("More conditions").click();
   await field("Only if").selectOption(SERIES);
-  await page.getByText("Only at times").click();
+  await page.getByText("More conditions").click();
   await press(page, "Save");
   await field("Only above").fill("-40");
   await check(page);

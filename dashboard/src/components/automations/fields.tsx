@@ -70,7 +70,7 @@ export function Amount(props: Blank & { unit: string; placeholder?: string }) {
   return (
     <span class="together">
       <input
-        class="amount"
+        class="numeral"
         aria-label={label}
         required={required ?? false}
         placeholder={placeholder ?? ""}

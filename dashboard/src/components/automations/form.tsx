@@ -54,7 +54,7 @@ export function AutomationForm({ first, taken, done }: Props) {
         </p>
       )}
       <details ref={rare} onInvalidCapture={unfold}>
-        <summary>Only at times, a silent sensor, and more</summary>
+        <summary>More conditions</summary>
         <RareParts draft={draft} change={change} offers={offers} />
       </details>
       <div aria-live="polite">

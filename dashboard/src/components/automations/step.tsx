@@ -279,7 +279,7 @@ function Led({ input, put }: Fields) {
         number
         <input
           type="number"
-          class="amount"
+          class="numeral"
           required
           min={0}
           max={255}

@@ -27,6 +27,7 @@ mod operations;
 mod receivers;
 mod sender;
 mod shown;
+mod store;
 #[cfg(test)]
 mod tests;
 mod watch;
@@ -54,7 +55,7 @@ use std::sync::{Arc, OnceLock, Weak};
 pub struct Alarms {
     node: NodeContext,
     actors: Actors,
-    needs: needs::store::Store,
+    needs: store::Store,
     running_node: OnceLock<Weak<dyn RunningNode>>,
     receivers: Arc<dyn Receivers>,
     /// Setting and removing take several entries each, so this node does one at a time.
@@ -69,7 +70,7 @@ impl Alarms {
 
     fn sending_to(node: NodeContext, receivers: Arc<dyn Receivers>) -> Arc<Self> {
         Arc::new(Self {
-            needs: needs::store::Store::new(Arc::clone(&node.realm), node.key.clone()),
+            needs: store::Store::new(Arc::clone(&node.realm), node.key.clone()),
             actors: Actors::new(Arc::clone(&node.realm), node.key.clone()),
             node,
             running_node: OnceLock::new(),

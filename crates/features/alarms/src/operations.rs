@@ -4,7 +4,7 @@ use crate::access::MANAGE;
 use crate::actors::{ALARMS_MAX, Roster};
 use crate::data::{Message, Rule, State};
 use crate::input::{SetInput, UNIT_CHARS_MAX, check_name};
-use crate::needs::{record::Record, store::RECORDS_MAX};
+use crate::needs::record::{RECORDS_MAX, Record};
 use crate::shown::{
     AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmTrial, DeliveryShown,
     DeliveryState, Hindrance, is_finished,

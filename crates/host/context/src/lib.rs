@@ -17,6 +17,7 @@ pub mod lease;
 mod need;
 mod task;
 pub mod words;
+pub mod zone;
 
 pub use context::NodeContext;
 pub use feature::{Feature, Features, RunningNode};

@@ -15,7 +15,6 @@ mod sources;
 mod submit;
 mod watch;
 mod work;
-pub(super) mod zone;
 
 use crate::{prelude::*, values};
 use change::Change;

@@ -3,9 +3,9 @@
 use super::{
     one_of, show,
     work::{Files, Work},
-    zone::Zone,
 };
 use crate::{commands::word, prelude::*};
+use althing_context::zone::Zone;
 use althing_node::api::realm::{JOBS_SCHEDULES, Nothing};
 use althing_operations::{
     api::{JOBS_SCHEDULE, JOBS_UNSCHEDULE},

@@ -9,7 +9,6 @@
 
 pub(crate) mod record;
 mod shown;
-pub(crate) mod store;
 #[cfg(test)]
 mod tests;
 pub(crate) mod watch;

@@ -6,6 +6,8 @@ use althing_context::{NeedReport, ReportedNeed};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Alarms on needs in a realm.
+pub(crate) const RECORDS_MAX: usize = 8;
 /// A further need waits for room.
 pub(super) const NEEDS_MAX: usize = 64;
 /// All needs can come and end while a receiver is down.
@@ -83,7 +85,7 @@ impl Record {
         }
     }
 
-    pub(super) fn is_finished(&self) -> bool {
+    pub(crate) fn is_finished(&self) -> bool {
         self.removed && self.owed().next().is_none()
     }
 

@@ -136,7 +136,7 @@ async fn alarms_on_needs_take_the_right_to_see_the_house_a_free_name_and_room() 
     world.run(grant(2, "status", "")).await;
     world.set(json!({})).await.unwrap();
     refused(set("freezer").await, "watches a series");
-    for n in 0..crate::needs::store::RECORDS_MAX {
+    for n in 0..crate::needs::record::RECORDS_MAX {
         set(&n.to_string()).await.unwrap();
     }
     refused(world.set(json!({"name": "0"})).await, "watches the needs");

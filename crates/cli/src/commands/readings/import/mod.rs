@@ -55,8 +55,9 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let text = Source::file_or_stdin(&file).read_text(FILE_BYTES_MAX)?;
     let stem = Path::new(name).file_stem().unwrap_or_default().to_string_lossy().into_owned();
     let now_us = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
-    let machine_zone =
-        job::zone::Zone::of_machine().ok().and_then(|zone| Zone::parse(&zone.name?).ok());
+    let machine_zone = althing_context::zone::Zone::of_machine()
+        .ok()
+        .and_then(|zone| Zone::parse(&zone.name?).ok());
     let facts = Choices { stem, machine_zone, now_us, ..Choices::default() };
     let choices = Choices { prefix, time, by, zone, dates, decimal, units, skipped, ..facts };
     let sheet =

@@ -1,23 +1,26 @@
 //! From the name of a time zone to its POSIX rule. The realm keeps the rule, because the tables of two
 //! machines may differ. The rule is the last line of the zone's TZif file.
 
-use crate::values::Source;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, file_error};
 use std::{
     env, fs,
+    io::Read as _,
     path::{Path, PathBuf},
 };
 
 const TABLES: &str = "/usr/share/zoneinfo";
 const LOCAL: &str = "/etc/localtime";
-const FILE_BYTES_MAX: usize = 1 << 20;
+const FILE_BYTES_MAX: u64 = 1 << 20;
 const HEADER_BYTES: usize = 44;
 const REMEDY: &str =
     "give --zone a name like Europe/Berlin, or a POSIX rule like CET-1CEST,M3.5.0,M10.5.0/3";
 
+/// A time zone.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Zone {
+pub struct Zone {
+    /// Like `CET-1CEST,M3.5.0,M10.5.0/3`.
     pub rule: String,
+    /// Like `Europe/Berlin`.
     pub name: Option<String>,
     /// Whether the zone plans changes that the rule lacks, as Morocco does for Ramadan.
     pub is_irregular: bool,
@@ -25,7 +28,7 @@ pub(crate) struct Zone {
 
 impl Zone {
     /// The zone that `TZ` names, else the zone of the system.
-    pub(crate) fn of_machine() -> Result<Self> {
+    pub fn of_machine() -> Result<Self> {
         match env::var("TZ") {
             Ok(text) if text.is_empty() => Self::find("UTC"),
             Ok(text) => Self::find(text.trim_start_matches(':')),
@@ -34,7 +37,8 @@ impl Zone {
         }
     }
 
-    pub(super) fn of_flag(text: &str) -> Result<Self> {
+    /// The zone that a person has named.
+    pub fn of_flag(text: &str) -> Result<Self> {
         let upper = text.to_ascii_uppercase();
         if ["UTC+", "UTC-", "GMT+", "GMT-"].iter().any(|start| upper.starts_with(start)) {
             return Err(Error::invalid(format!(
@@ -53,7 +57,10 @@ impl Zone {
         let spelt = spelling(&tables, text).unwrap_or_else(|| text.into());
         let file = tables.join(&spelt);
         if file.is_file() {
-            let bytes = Source::File(file.display().to_string()).read(FILE_BYTES_MAX)?;
+            let mut bytes = Vec::new();
+            fs::File::open(&file)
+                .and_then(|it| it.take(FILE_BYTES_MAX).read_to_end(&mut bytes))
+                .map_err(|error| file_error(&file, &error))?;
             let zone = Self::decode(&bytes).ok_or_else(|| {
                 Error::invalid(format!("{}: has no rule of a time zone; {REMEDY}", file.display()))
             })?;

@@ -1,6 +1,6 @@
 //! Keeps the record of each alarm on needs in a key, which the node writes.
 
-use super::record::Record;
+use crate::needs::record::Record;
 use althing_outbound::stored;
 use althing_protocol::{Error, Kind, Result, SecretKey, sys, v1};
 use althing_realm::{Freshness, Realm, blocking, kv};
@@ -9,8 +9,6 @@ use prost::Message as _;
 use std::{collections::BTreeMap, sync::Arc};
 
 const FOLDER: &str = "/.althing/nodes/alarms/";
-/// Alarms on needs in a realm.
-pub(crate) const RECORDS_MAX: usize = 8;
 /// A change is planned anew so often if another node writes in between.
 const ATTEMPTS_MAX: usize = 8;
 

@@ -12,11 +12,12 @@ use serde_json::Value;
 use std::{fmt, sync::Arc};
 
 type Direct = Box<dyn Fn(Context, Value) -> BoxFuture<'static, Result<Value>> + Send + Sync>;
+type Needs = Box<dyn Fn(Value) -> Result<Option<Need>> + Send + Sync>;
 type Plan = Box<dyn Fn(Value) -> Result<Vec<v1::Instruction>> + Send + Sync>;
 type Render = Box<dyn Fn(&[v1::Outcome]) -> Result<Value> + Send + Sync>;
 
 enum Body {
-    Direct(Direct),
+    Direct(Direct, Needs),
     Replicated { plan: Plan, render: Render, renders_failures: bool },
 }
 
@@ -44,9 +45,11 @@ impl Operation {
     {
         let name = name.into().name();
         let descriptor = describe::<I, O>(name, OperationKind::Query, false, summary, grant);
-        let run = Arc::new(run);
+        let (run, need) = (Arc::new(run), Arc::new(need));
+        let only_need = Arc::clone(&need);
+        let needs: Needs = Box::new(move |input| Ok(only_need(&decode(name, input)?)?.into()));
         // The grant is asked for before `run` is called, whatever `run` does.
-        let body = Body::Direct(Box::new(move |context, input| {
+        let direct: Direct = Box::new(move |context, input| {
             let asked =
                 decode::<I>(name, input).and_then(|input| Ok((need(&input)?.into(), input)));
             let run = Arc::clone(&run);
@@ -57,8 +60,8 @@ impl Operation {
                 }
                 encode(&run(context, input).await?)
             })
-        }));
-        Self { descriptor, body }
+        });
+        Self { descriptor, body: Body::Direct(direct, needs) }
     }
 
     /// An action on this node only, never on the realm. `need` as for a query.
@@ -142,6 +145,11 @@ impl Operation {
         &self.descriptor
     }
 
+    /// The grant that a query or a local action asks for before it runs. Fails if `input` is wrong.
+    pub fn need(&self, input: Value) -> Result<Option<Need>> {
+        if let Body::Direct(_, need) = &self.body { need(input) } else { Ok(None) }
+    }
+
     /// The instructions of a replicated action; empty for any other operation.
     ///
     /// # Errors
@@ -184,7 +192,7 @@ impl Operation {
     /// # Errors
     /// What the input, the grants or the operation say.
     pub async fn run(&self, context: Context, input: Value) -> Result<Value> {
-        if let Body::Direct(run) = &self.body {
+        if let Body::Direct(run, _) = &self.body {
             return run(context, input).await;
         }
         let instructions = self.plan(input)?;

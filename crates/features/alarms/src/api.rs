@@ -1,7 +1,10 @@
-//! The operations on alarms, with their inputs and outputs.
+//! The operations on alarms and automations, with their inputs and outputs.
 
 pub use crate::{
     AlarmDetails, AlarmList, AlarmRemoved, AlarmShown, AlarmTrial,
+    automations::operations::PauseInput,
+    automations::rule::{Action, AutomationRule, Proviso, Silent, When, Window},
+    automations::shown::{Automation, AutomationEvent, AutomationList},
     input::{Limit, SetInput},
     operations::NameInput,
 };
@@ -18,3 +21,13 @@ pub const ALARM_REMOVE: Op<NameInput, AlarmRemoved> = Op::new("action:alarm.remo
 pub const ALARM_LIST: Op<Nothing, AlarmList> = Op::new("query:alarm.list.v1");
 /// Shows an alarm with its last notices.
 pub const ALARM_SHOW: Op<NameInput, AlarmDetails> = Op::new("query:alarm.show.v1");
+/// Sets an automation.
+pub const AUTOMATION_SET: Op<AutomationRule, Automation> = Op::new("action:automation.set.v1");
+/// Pauses or resumes an automation.
+pub const AUTOMATION_PAUSE: Op<PauseInput, Automation> = Op::new("action:automation.pause.v1");
+/// Removes an automation.
+pub const AUTOMATION_REMOVE: Op<NameInput, NameInput> = Op::new("action:automation.remove.v1");
+/// Lists the automations.
+pub const AUTOMATION_LIST: Op<Nothing, AutomationList> = Op::new("query:automation.list.v1");
+/// Shows an automation with its history.
+pub const AUTOMATION_SHOW: Op<NameInput, Automation> = Op::new("query:automation.show.v1");

@@ -76,7 +76,16 @@ pub(crate) fn is_beyond(reading: &Reading, condition: &Condition) -> bool {
     matches!(Sight::of(Some(reading), condition), Sight::Beyond(..))
 }
 
-/// Watches for one alarm.
+/// A series, as an automation sees it.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Seen {
+    Value(f64),
+    Silent,
+    /// There is no value, but a start or one failed read may explain that.
+    Unsure,
+}
+
+/// Watches for one alarm, or one series of an automation.
 #[derive(Debug, Default)]
 pub(crate) struct RuleEvaluator {
     /// The condition at the last look.
@@ -107,7 +116,7 @@ impl RuleEvaluator {
         if self.condition.as_ref() != Some(&rule.condition) {
             *self = Self { condition: Some(rule.condition.clone()), ..Self::default() };
         }
-        let (cause, value, reason) = match self.trusted(rule, reading, now)? {
+        let (cause, value, reason) = match self.trusted(&rule.condition, reading, now)? {
             Sight::Within(value) => (None, Some(value), None),
             Sight::Beyond(cause, value) => (Some(cause), Some(value), None),
             Sight::Blank(reason) => (Some(Cause::Silent), None, reason),
@@ -123,9 +132,20 @@ impl RuleEvaluator {
         Some(Message::Trouble { trouble, after, at_ms })
     }
 
+    /// The value in `unit`. A value that cannot be converted counts as silence.
+    pub(crate) fn see(&mut self, unit: &str, reading: Option<&Reading>, now: Now) -> Seen {
+        let (series, unit, above) = (String::new(), unit.into(), Some(f64::INFINITY));
+        let any_value = Condition { series, unit, above, below: None, silent: true };
+        match self.trusted(&any_value, reading, now) {
+            Some(Sight::Within(value)) => Seen::Value(value),
+            Some(_) => Seen::Silent,
+            None => Seen::Unsure,
+        }
+    }
+
     /// None while the lack of a value says nothing about the series.
-    fn trusted(&mut self, rule: &Rule, reading: Option<&Reading>, now: Now) -> Option<Sight> {
-        let sight = Sight::of(reading, &rule.condition);
+    fn trusted(&mut self, rule: &Condition, reading: Option<&Reading>, now: Now) -> Option<Sight> {
+        let sight = Sight::of(reading, rule);
         let (time_us, interval_ms) =
             reading.map_or((0, 0), |it| (it.time_us, it.interval_us / 1_000));
         let is_new = *self.found_us.get_or_insert(time_us) != time_us;
@@ -137,7 +157,7 @@ impl RuleEvaluator {
             }
             Sight::Blank(_) => {
                 let has_started = self.has_heard || now.watched_ms >= START_MS + interval_ms;
-                rule.condition.silent && has_started
+                rule.silent && has_started
             }
             // Otherwise the alarm would never come, and nobody would know.
             Sight::Foreign(_) => true,

@@ -111,12 +111,12 @@ impl SetInput {
 }
 
 /// A name becomes a part of an actor's id, of a header and of a topic.
-pub(crate) fn check_name(name: &str) -> Result<&str> {
-    if stored::check_name("alarm", name).is_ok() && !name.starts_with('-') {
+pub(crate) fn check_name<'a>(noun: &str, name: &'a str) -> Result<&'a str> {
+    if stored::check_name(noun, name).is_ok() && !name.starts_with('-') {
         return Ok(name);
     }
     Err(Error::invalid(format!(
-        "alarm {:?}: is no name; use 1 to {NAME_BYTES_MAX} of a-z 0-9 - _, such as freezer-cellar",
+        "{noun} {:?}: is no name; use 1 to {NAME_BYTES_MAX} of a-z 0-9 - _, such as freezer-cellar",
         on_one_line(name, NAME_BYTES_MAX)
     )))
 }

@@ -1,4 +1,4 @@
-//! Alarms that people set on readings, and on the needs of the house.
+//! Alarms that people set on readings and on the needs of the house, and `automations`, which act on the same things.
 //!
 //! ```text
 //!   action:alarm.set ──── rule ────> actor .althing/alarms/NAME <── due ── a timer of the realm
@@ -16,6 +16,7 @@
 mod access;
 mod actors;
 pub mod api;
+mod automations;
 #[path = "../../../../packages/guests/alarm/src/data.rs"]
 #[allow(unreachable_pub, dead_code, reason = "the guest exports and uses all of it")]
 mod data;
@@ -45,7 +46,7 @@ use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode, Urgen
 use althing_mqtt::Mqtt;
 use althing_operations::Operation;
 use althing_outbound::Outbound;
-use althing_protocol::Result;
+use althing_protocol::{Error, Result};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
 use receivers::{Receivers, WebhooksAndBroker};
@@ -55,7 +56,10 @@ use std::sync::{Arc, OnceLock, Weak};
 pub struct Alarms {
     node: NodeContext,
     actors: Actors,
-    needs: store::Store,
+    needs: store::Store<needs::record::Record>,
+    automations: store::Store<automations::record::Record>,
+    /// The needs of the members at the leader's last look.
+    reports: parking_lot::Mutex<needs::record::Reports>,
     running_node: OnceLock<Weak<dyn RunningNode>>,
     receivers: Arc<dyn Receivers>,
     /// Setting and removing take several entries each, so this node does one at a time.
@@ -65,18 +69,26 @@ pub struct Alarms {
 impl Alarms {
     /// Starts nothing yet.
     pub fn new(node: NodeContext, outbound: &Arc<Outbound>, mqtt: &Arc<Mqtt>) -> Arc<Self> {
-        Self::sending_to(node, Arc::new(WebhooksAndBroker(Arc::clone(outbound), Arc::clone(mqtt))))
+        let receivers = WebhooksAndBroker(Arc::clone(outbound), Arc::clone(mqtt));
+        Self::sending_to(node, Arc::new(receivers))
     }
 
     fn sending_to(node: NodeContext, receivers: Arc<dyn Receivers>) -> Arc<Self> {
         Arc::new(Self {
             needs: store::Store::new(Arc::clone(&node.realm), node.key.clone()),
+            automations: store::Store::new(Arc::clone(&node.realm), node.key.clone()),
+            reports: Default::default(),
             actors: Actors::new(Arc::clone(&node.realm), node.key.clone()),
             node,
             running_node: OnceLock::new(),
             receivers,
             changing: tokio::sync::Mutex::default(),
         })
+    }
+
+    fn running_node(&self) -> Result<Arc<dyn RunningNode>> {
+        let node = self.running_node.get().and_then(Weak::upgrade);
+        node.ok_or_else(|| Error::unavailable("node: stops; ask another"))
     }
 
     /// All alarms, whoever asks.
@@ -98,7 +110,8 @@ impl Feature for Alarms {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
-        operations::operations(&self)
+        let all = operations::operations(&self).into_iter();
+        all.chain(automations::operations::all(&self)).collect()
     }
 
     fn start(self: Arc<Self>, node: Weak<dyn RunningNode>) {
@@ -106,17 +119,22 @@ impl Feature for Alarms {
         self.node.realm.offer_service(needs::watch::TOPIC, Arc::<Self>::downgrade(&self));
         self.node.spawn("watching the series", watch::run(Arc::clone(&self)));
         self.node.spawn("watching the needs", needs::watch::run(Arc::clone(&self)));
+        self.node.spawn("judging the automations", automations::watch::run(Arc::clone(&self)));
     }
 
     fn need_kinds(&self) -> NeedKinds {
-        NeedKinds { ids: &["alarm*"], urgency: Urgency::Requested, are_found_late: false }
+        let ids = &["alarm*", "automation-*"];
+        NeedKinds { ids, urgency: Urgency::Requested, are_found_late: false }
     }
 
     fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
         Box::pin(async move {
             let mut list = self.list(Freshness::Local).await?;
             house::hide_private(&mut list, &self.node.realm)?;
-            Ok(Needs { present: house::needs(&list, now_us), pending: Vec::new() })
+            let mut present = house::needs(&list, now_us);
+            let automations = self.automations.all(Freshness::Local).await?;
+            present.extend(automations.values().filter_map(|record| record.need()));
+            Ok(Needs { present, pending: Vec::new() })
         })
     }
 }

@@ -22,23 +22,23 @@ use serde_json::json;
 use std::sync::Arc;
 
 /// The house shows the names of alarms to each caller with this grant.
-const SEE: &str = "status";
+pub(crate) const SEE: &str = "status";
 /// An error names so many series that are near to a misspelt one.
 const NEAR_MAX: usize = 3;
 /// A series is near if it shares this part of its letters.
 const NEAR_SHARE: f64 = 0.5;
 
-/// Names an alarm.
+/// Names an alarm or an automation.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NameInput {
-    /// The alarm's name.
+    /// Its name.
     pub name: String,
 }
 
 pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
     let managing = || GrantNeeded::new(SYS, MANAGE).at("name");
-    let manage = |name: &str| Ok(Need::new(SYS, MANAGE).at(check_name(name)?));
+    let manage = |name: &str| Ok(Need::new(SYS, MANAGE).at(check_name("alarm", name)?));
     let freezer = json!({"name": "freezer"});
     vec![
         Operation::local_action(
@@ -138,7 +138,7 @@ async fn set_on_series(alarms: &Alarms, rule: Rule) -> Result<AlarmShown> {
 }
 
 /// The present unit of `series`, which must have a reading.
-async fn unit(alarms: &Alarms, context: Context, series: Series) -> Result<String> {
+pub(crate) async fn unit(alarms: &Alarms, context: Context, series: Series) -> Result<String> {
     let view = alarms.actors.realm.view(Freshness::Linearizable).await?;
     let may_see = series_check(alarms, &context)?;
     blocking(move || {
@@ -243,7 +243,7 @@ async fn show(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result
         return Ok(record.details());
     }
     let roster = alarms.actors.roster(context.read).await?;
-    let (state, alarm) = find(&roster, check_name(&name)?)?;
+    let (state, alarm) = find(&roster, check_name("alarm", &name)?)?;
     allow_series(&alarms, &context, &alarm.series).await?;
     let may_see = series_check(&alarms, &context)?;
     let mut history = Vec::new();
@@ -265,12 +265,15 @@ fn unknown(name: &str) -> Error {
     Error::not_found(format!("alarm {name}: is not set; `althing alarm list` shows all alarms"))
 }
 
-fn series_check(alarms: &Alarms, context: &Context) -> Result<impl Fn(&str) -> bool + use<>> {
+pub(crate) fn series_check(
+    alarms: &Alarms,
+    context: &Context,
+) -> Result<impl Fn(&str) -> bool + use<>> {
     let check = ReadCheck::of(&alarms.actors.realm, context, althing_readings::need(""))?;
     Ok(move |series: &str| check.present(althing_readings::need(series).path).is_some())
 }
 
-async fn allow_series(alarms: &Alarms, context: &Context, series: &str) -> Result<()> {
+pub(crate) async fn allow_series(alarms: &Alarms, context: &Context, series: &str) -> Result<()> {
     let need = althing_readings::need(series);
     context.allow(&need).await?;
     match series_check(alarms, context)?(series) {
@@ -280,7 +283,7 @@ async fn allow_series(alarms: &Alarms, context: &Context, series: &str) -> Resul
     }
 }
 
-fn check_is_member(alarms: &Alarms) -> Result<()> {
+pub(crate) fn check_is_member(alarms: &Alarms) -> Result<()> {
     match alarms.actors.realm.observes() {
         true => Err(Error::conflict("alarms: this node only observes the realm; ask a member")),
         false => Ok(()),

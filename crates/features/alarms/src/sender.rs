@@ -17,7 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 /// The pauses after failures in a row.
 const PAUSES: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(300));
 /// After so many failures in a row, the realm learns the reason, and a person is told.
-const FAILURES_TOLD: u32 = 3;
+pub(crate) const FAILURES_TOLD: u32 = 3;
 /// If the rule no longer names a receiver, a notice for that receiver is tried for so long.
 const ORPHAN_MS: u64 = 3_600_000;
 

@@ -1,18 +1,32 @@
-//! Keeps the record of each alarm on needs in a key, which the node writes.
+//! Keeps the record of each alarm on needs and of each automation in a key, which the node writes.
 
-use crate::needs::record::Record;
 use althing_outbound::stored;
 use althing_protocol::{Error, Kind, Result, SecretKey, sys, v1};
 use althing_realm::{Freshness, Realm, blocking, kv};
 use parking_lot::Mutex;
 use prost::Message as _;
+use serde::{Serialize, de::DeserializeOwned};
 use std::{collections::BTreeMap, sync::Arc};
 
-const FOLDER: &str = "/.althing/nodes/alarms/";
 /// A change is planned anew so often if another node writes in between.
 const ATTEMPTS_MAX: usize = 8;
 
-pub(crate) struct Store {
+/// A kind of record.
+pub(crate) trait Stored:
+    Clone + Serialize + DeserializeOwned + Send + Sync + 'static
+{
+    /// Names the folder, and stands in errors.
+    const NOUN: &str;
+
+    /// Whether the two records differ in nothing that a person sets.
+    fn is_set_as(&self, other: &Self) -> bool;
+
+    fn is_finished(&self) -> bool {
+        false
+    }
+}
+
+pub(crate) struct Store<Record> {
     realm: Arc<Realm>,
     secret: SecretKey,
     changing: tokio::sync::Mutex<()>,
@@ -21,14 +35,14 @@ pub(crate) struct Store {
     unwritten: Mutex<BTreeMap<String, (u64, Record)>>,
 }
 
-impl Store {
+impl<Record: Stored> Store<Record> {
     pub(crate) fn new(realm: Arc<Realm>, secret: SecretKey) -> Self {
         Self { realm, secret, changing: Default::default(), unwritten: Mutex::default() }
     }
 
     pub(crate) async fn all(&self, read: Freshness) -> Result<BTreeMap<String, Record>> {
         let view = self.realm.view(read).await?;
-        let all = blocking(move || kv::below(&view, FOLDER)).await?;
+        let all = blocking(move || kv::below(&view, &Self::key(""))).await?;
         let record = |(name, it): (String, _)| self.record(&name, &it).map(|record| (name, record));
         Ok(all.into_iter().filter_map(record).collect())
     }
@@ -61,7 +75,7 @@ impl Store {
     ) -> Result<Option<Record>> {
         let _changing = self.changing.lock().await;
         for _ in 0..ATTEMPTS_MAX {
-            let (view, key) = (self.realm.view(Freshness::Linearizable).await?, key(name));
+            let (view, key) = (self.realm.view(Freshness::Linearizable).await?, Self::key(name));
             let found = blocking(move || kv::get(&view, &key)).await?;
             let revision = found.as_ref().map_or(0, |found| found.modify);
             let old = found.as_ref().and_then(|found| self.record(name, found));
@@ -74,8 +88,7 @@ impl Store {
                 (Ok(true), ..) => self.unwritten.lock().remove(name),
                 // A person's change must not seem stored.
                 (Err(error), Some(old), Some(new))
-                    if error.kind == Kind::Exhausted
-                        && (&old.rule, old.removed) == (&new.rule, new.removed) =>
+                    if error.kind == Kind::Exhausted && old.is_set_as(new) =>
                 {
                     self.unwritten.lock().insert(name.to_owned(), (revision, new.clone()))
                 }
@@ -83,20 +96,22 @@ impl Store {
             };
             return Ok(new);
         }
-        Err(Error::unavailable(format!("alarm {name}: another node keeps changing it; try again")))
+        let noun = Record::NOUN;
+        Err(Error::unavailable(format!("{noun} {name}: another node keeps changing it; try again")))
     }
 
     /// False if the key has another revision. So two leaders cannot both begin a need.
     async fn write(&self, name: &str, revision: u64, value: Option<Vec<u8>>) -> Result<bool> {
-        let condition = v1::Condition::unchanged(key(name), revision);
-        let op = value.map_or_else(|| v1::Op::delete(key(name)), |it| v1::Op::put(key(name), it));
+        let key = || Self::key(name);
+        let condition = v1::Condition::unchanged(key(), revision);
+        let op = value.map_or_else(|| v1::Op::delete(key()), |it| v1::Op::put(key(), it));
         let txn = v1::Txn { conditions: vec![condition], success: vec![op], failure: Vec::new() };
         let mut outcomes = self.realm.submit_as(&self.secret, vec![sys::txn(&txn)]).await?;
         let output = outcomes.pop().unwrap_or_default().into_output()?;
         Ok(v1::TxnResult::decode(output.as_slice()).is_ok_and(|result| result.succeeded))
     }
-}
 
-fn key(name: &str) -> String {
-    format!("{FOLDER}{name}")
+    fn key(name: &str) -> String {
+        format!("/.althing/nodes/{}s/{name}", Record::NOUN)
+    }
 }

@@ -27,8 +27,8 @@ pub(crate) fn rule(rule: &Rule) -> String {
 /// `above -15 °C`, or `silent`.
 pub(crate) fn cause(condition: &Condition, cause: Cause) -> String {
     match limit(condition, cause) {
-        Some(limit) if cause == Cause::Above => format!("above {}", amount(limit, condition)),
-        Some(limit) => format!("below {}", amount(limit, condition)),
+        Some(limit) if cause == Cause::Above => format!("above {}", amount(limit, &condition.unit)),
+        Some(limit) => format!("below {}", amount(limit, &condition.unit)),
         None => "silent".to_owned(),
     }
 }
@@ -41,12 +41,12 @@ fn limit(condition: &Condition, cause: Cause) -> Option<f64> {
     }
 }
 
-fn amount(value: f64, condition: &Condition) -> String {
+pub(crate) fn amount(value: f64, unit: &str) -> String {
     // Sensors and conversions leave digits such as -12.300000190734863.
     let rounded: f64 = format!("{value:.6e}").parse().unwrap_or(value);
     let shown = if value.abs() < 1e7 { rounded } else { value.round() };
     let number = if shown.abs() < 1e15 { shown.to_string() } else { format!("{rounded:e}") };
-    format!("{number} {}", condition.unit).trim_end().to_owned()
+    format!("{number} {unit}").trim_end().to_owned()
 }
 
 /// The end of `firing`, if `notice` tells of the end.
@@ -56,14 +56,16 @@ fn end<'a>(firing: &'a Firing, notice: &Notice) -> Option<&'a End> {
 
 pub(crate) fn text(name: &str, firing: &Firing, notice: &Notice) -> String {
     let Firing { condition, trouble: Trouble { cause: why, value, reason, .. }, .. } = firing;
-    let series = &condition.series;
+    let Condition { series, unit, .. } = condition;
     let over = match end(firing, notice) {
         None => {
-            let detail = value.map(|value| amount(value, condition)).or_else(|| reason.clone());
+            let detail = value.map(|value| amount(value, unit)).or_else(|| reason.clone());
             let detail = detail.map(|detail| format!(" ({detail})")).unwrap_or_default();
             return format!("Alarm {name}: {series} is {}{detail}.", cause(condition, *why));
         }
-        Some(End::Back { value }) => format!("{series} is back at {}", amount(*value, condition)),
+        Some(End::Back { value }) => {
+            format!("{series} is back at {}", amount(*value, unit))
+        }
         Some(End::Superseded) => {
             format!("{series} has other trouble now, and another alarm follows")
         }
@@ -114,14 +116,13 @@ mod tests {
 
     #[test]
     fn numbers_are_short() {
-        let condition = crate::tests::rule(0).condition;
         for (value, shown) in [
             (-12.300_000_190_734_863, "-12.3 °C"),
             (0.000_25, "0.00025 °C"),
             (123_456_789.4, "123456789 °C"),
             (1e300, "1e300 °C"),
         ] {
-            assert_eq!(amount(value, &condition), shown);
+            assert_eq!(amount(value, "°C"), shown);
         }
     }
 }

@@ -75,7 +75,10 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
             api::MQTT_PUBLISH,
             "Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it.",
             GrantNeeded::new(SYS, "mqtt.publish").at("topic"),
-            |input: &PublishInput| Ok(Need::new(SYS, "mqtt.publish").at(input.topic.as_str())),
+            |input: &PublishInput| {
+                check_topic(&input.topic)?;
+                Ok(Need::new(SYS, "mqtt.publish").at(input.topic.as_str()))
+            },
             with(mqtt, publish),
         )
         .example(json!({"topic": "cmnd/plug/POWER", "payload": "ON"})),
@@ -164,7 +167,6 @@ pub struct PublishInput {
 
 async fn publish(mqtt: Arc<Mqtt>, _: Context, input: PublishInput) -> Result<Nothing> {
     let PublishInput { topic, payload, retain } = input;
-    check_topic(&topic)?;
     if payload.len() > MESSAGE_BYTES_MAX {
         return Err(Error::invalid(format!("payload: wants at most {MESSAGE_BYTES_MAX} bytes")));
     }

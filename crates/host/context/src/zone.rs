@@ -48,6 +48,14 @@ impl Zone {
         Self::find(text)
     }
 
+    /// The zone that a client has named. A client must not choose a file of the node.
+    pub fn of_caller(text: &str) -> Result<Self> {
+        if text.starts_with('/') || text.contains("..") {
+            return Err(Error::invalid(format!("zone {text:?}: is a path; {REMEDY}")));
+        }
+        Self::of_flag(text)
+    }
+
     /// `text` is a name, the absolute path of a file, or a rule. The realm checks a rule.
     fn find(text: &str) -> Result<Self> {
         if text.eq_ignore_ascii_case("UTC") {

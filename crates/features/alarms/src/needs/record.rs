@@ -2,6 +2,7 @@
 
 use crate::data::{Delivery, Fate, Notice, Rule};
 use crate::evaluator::{Now, doubled_calm_ms};
+use crate::store::Stored;
 use althing_context::{NeedReport, ReportedNeed};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +19,7 @@ const HISTORY_MAX: usize = 20;
 const TEXT_BYTES_MAX: usize = 600;
 
 /// The report of each member. None if the member gave none.
-pub(super) type Reports = BTreeMap<u64, Option<NeedReport>>;
+pub(crate) type Reports = BTreeMap<u64, Option<NeedReport>>;
 /// Since when each need is gone, by the leader's own clock.
 pub(super) type Absences = BTreeMap<String, u64>;
 
@@ -68,6 +69,18 @@ pub(super) enum End {
     Removed,
 }
 
+impl Stored for Record {
+    const NOUN: &str = "alarm";
+
+    fn is_set_as(&self, other: &Self) -> bool {
+        (&self.rule, self.removed) == (&other.rule, other.removed)
+    }
+
+    fn is_finished(&self) -> bool {
+        self.removed && self.owed().next().is_none()
+    }
+}
+
 impl Record {
     /// Another rule keeps the needs that the receivers know.
     pub(crate) fn with_rule(old: Option<Self>, rule: Rule) -> Self {
@@ -83,10 +96,6 @@ impl Record {
         for open in std::mem::take(&mut self.open) {
             self.tell(&open, &open.told, Some(End::Removed), at_ms);
         }
-    }
-
-    pub(crate) fn is_finished(&self) -> bool {
-        self.removed && self.owed().next().is_none()
     }
 
     /// The deliveries that the alarm owes, oldest first.

@@ -3,6 +3,7 @@
 use super::record::{Absences, Reports};
 use crate::{
     Alarms,
+    api::When,
     evaluator::Now,
     sender::{NoticeSenders, Outbox},
 };
@@ -46,13 +47,17 @@ async fn look(
     let mut before = std::mem::take(absences);
     // A realm that has stopped or lacks a majority says so itself.
     let records = alarms.needs.all(Freshness::Local).await.unwrap_or_default();
-    if records.is_empty() {
+    let automations = alarms.automations.all(Freshness::Local).await.unwrap_or_default();
+    let is_awaited = automations.values().any(|it| matches!(it.rule.when, When::Need { .. }));
+    if records.is_empty() && !is_awaited {
+        alarms.reports.lock().clear();
         return Ok(());
     }
     let Ok(mut reports) = reports(alarms).await else { return Ok(()) };
     if led < SETTLE {
         reports.values_mut().flatten().for_each(|report| report.unknown.push("*".into()));
     }
+    alarms.reports.lock().clone_from(&reports);
     let now = Now { watched_ms: led.as_millis() as u64, log_ms: alarms.actors.now_ms()? };
     let mut noted = Ok(());
     for name in records.into_keys() {
@@ -98,9 +103,7 @@ impl PeerService for Alarms {
             })?;
             // A member that was away would report needs that have ended since.
             self.actors.realm.view(Freshness::AtLeast(index)).await?;
-            let node = self.running_node.get().and_then(std::sync::Weak::upgrade);
-            let node = node.ok_or_else(|| Error::unavailable("node: stops; ask another"))?;
-            Ok(stored::encode(&node.need_report().await?)?.into())
+            Ok(stored::encode(&self.running_node()?.need_report().await?)?.into())
         })
     }
 }

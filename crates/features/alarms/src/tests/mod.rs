@@ -1,6 +1,7 @@
 //! Alarms with the real actor, in a realm of one node. Webhooks and broker are a list in memory.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
+mod automations;
 mod life;
 mod refusals;
 

@@ -1,0 +1,14 @@
+//! Automations: rules that switch things. Each is a `record` in the `store`.
+//!
+//! ```text
+//!   on the leader:   readings, needs, clock ──> watch ──> record ── owed ──> acting ──> any action
+//! ```
+
+mod acting;
+pub(crate) mod operations;
+pub(crate) mod record;
+pub(crate) mod rule;
+pub(crate) mod shown;
+#[cfg(test)]
+mod tests;
+pub(crate) mod watch;

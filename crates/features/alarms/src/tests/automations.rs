@@ -1,0 +1,156 @@
+//! Automations in a realm of one node. The plug is a list in memory.
+
+use super::{FOUNDER, SERIES, World, with};
+use crate::api::NameInput;
+use althing_context::Feature as _;
+use althing_operations::{GrantNeeded, Need, Nothing, Operation};
+use althing_protocol::{Kind, Result, SYS, sys, v1};
+use althing_realm::Freshness;
+use althing_test_host::{key, refused, until};
+use serde_json::{Value, json};
+use std::sync::{Arc, Mutex};
+
+const SET: &str = "action:automation.set.v1";
+const REMOVE: &str = "action:automation.remove.v1";
+const AUTHOR: u8 = 2;
+
+type Plug = Mutex<Vec<String>>;
+
+/// The message `hang` never gets an answer.
+fn plug_operations(plug: &Arc<Plug>) -> Vec<Operation> {
+    let run = althing_operations::with(plug, |plug: Arc<Plug>, _, input: NameInput| async move {
+        if input.name == "hang" {
+            std::future::pending::<()>().await;
+        }
+        plug.lock().unwrap().push(input.name);
+        Ok(Nothing {})
+    });
+    let need = |_: &NameInput| Ok(Need::new(SYS, "plug"));
+    let grant = GrantNeeded::new(SYS, "plug");
+    vec![Operation::local_action("action:plug.set.v1", "Switches.", grant, need, run)]
+}
+
+async fn house() -> (World, Arc<Plug>) {
+    let mut world = World::bare(althing_capsules::grants(&[key(FOUNDER).public()])).await;
+    let plug = Arc::<Plug>::default();
+    world.node.offer(&plug, plug_operations);
+    world.restart().await;
+    (world, plug)
+}
+
+fn send(message: &str) -> Value {
+    json!({"operation": "action:plug.set.v1", "input": {"name": message}})
+}
+
+fn cool(fields: Value) -> Value {
+    let when = json!({"kind": "limit", "series": SERIES, "above": -15});
+    with(json!({"name": "cool", "when": when, "on": send("on"), "off": send("off")}), fields)
+}
+
+async fn has(plug: &Plug, messages: &[&str]) {
+    until("the messages", async || plug.lock().unwrap().len() >= messages.len()).await;
+    assert_eq!(*plug.lock().unwrap(), messages);
+}
+
+impl World {
+    async fn automation_as(&self, caller: u8) -> Result<Value> {
+        self.call_as(caller, "query:automation.show.v1", json!({"name": "cool"})).await
+    }
+
+    async fn give(&self, caller: u8, method: &str) {
+        let subject = format!("key:{}", key(caller).public());
+        let (program, method) = (SYS.into(), method.into());
+        self.run(sys::grant(&v1::Grant { subject, program, method, ..v1::Grant::default() })).await;
+    }
+
+    /// The ids of the grants that have exactly this method.
+    async fn grants_for(&self, method: &str) -> Vec<u64> {
+        let view = self.realm.view(Freshness::Linearizable).await.unwrap();
+        let all = self.realm.grant_list(&view).unwrap();
+        all.into_iter().filter(|(_, grant)| grant.method == method).map(|(id, _)| id).collect()
+    }
+
+    async fn automation_fails(&self, words: &str) {
+        let has_failed =
+            |shown: Value| shown["failure"].as_str().is_some_and(|it| it.contains(words));
+        until(words, async || has_failed(self.automation_as(FOUNDER).await.unwrap())).await;
+    }
+}
+
+#[tokio::test]
+async fn an_automation_that_hangs_holds_up_no_other_and_a_pause_holds() {
+    let (world, plug) = house().await;
+    world.call(SET, cool(json!({"name": "a", "on": send("hang")}))).await.unwrap();
+    world.call(SET, cool(json!({}))).await.unwrap();
+    world.measure(-9.0).await;
+    has(&plug, &["on"]).await;
+    let hanging = world.call(REMOVE, json!({"name": "a"})).await.unwrap();
+    assert_eq!(hanging["name"], "a");
+
+    let pause = async |paused: bool| {
+        let input = json!({"name": "cool", "paused": paused});
+        world.call("action:automation.pause.v1", input).await.unwrap()
+    };
+    assert_eq!(pause(true).await["state"], "paused");
+    world.measure(-18.0).await;
+    world.call(SET, cool(json!({"name": "witness", "when": {"kind": "limit", "series": SERIES, "below": 0}, "on": send("seen")}))).await.unwrap();
+    has(&plug, &["on", "seen"]).await;
+    pause(false).await;
+    has(&plug, &["on", "seen", "off"]).await;
+}
+
+#[tokio::test]
+async fn an_automation_has_the_rights_of_its_author_at_each_act() {
+    let (world, plug) = house().await;
+    for method in ["automation", "list", "plug"] {
+        refused(world.call_as(AUTHOR, SET, cool(json!({}))).await, Kind::Denied, method);
+        world.give(AUTHOR, method).await;
+    }
+    world.call_as(AUTHOR, SET, cool(json!({}))).await.unwrap();
+    world.measure(-9.0).await;
+    has(&plug, &["on"]).await;
+    until("the record", async || world.automation_as(FOUNDER).await.unwrap()["owes"] == false)
+        .await;
+
+    world.run(sys::revoke(world.grants_for("plug").await[0])).await;
+    world.measure(-18.0).await;
+    world.automation_fails("sys/plug").await;
+    let needs = world.alarms.needs(0).await.unwrap().present;
+    assert!(needs[0].id == "automation-cool" && !format!("{needs:?}").contains(SERIES));
+    assert_eq!(*plug.lock().unwrap(), ["on"]);
+    world.give(AUTHOR, "plug").await;
+    has(&plug, &["on", "off"]).await;
+
+    world.give(3, "status").await;
+    refused(world.automation_as(3).await, Kind::NotFound, "is not set");
+}
+
+#[tokio::test]
+async fn bad_rules_and_hostile_names_are_refused() {
+    let (world, _) = house().await;
+    let call =
+        |operation: &str, input: Value| json!({"on": {"operation": operation, "input": input}});
+    let limit = |fields| json!({"when": with(json!({"kind": "limit", "series": SERIES}), fields)});
+    let night = json!({"from": "22:00", "to": "06:00"});
+    for (fields, words) in [
+        (json!({"name": "../alarms/x"}), "is no name"),
+        (json!({"name": "<b>\u{1b}[2J"}), "is no name"),
+        (limit(json!({})), "wants one limit"),
+        (limit(json!({"above": 1, "release": 2})), "swap"),
+        (json!({"when": {"kind": "change", "series": SERIES}}), "is a moment"),
+        (json!({"when": {"kind": "time", "at": "24:00", "until": "*:*"}}), "like 18:30"),
+        (json!({"only_between": night, "zone": "../zoneinfo/UTC"}), "is a path"),
+        (json!({"gap_seconds": u64::MAX}), "31 days"),
+        (json!({"on": send(&"x".repeat(9_000))}), "8 KiB"),
+        (call("action:plug.set.v1", json!({"nmae": "on"})), "unknown field"),
+        (call("query:alarm.list.v1", json!({})), "no automation can run this"),
+        (call(REMOVE, json!({"name": "cool"})), "no automation can run this"),
+        (call("action:grant.revoke.v1", json!({"id": 1})), "no automation can run this"),
+    ] {
+        refused(world.call(SET, cool(fields)).await, Kind::Invalid, words);
+    }
+    for name in 0..64 {
+        world.call(SET, cool(json!({"name": name.to_string()}))).await.unwrap();
+    }
+    refused(world.call(SET, cool(json!({}))).await, Kind::Exhausted, "which is the limit");
+}

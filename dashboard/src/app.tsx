@@ -14,6 +14,7 @@ import {
   partsFor,
 } from "./components/navigation.tsx";
 import { Old } from "./components/old.tsx";
+import { SearchBox } from "./components/search-box.tsx";
 import { TabOnly } from "./components/tab-only.tsx";
 import { Warned } from "./components/warned.tsx";
 import { house, link } from "./live.ts";
@@ -55,6 +56,8 @@ import { signOut, token } from "./session.ts";
 import { plain } from "./words.ts";
 
 const Automations = lazy(() => import("./pages/automations.tsx").then((it) => it.Automations));
+
+const SearchPage = lazy(() => import("./pages/search.tsx").then((it) => it.SearchPage));
 
 export function App() {
   const used = useCell(token);
@@ -105,6 +108,7 @@ function Signed() {
       </button>
       <Navigation here={here} />
       <main ref={content} tabIndex={-1} class={isOld ? "old" : ""}>
+        <SearchBox here={here} />
         {isOld && <Old />}
         <TabOnly />
         <Guarded key={JSON.stringify(here)} here={here} />
@@ -158,6 +162,8 @@ function Page({ here }: { here: Route }) {
       return <FolderPage folder={here.folder} after={here.after} />;
     case "capsule":
       return <CapsulePage path={here.path} />;
+    case "search":
+      return <SearchPage text={here.text} />;
     case "policies":
       return <PoliciesPage />;
     case "trash":

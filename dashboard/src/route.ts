@@ -10,6 +10,7 @@ export type Route =
   | { page: "folder"; folder: string; after: string | null }
   | { page: "capsule" | "receipt" | "trash"; path: string }
   | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" | "care" }
+  | { page: "search"; text: string }
   | { page: "job"; id: number }
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
   | { page: "series" | "new-alarm"; series: string }
@@ -51,6 +52,7 @@ export const to = {
   extension: (name: string) => `#/extensions/${encodeURIComponent(name)}`,
   /** If `path` ends with a slash, the page shows a folder. */
   capsule: (path: string) => `#/capsules${pathOf(path)}`,
+  search: (text: string) => `#/search/${encodeURIComponent(text)}`,
   trash: (folder: string) => `#/trash${pathOf(folder)}`,
   folderAfter: (folder: string, after: string) =>
     `#/capsules${pathOf(folder)}?after=${pathOf(after)}`,
@@ -113,6 +115,7 @@ export function parse(hash: string): Route {
   if (page === "receipts")
     return name === "" ? { page } : { page: "receipt", path: `/${page}/${name}` };
   if (page === "actors" && name !== "") return { page: "actor", actor: name };
+  if (page === "search" && name !== "") return { page, text: name };
   if (page === "trash") return { page, path: `/${name}` };
   if (page === "jobs") return inJobs(name);
   if (page === "capsules") return inCapsules(rest.join("/"));

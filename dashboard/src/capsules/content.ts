@@ -10,16 +10,25 @@ import { addressOf, nameIn } from "./path.ts";
 import type { Capsule } from "./types.ts";
 
 const TEXT_BYTES_MAX = 16 << 10;
-const PICTURE_BYTES_MAX = 24 << 20;
+export const PICTURE_BYTES_MAX = 24 << 20;
 /** A link cannot carry the token, so the browser holds all bytes before it saves them. */
 const DOWNLOAD_BYTES_MAX = 1 << 30;
 /** A browser may ask the person before it reads the address of a download. */
 const SAVING_MS = 60_000;
 export const RASTER = /^image\/(avif|bmp|gif|jpeg|png|webp)\b/i;
 
+/** Some clients give each file the type `application/octet-stream`. */
+export function isPicture({ path, content_type }: { path: string; content_type: string }): boolean {
+  const hasEnding = /\.(avif|bmp|gif|hei[cf]|jpe?g|png|webp)$/i.test(path);
+  return hasEnding || RASTER.test(content_type) || /^image\/hei[cf]\b/i.test(content_type);
+}
+
+/** The facts that a read of a capsule needs. */
+export type Readable = Pick<Capsule, "path" | "size" | "transforms" | "result" | "failure">;
+
 /** A capsule before its transforms if `isRaw`, else after them. */
-export interface Source {
-  capsule: Capsule;
+export interface Source<T = Readable> {
+  capsule: T;
   isRaw: boolean;
 }
 
@@ -33,7 +42,7 @@ export function sizeOf({ capsule, isRaw }: Source): number | undefined {
   return isRaw || capsule.transforms.length === 0 ? capsule.size : capsule.result?.size;
 }
 
-export async function preview(source: Source, signal: AbortSignal): Promise<Preview> {
+export async function preview(source: Source<Capsule>, signal: AbortSignal): Promise<Preview> {
   const type = RASTER.exec(source.capsule.content_type)?.[0];
   if (type === undefined) return textIn(await beginning(source, TEXT_BYTES_MAX, signal));
   const bytes = await whole(source, PICTURE_BYTES_MAX, signal);
@@ -76,7 +85,7 @@ export function save(bytes: Blob | string, name: string): void {
 }
 
 /** All bytes, or null if there are more than `most`. */
-async function whole(source: Source, most: number, signal: AbortSignal, tell?: Progress) {
+export async function whole(source: Source, most: number, signal: AbortSignal, tell?: Progress) {
   if ((sizeOf(source) ?? 0) > most) return null;
   const bytes = await beginning(source, most, signal, tell);
   return bytes.size > most ? null : bytes;

@@ -1,7 +1,9 @@
 // One file on its way into a capsule. A transfer never replaces a value.
 
 import { Away, call, fetchOk, isKind } from "../api.ts";
+import { isPicture } from "./content.ts";
 import { addressOf, marked } from "./path.ts";
+import { timesOf } from "./taken.ts";
 import type { Stat } from "./types.ts";
 
 const PIECE_BYTES = 1 << 20;
@@ -38,10 +40,11 @@ export class Transfer {
       onProgress();
       await this.sendPiece(signal);
     } while (this.sent < size);
+    const times = isPicture({ path: this.path, content_type: type }) && (await timesOf(this.file));
     signal.throwIfAborted();
     this.mayBeWritten = true;
     onProgress();
-    const facts = { size, content_type: type, metadata: { [UPLOAD]: this.name } };
+    const facts = { size, content_type: type, metadata: { ...times, [UPLOAD]: this.name } };
     await call("action:capsule.put.v1", { ...id, ...facts, if_revision: 0 });
   }
 

@@ -61,9 +61,12 @@ async function work(): Promise<void> {
   // A page that is loaded again has lost its files, so the browser asks first.
   const warn = (event: Event) => event.preventDefault();
   window.addEventListener("beforeunload", warn);
+  // A phone stops the page when its screen goes dark.
+  const awake = navigator.wakeLock?.request().catch(() => null);
   const next = () => uploads.value.find(({ state }) => state === "waiting");
   for (let upload = next(); upload; upload = next()) await send(upload);
   window.removeEventListener("beforeunload", warn);
+  void awake?.then((lock) => lock?.release());
   isWorking = false;
   askAgain();
 }

@@ -11,6 +11,7 @@ export const OF_CAPSULES: Route["page"][] = [
   "policies",
   "store",
   "trash",
+  "search",
   "datasets",
   "dataset",
 ];

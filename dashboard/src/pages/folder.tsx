@@ -1,18 +1,28 @@
+import { useRef, useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import { isDenied } from "../api.ts";
+import { isPicture } from "../capsules/content.ts";
 import { nameIn } from "../capsules/path.ts";
 import type { Capsule, Listing } from "../capsules/types.ts";
 import { AddFiles } from "../components/capsules/add-files.tsx";
+import { FolderItem } from "../components/capsules/folder-item.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
 import { Command } from "../components/command.tsx";
+import { lazy } from "../components/lazy.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Time } from "../components/time.tsx";
 import { to } from "../route.ts";
 import { plain, size } from "../words.ts";
 
 const PAGE_ITEMS = 50;
+
+const Gallery = lazy(() => import("../components/capsules/gallery.tsx").then((it) => it.Gallery));
+
+type View = "grid" | "list";
+/** The views that the person has chosen in this tab. */
+const chosen = new Map<string, View>();
 
 interface Props {
   folder: string;
@@ -59,11 +69,37 @@ export function FolderPage({ folder, after }: Props) {
 function Contents({ folder, after }: Props) {
   const input = { prefix: folder, after, limit: PAGE_ITEMS };
   const { value, error } = useAnswer<Listing>("query:capsule.list.v1", input);
+  const [choice, setChoice] = useState(after === null ? chosen.get(folder) : "list");
+  const wasGrid = useRef(false);
   if (value === null || isDenied(error)) return <Problem error={error} />;
   // Clients of S3 mark a folder with an empty capsule at its path.
   const capsules = value.capsules.filter(({ path }) => path !== folder);
+  const pictures = capsules.filter(isPicture).length;
+  // The grid stays when its last picture is deleted, because it has the undo.
+  wasGrid.current ||= pictures > capsules.length / 2;
+  const isGrid = choice === undefined ? wasGrid.current : choice === "grid";
+  const turn = () => {
+    chosen.set(folder, isGrid ? "list" : "grid");
+    setChoice(chosen.get(folder));
+  };
+  const switcher = (isGrid || pictures > 0 || value.next) && (
+    <p>
+      <button type="button" onClick={turn}>
+        {isGrid ? "Show as a list" : "Show the pictures"}
+      </button>
+    </p>
+  );
+  if (isGrid) {
+    return (
+      <>
+        {switcher}
+        <Gallery folder={folder} />
+      </>
+    );
+  }
   return (
     <>
+      {switcher}
       <Problem error={error} />
       {capsules.length + value.folders.length === 0 && <Empty folder={folder} after={after} />}
       <ul class="list files">
@@ -98,18 +134,6 @@ function Empty({ folder, after }: Props) {
       </p>
       <Command>althing capsule put photo.jpg /photos/photo.jpg</Command>
     </div>
-  );
-}
-
-function FolderItem({ path, name }: { path: string; name: string }) {
-  return (
-    <li>
-      <a href={to.capsule(path)}>
-        <b>{plain(name)}/</b>
-        <span />
-        <span class="soft">folder</span>
-      </a>
-    </li>
   );
 }
 

@@ -7,6 +7,7 @@ import { extname, join } from "node:path";
 import type { Reading } from "../../src/types.ts";
 import { KINDS } from "../support/browser.ts";
 import { Home, nowUs } from "./home.ts";
+import { Photos } from "./photos.ts";
 import { picture } from "./picture.ts";
 
 /** The policy of nodes, as strict as the page bears it. */
@@ -26,6 +27,7 @@ interface Refused {
 
 export class MadeUpNode {
   readonly home = new Home();
+  readonly photos = new Photos();
   /** What the page plugin makes. */
   html = "<h1>The weather</h1><p>It is warm.</p>";
   /** Operations that were called, the newest last. */
@@ -85,6 +87,7 @@ export class MadeUpNode {
       return send(response, 401, { error: { kind: "denied", message: "the token is unknown" } });
     }
     if (path === "/v1/live") return this.live(response);
+    if (path.startsWith("/v1/capsules/")) return this.photos.read(response);
     if (path === "/v1/board/screen.png") {
       response.writeHead(200, { "content-type": "image/png" }).end(picture());
       return;
@@ -120,6 +123,8 @@ export class MadeUpNode {
         return { names: [] };
       case "query:program.list.v1":
         return { programs: [] };
+      case "query:capsule.list.v1":
+        return this.photos.list(input);
       case "query:capsule.health.v1":
         return { capsules: 0, bytes: 0 };
       case "query:jobs.overview.v1":

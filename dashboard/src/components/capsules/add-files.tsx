@@ -7,6 +7,8 @@ import { PathField } from "./path-field.tsx";
 
 type Take = (files: File[], hasFolder?: boolean) => void;
 
+/** With these types, a phone opens its camera roll. */
+const ROLL = "image/*,video/*";
 const NO_FOLDERS = "Nothing was added: the page takes no folders. Drop the files inside.";
 const TOO_MANY = `Nothing was added: at most ${number(UPLOADS_MAX)} files can wait. Choose fewer.`;
 
@@ -29,6 +31,7 @@ export function AddFiles({ folder, only }: Props) {
     <>
       <div class={isDragging ? "buttons dragging" : "buttons"}>
         <Picker label="Add files" take={take} accept={only} />
+        {only === undefined && <Picker label="Add photos" take={take} accept={ROLL} />}
         <Picker label="Take a photo" take={take} isCamera />
         {only === undefined && (
           <button type="button" aria-expanded={isNaming} onClick={() => setNaming(!isNaming)}>
@@ -70,7 +73,7 @@ function Picker({ label, take, accept, isCamera }: PickerProps) {
     <>
       <button
         type="button"
-        class={isCamera ? "camera" : "first"}
+        class={isCamera || accept === ROLL ? "camera" : "first"}
         onClick={() => input.current?.click()}
       >
         {label}

@@ -1,12 +1,13 @@
 import { useEffect, useState } from "preact/hooks";
 import { Away, isDenied } from "../../api.ts";
 import { download, type Preview, preview, type Source, sizeOf } from "../../capsules/content.ts";
+import type { Capsule } from "../../capsules/types.ts";
 import { link } from "../../live.ts";
 import { number, plain, size } from "../../words.ts";
 import { Denied } from "../problem.tsx";
 
 /** The bytes before or after the transforms. They are read once: for other bytes, give another `key`. */
-export function Side({ title, ...source }: Source & { title: string }) {
+export function Side({ title, ...source }: Source<Capsule> & { title: string }) {
   const [shown, again] = usePreview(source);
   const bytes = sizeOf(source);
   const failure = source.isRaw ? undefined : source.capsule.failure;
@@ -35,7 +36,7 @@ export function Side({ title, ...source }: Source & { title: string }) {
   );
 }
 
-function usePreview(source: Source): [shown: Preview | Error | null, again: () => void] {
+function usePreview(source: Source<Capsule>): [shown: Preview | Error | null, again: () => void] {
   const [shown, setShown] = useState<Preview | Error | null>(null);
   const [turn, setTurn] = useState(0);
   const again = () => setTurn((last) => last + 1);

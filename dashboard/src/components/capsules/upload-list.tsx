@@ -5,30 +5,63 @@ import { to } from "../../route.ts";
 import { count, number, plain, size } from "../../words.ts";
 import { Problem } from "../problem.tsx";
 
+/** A thousand lines would be drawn again with each piece of a file. */
+const SHOWN_MAX = 20;
+/** If not all uploads are shown, these come first. */
+const URGENCY: Upload["state"][] = ["interrupted", "sending", "failed", "waiting", "done"];
+
 type LinkTo = (path: string) => string;
 
 export function UploadList({ linkTo = to.capsule }: { linkTo?: LinkTo }) {
   const all = useCell(uploads);
   if (all.length === 0) return null;
   const done = all.filter(({ state }) => state === "done").length;
-  const failed = all.filter(({ state }) => state === "failed").length;
+  const failed = all.filter(({ state }) => state === "failed");
+  const shown =
+    all.length <= SHOWN_MAX
+      ? all
+      : URGENCY.flatMap((first) => all.filter(({ state }) => state === first)).slice(0, SHOWN_MAX);
   return (
     <section class="card uploads" aria-label="Uploads">
       <div class="apart">
         <p role="status">
           {number(done)} of {count(all.length, "file")} added
-          {failed > 0 && `, ${number(failed)} failed`}.
+          {failed.length > 0 && `, ${number(failed.length)} failed`}.
         </p>
         <button type="button" class="quiet" onClick={() => forgetUploads()}>
           {all.every(isOver) ? "Close" : "Stop all"}
         </button>
       </div>
+      {all.length > 1 && !all.every(isOver) && <Whole all={all} />}
+      {failed.length > 1 && (
+        <div class="buttons">
+          <button type="button" onClick={() => failed.forEach(retry)}>
+            Try all {number(failed.length)} again
+          </button>
+        </div>
+      )}
       <ul>
-        {all.map((upload) => (
+        {shown.map((upload) => (
           <Item key={upload.transfer.name} upload={upload} linkTo={linkTo} />
         ))}
+        {all.length > shown.length && (
+          <li class="soft">And {count(all.length - shown.length, "more file")}.</li>
+        )}
       </ul>
     </section>
+  );
+}
+
+/** A file that has failed counts as over, so the bar reaches its end. */
+function Whole({ all }: { all: readonly Upload[] }) {
+  const sum = (bytes: (upload: Upload) => number) => all.reduce((sum, it) => sum + bytes(it), 0);
+  const total = sum(({ transfer }) => transfer.file.size);
+  const over = sum((it) => (isOver(it) ? it.transfer.file.size : it.transfer.sent));
+  return (
+    <>
+      <small>{size(total - over)} to go. Keep this page open.</small>
+      <progress aria-label="All uploads" max={total || 1} value={over} />
+    </>
   );
 }
 

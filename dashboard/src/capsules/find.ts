@@ -1,0 +1,60 @@
+// Finds files by name and by meaning, in all folders that a token may list.
+
+import { call } from "../api.ts";
+
+const PAGE_ITEMS = 100;
+const SIMILAR_MAX = 20;
+/** A search by meaning gives the nearest files, however far they are. */
+const SCORE_MIN = 0.2;
+
+/** An entry of the tree, as far as a result shows it. */
+export interface Found {
+  path: string;
+  size: number;
+  revision: number;
+  content_type: string;
+}
+
+/** A plain value has no type. */
+type Entry = Omit<Found, "content_type"> & { content_type?: string };
+
+/** Each picture below `/photos` would come a second time, as its thumbnail. */
+function isFile(entry: Entry): entry is Found {
+  return entry.content_type !== undefined && !/^\/processed_photos\/|\/$/.test(entry.path);
+}
+
+/** The node looks at a bounded number of keys for a page, so an empty page is not the end. */
+export async function* byName(
+  folders: string[],
+  text: string,
+  signal: AbortSignal,
+): AsyncGenerator<Found, void> {
+  for (const path of folders) {
+    let after: string | null = null;
+    do {
+      signal.throwIfAborted();
+      const input = { path, text, after, limit: PAGE_ITEMS };
+      const page: { entries: Entry[]; next?: string } = await call("query:vdfs.search.v1", input);
+      yield* page.entries.filter(isFile);
+      after = page.next ?? null;
+    } while (after !== null);
+  }
+}
+
+/** The nearest first. Null if the realm lacks the model. */
+export async function byMeaning(folders: string[], text: string): Promise<Found[] | null> {
+  type Models = { models: { name: string; installed: boolean }[] };
+  const { models } = await call<Models>("query:models.list.v1");
+  if (!models.some(({ name, installed }) => name === "embeddings" && installed)) return null;
+  const all: { score: number; entry: Entry }[] = [];
+  for (const path of folders) {
+    const input = { path, text, limit: 2 * SIMILAR_MAX };
+    const { results } = await call<{ results: typeof all }>("query:vdfs.search_similar.v1", input);
+    all.push(...results.filter(({ score }) => score >= SCORE_MIN));
+  }
+  all.sort((one, other) => other.score - one.score);
+  return all
+    .map(({ entry }) => entry)
+    .filter(isFile)
+    .slice(0, SIMILAR_MAX);
+}

@@ -1,0 +1,127 @@
+import type { RefObject } from "preact";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { Photo } from "../../capsules/album.ts";
+import { type Layout, layOut, rowAt } from "../../capsules/grid.ts";
+import { nameIn } from "../../capsules/path.ts";
+import { plain } from "../../words.ts";
+import { Thumbnail } from "./thumbnail.tsx";
+
+/** Rows exist so far beyond the screen, so that Tab finds the next one. */
+const BEYOND_PIXELS = 400;
+/** The grid is drawn again after so much scrolling. */
+const STEP_PIXELS = 100;
+
+const day = new Intl.DateTimeFormat(undefined, { dateStyle: "full" });
+const month = new Intl.DateTimeFormat(undefined, { month: "long", year: "numeric" });
+
+interface Props {
+  photos: Photo[];
+  /** The grid scrolls to this photo, and gives it the focus. */
+  focus: { at: number } | null;
+  open: (photo: Photo) => void;
+}
+
+/** Photos by day. Only the rows near the screen exist. */
+export function Grid({ photos, focus, open }: Props) {
+  const grid = useRef<HTMLDivElement>(null);
+  const { width, from, to } = useWindow(grid);
+  const layout = useMemo(() => layOut(width > 0 ? photos : [], width), [photos, width]);
+  const { rows, side, height } = layout;
+  const wanted = useRef<number | null>(null);
+  const scrollTo = (top: number) =>
+    window.scrollBy(0, (grid.current?.getBoundingClientRect().top ?? 0) + top);
+  const tile = (at: number | null) => grid.current?.querySelector<HTMLElement>(`[data-at="${at}"]`);
+  useLayoutEffect(() => {
+    wanted.current = focus?.at ?? null;
+    const row = focus && rows[rowAt(rows, "first", focus.at)];
+    if (row && !tile(focus.at)) scrollTo(row.top - window.innerHeight / 3);
+  }, [focus]);
+  // After a jump, the tile comes with a later drawing.
+  useLayoutEffect(() => {
+    const found = tile(wanted.current);
+    if (!found) return;
+    wanted.current = null;
+    found.focus();
+  });
+  return (
+    <>
+      <Months photos={photos} layout={layout} scrollTo={scrollTo} />
+      <div ref={grid} class="grid" style={{ height: `${height}px`, "--side": `${side}px` }}>
+        {rows.slice(rowAt(rows, "top", from), rowAt(rows, "top", to) + 1).map((row) => (
+          <div key={row.top} style={{ top: `${row.top}px` }}>
+            {row.beginsDay && <h2>{day.format(photos[row.first]?.ms)}</h2>}
+            {photos.slice(row.first, row.end).map((photo, column) => (
+              <button
+                key={photo.path}
+                type="button"
+                data-at={row.first + column}
+                onClick={() => open(photo)}
+              >
+                <span class="unseen">{plain(nameIn(photo.path))}</span>
+                <Thumbnail picture={photo} />
+              </button>
+            ))}
+          </div>
+        ))}
+      </div>
+    </>
+  );
+}
+
+/** The width of `element`, and its part that is on the screen or near it. */
+function useWindow(element: RefObject<HTMLElement | null>) {
+  const [seen, setSeen] = useState({ width: 0, from: 0, to: 0 });
+  useLayoutEffect(() => {
+    const measure = () => {
+      if (element.current === null) return;
+      const { width, top } = element.current.getBoundingClientRect();
+      const from = Math.round(-top / STEP_PIXELS) * STEP_PIXELS - BEYOND_PIXELS;
+      const to = from + window.innerHeight + 2 * BEYOND_PIXELS;
+      setSeen((last) =>
+        last.width === width && last.from === from && last.to === to ? last : { width, from, to },
+      );
+    };
+    measure();
+    // The things above the grid grow and shrink, like the list of uploads.
+    const observer = new ResizeObserver(() => requestAnimationFrame(measure));
+    observer.observe(document.body);
+    const stop = new AbortController();
+    for (const type of ["scroll", "resize"]) window.addEventListener(type, measure, stop);
+    return () => {
+      observer.disconnect();
+      stop.abort();
+    };
+  }, []);
+  return seen;
+}
+
+function Months(props: { photos: Photo[]; layout: Layout; scrollTo: (top: number) => void }) {
+  const { photos, layout, scrollTo } = props;
+  const options = useMemo(() => {
+    let begin = Number.POSITIVE_INFINITY;
+    return layout.rows.flatMap(({ first, top }) => {
+      const ms = photos[first]?.ms ?? begin;
+      if (ms >= begin) return [];
+      begin = new Date(new Date(ms).setHours(0, 0, 0, 0)).setDate(1);
+      return (
+        <option key={top} value={top}>
+          {month.format(ms)}
+        </option>
+      );
+    });
+  }, [layout]);
+  if (options.length < 3) return null;
+  return (
+    <select
+      class="months"
+      aria-label="Go to a month"
+      onChange={({ currentTarget }) => scrollTo(Number(currentTarget.value))}
+      onBlur={({ currentTarget }) => {
+        currentTarget.selectedIndex = 0;
+      }}
+    >
+      <option value={0}>Go to a month</option>
+      {options}
+    </select>
+  );
+}

@@ -1,0 +1,33 @@
+import { useAccess } from "../access.ts";
+import { go, type Route, to } from "../route.ts";
+
+/** A search walks through all names, so it begins with Enter and not with each letter. */
+export function SearchBox({ here }: { here: Route }) {
+  const text = here.page === "search" ? here.text : "";
+  if (useAccess().home === null) return null;
+  const search = (form: HTMLFormElement) => {
+    const typed = String(new FormData(form).get("text")).trim();
+    if (typed !== "") go(to.search(typed));
+  };
+  return (
+    <search aria-label="Files" class="search-box">
+      <form
+        key={text}
+        onSubmit={(event) => {
+          event.preventDefault();
+          search(event.currentTarget);
+        }}
+      >
+        <input
+          type="search"
+          name="text"
+          aria-label="Find files"
+          placeholder="Find files"
+          enterkeyhint="search"
+          maxLength={200}
+          defaultValue={text}
+        />
+      </form>
+    </search>
+  );
+}

@@ -1,0 +1,112 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { useAccess } from "../access.ts";
+import { isPicture } from "../capsules/content.ts";
+import { byMeaning, byName, type Found } from "../capsules/find.ts";
+import { folderOf, nameIn } from "../capsules/path.ts";
+import { Frame } from "../components/capsules/frame.tsx";
+import { Thumbnail } from "../components/capsules/thumbnail.tsx";
+import { asError } from "../live.ts";
+import { to } from "../route.ts";
+import { plain, size } from "../words.ts";
+
+const RESULTS_AT_ONCE = 30;
+
+interface Props {
+  folders: string[];
+  text: string;
+}
+
+export function SearchPage({ text }: { text: string }) {
+  const folders = useAccess().foldersIn("/");
+  return (
+    <Frame title={`Search: ${text}`}>
+      <h2>By name</h2>
+      <ByName folders={folders} text={text} />
+      <h2>By text and meaning</h2>
+      <ByMeaning folders={folders} text={text} />
+    </Frame>
+  );
+}
+
+function ByName({ folders, text }: Props) {
+  const [found, setFound] = useState<Found[]>([]);
+  const [state, setState] = useState<"searching" | "paused" | "done" | Error>("searching");
+  const goOn = useRef(() => {});
+  useEffect(() => {
+    const stop = new AbortController();
+    const search = async () => {
+      let count = 0;
+      for await (const file of byName(folders, text, stop.signal)) {
+        if (count > 0 && count % RESULTS_AT_ONCE === 0) {
+          setState("paused");
+          await new Promise<void>((resolve) => {
+            goOn.current = resolve;
+          });
+          setState("searching");
+        }
+        count += 1;
+        setFound((last) => [...last, file]);
+      }
+      setState("done");
+    };
+    search().catch((error) => stop.signal.aborted || setState(asError(error)));
+    return () => stop.abort();
+  }, []);
+  return (
+    <>
+      <Results files={found} />
+      <div role="status" class="soft">
+        {state === "searching" && "Searching…"}
+        {state === "done" && found.length === 0 && "No name has these letters."}
+      </div>
+      {state instanceof Error && <Failed error={state} />}
+      {state === "paused" && (
+        <p>
+          <button type="button" onClick={() => goOn.current()}>
+            Show more
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
+
+function ByMeaning({ folders, text }: Props) {
+  const [found, setFound] = useState<Found[] | null | Error>();
+  useEffect(() => void byMeaning(folders, text).catch(asError).then(setFound), []);
+  if (found instanceof Error) return <Failed error={found} />;
+  if (found === undefined) return <p class="soft">Searching…</p>;
+  if (found === null) return <p class="soft">This house lacks the model “embeddings” for that.</p>;
+  if (found.length === 0) return <p class="soft">No indexed file is about this.</p>;
+  return <Results files={found} />;
+}
+
+/** A search does not go on by itself, so this tells of a node that is away too. */
+function Failed({ error }: { error: Error }) {
+  return (
+    <p class="problem" role="alert">
+      {plain(error.message)}
+    </p>
+  );
+}
+
+function Results({ files }: { files: Found[] }) {
+  if (files.length === 0) return null;
+  return (
+    <ul class="list results">
+      {files.map((file) => (
+        <li key={file.path}>
+          <a href={to.capsule(file.path)}>
+            {isPicture(file) && <Thumbnail picture={{ ...file, transforms: [] }} />}
+            <div>
+              <b>{plain(nameIn(file.path))}</b>
+              <small>
+                {plain(folderOf(file.path))} · {size(file.size)}
+              </small>
+            </div>
+          </a>
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,8 +1,11 @@
 // The answers of the operations on backups, checks and the audit.
 
+export const BACKUP_STATUS = "query:backup.status.v1";
+
 /** The output of `query:backup.status.v1`. */
 export interface Backups {
   last?: {
+    id: string;
     to: string;
     time_us: number;
     index: number;
@@ -11,6 +14,14 @@ export interface Backups {
     is_encrypted: boolean;
   };
   schedule?: { to: string; interval_seconds: number; trouble?: string };
+  recovery_key?: string;
+}
+
+/** The output of `query:config.get.v1`. */
+export interface Setting {
+  key: string;
+  value: string;
+  overridden_by: string | null;
 }
 
 /** The output of `query:doctor.check.v1`. */

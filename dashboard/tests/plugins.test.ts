@@ -1,7 +1,7 @@
 // The devices page and `althing plugins` of a real node, while its plugins come, change and go.
 
 import assert from "node:assert/strict";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
@@ -43,15 +43,14 @@ function chip() {
   return page.locator(".plugins > li", { has: page.locator("b", { hasText: /^chip$/ }) });
 }
 
-test("a new plugin is denied, and runs after the owner pastes the lines", async () => {
+test("a new plugin is denied, and runs after the owner allows it", async () => {
   drop("chip.py", CHIP);
   await chip().getByText("No permission for the I²C address 0x76.").waitFor();
-  const lines = await chip().locator(".denial code").innerText();
-  assert.equal(lines, "[plugins.chip]\nallow_i2c = [0x76]");
-  assert.match(await home.printed("plugins"), /\n {2}\[plugins.chip]\n {2}allow_i2c = \[0x76]/);
+  assert.equal(await chip().locator(".denial code").innerText(), "althing plugins allow chip");
+  assert.match(await home.printed("plugins"), /0x76; run `althing plugins allow chip`/);
   await checkWidth(page, "#/devices");
   await checkAccess(page, "#/devices");
-  appendFileSync(permissions, `\n${lines}\n`);
+  await home.run("plugins", "allow", "chip");
   await chip().locator(".denial").waitFor({ state: "detached" });
   await chip().getByText("runs since").waitFor();
 });

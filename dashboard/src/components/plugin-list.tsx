@@ -22,7 +22,7 @@ const DOTS: Record<Plugin["state"], string> = {
 
 /** The guests that measure and show here: how each is, what it lacks, and what it said last. */
 export function PluginList({ devices }: { devices: Devices }) {
-  const { plugins, permission_file: file, permission_error: mistake, notices } = devices;
+  const { plugins, permission_error: mistake, notices } = devices;
   const problems = mistake === null ? notices : [mistake, ...notices];
   if (plugins.length === 0 && problems.length === 0) return null;
   return (
@@ -36,7 +36,7 @@ export function PluginList({ devices }: { devices: Devices }) {
       {plugins.length > 0 && (
         <ul class="plugins">
           {plugins.map((plugin) => (
-            <Item key={plugin.name} plugin={plugin} file={file ?? "permission.toml"} />
+            <Item key={plugin.name} plugin={plugin} />
           ))}
         </ul>
       )}
@@ -44,7 +44,7 @@ export function PluginList({ devices }: { devices: Devices }) {
   );
 }
 
-function Item({ plugin, file }: { plugin: Plugin; file: string }) {
+function Item({ plugin }: { plugin: Plugin }) {
   return (
     <li>
       <b class={`dot ${DOTS[plugin.state] ?? ""}`}>{plain(plugin.name)}</b>
@@ -61,24 +61,21 @@ function Item({ plugin, file }: { plugin: Plugin; file: string }) {
       {plugin.reload_error !== null && (
         <p class="problem">Not reloaded, so the old version stays: {plain(plugin.reload_error)}</p>
       )}
-      <Denials denials={plugin.denials} file={file} />
+      <Denials plugin={plugin} />
       {plugin.state !== "off" && <More plugin={plugin} />}
     </li>
   );
 }
 
-function Denials({ denials, file }: { denials: Plugin["denials"]; file: string }) {
-  const [first] = denials;
-  if (first === undefined) return null;
-  const lines = [first.section, ...denials.map(({ line }) => line)];
+function Denials({ plugin: { name, denials } }: { plugin: Plugin }) {
+  if (denials.length === 0) return null;
   return (
     <div class="problem denial">
       <p>
-        No permission for {plain(denials.map(({ what }) => what).join(", "))}. To grant it, write
-        this into {plain(file)}:
+        No permission for {plain(denials.map(({ what }) => what).join(", "))}. To grant it, run this
+        on the machine:
       </p>
-      <Command>{lines.map((line) => plain(line)).join("\n")}</Command>
-      <small class="soft">If the file has this section already, change that section.</small>
+      <Command>{`althing plugins allow ${plain(name)}`}</Command>
     </div>
   );
 }

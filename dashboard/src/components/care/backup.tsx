@@ -1,12 +1,17 @@
+import { useState } from "preact/hooks";
 import { useAnswer } from "../../answer.ts";
-import type { Backups } from "../../care.ts";
+import { BACKUP_STATUS, type Backups } from "../../care.ts";
 import { to } from "../../route.ts";
-import { count, number, plain, size } from "../../words.ts";
+import { useSender } from "../../send.ts";
+import { capital, count, number, plain, size } from "../../words.ts";
 import { Command } from "../command.tsx";
+import { Failure } from "../failure.tsx";
+import { lazy } from "../lazy.tsx";
 import { Problem } from "../problem.tsx";
 import { Ago } from "../time.tsx";
 
-const STATUS = "query:backup.status.v1";
+const BackupSetup = lazy(() => import("./backup-setup.tsx").then((it) => it.BackupSetup));
+
 const UNITS: [name: string, seconds: number][] = [
   ["day", 86_400],
   ["hour", 3_600],
@@ -15,7 +20,7 @@ const UNITS: [name: string, seconds: number][] = [
 
 /** The last good backup on the first page. */
 export function BackupLine() {
-  const { value } = useAnswer<Backups>(STATUS);
+  const { value } = useAnswer<Backups>(BACKUP_STATUS);
   if (value === null) return null;
   return (
     <p class="more">
@@ -25,7 +30,7 @@ export function BackupLine() {
 }
 
 export function Backup() {
-  const { value, error } = useAnswer<Backups>(STATUS);
+  const { value, error } = useAnswer<Backups>(BACKUP_STATUS);
   return (
     <section aria-labelledby="backup">
       <h2 id="backup">Backup</h2>
@@ -37,8 +42,10 @@ export function Backup() {
               <Age last={value.last} />
             </b>
           </p>
-          {value.last ? <Facts {...value.last} /> : <First />}
+          {value.last && <Facts {...value.last} />}
+          {value.recovery_key === undefined && <NoKey />}
           <Schedule schedule={value.schedule} />
+          <Actions hasSchedule={value.schedule !== undefined} />
         </div>
       )}
     </section>
@@ -61,29 +68,62 @@ function Facts(last: NonNullable<Backups["last"]>) {
         It lies at {plain(last.to)}, and holds {size(last.bytes)} up to entry {number(last.index)}
         {last.capsules ? "" : ", without the bytes of capsules"}.
       </p>
-      {!last.is_encrypted && (
-        <>
-          <p class="attention">It is not encrypted. A recovery key encrypts the next backups.</p>
-          <Command>althing key recovery</Command>
-        </>
-      )}
+      {!last.is_encrypted && <p class="attention">It is not encrypted.</p>}
     </>
   );
 }
 
-function First() {
+function NoKey() {
   return (
     <>
-      <p>The first command prints words to write down. Only these words open a backup.</p>
+      <p>
+        Without a recovery key, anybody who gets a backup can read the whole house. This command
+        prints words to write down. Only these words open the backups that follow.
+      </p>
       <Command>althing key recovery</Command>
-      <Command>althing backup FOLDER/</Command>
+    </>
+  );
+}
+
+function Actions({ hasSchedule }: { hasSchedule: boolean }) {
+  const [isOpen, setOpen] = useState(false);
+  const { sending, send } = useSender<{ warnings: string[] }>();
+  const isWaiting = sending.state === "waiting";
+  return (
+    <>
+      <div class="buttons">
+        {hasSchedule && (
+          <button
+            type="button"
+            disabled={isWaiting}
+            onClick={() => send("action:backup.take.v1", {})}
+          >
+            Back up now
+          </button>
+        )}
+        <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {hasSchedule ? "Change…" : "Set up backups…"}
+        </button>
+      </div>
+      <div class="said" aria-live="polite">
+        {isWaiting && <p class="soft">The backup is under way. Keep this page open.</p>}
+        {sending.state === "done" && <p>The backup is written.</p>}
+        {sending.state === "done" &&
+          sending.answer.warnings.map((warning) => (
+            <small key={warning} class="attention">
+              {capital(plain(warning))}.
+            </small>
+          ))}
+        <Failure sending={sending} />
+      </div>
+      {isOpen && <BackupSetup done={() => setOpen(false)} />}
     </>
   );
 }
 
 function Schedule({ schedule }: { schedule: Backups["schedule"] }) {
   if (schedule === undefined) {
-    return <p class="soft">No schedule is set. Its place is [backup] in a node's settings.</p>;
+    return <p class="soft">No schedule is set.</p>;
   }
   return (
     <>

@@ -1,0 +1,91 @@
+import { useState } from "preact/hooks";
+import { useAsked } from "../../answer.ts";
+import { call } from "../../api.ts";
+import type { Setting } from "../../care.ts";
+import { useSender } from "../../send.ts";
+import { plain } from "../../words.ts";
+import { Failure } from "../failure.tsx";
+import { Problem } from "../problem.tsx";
+
+const GET = "query:config.get.v1";
+const SET = "action:config.set.v1";
+const ASK_EVERY_MS = 60_000;
+
+/** Sets place and hour of this machine's schedule. */
+export function BackupSetup({ done }: { done: () => void }) {
+  const ask = () =>
+    Promise.all([
+      call<Setting>(GET, { key: "backup.to" }),
+      call<Setting>(GET, { key: "backup.at" }),
+    ]);
+  const { value, error } = useAsked(`${GET} backup`, ask, { everyMs: ASK_EVERY_MS });
+  if (value === null) return <Problem error={error} />;
+  const [to, at] = value;
+  // The first answer may be that of an earlier visit.
+  return <Form key={`${to.value} ${at.value}`} to={to} at={at} done={done} />;
+}
+
+function Form({ to, at, done }: { to: Setting; at: Setting; done: () => void }) {
+  const [place, setPlace] = useState(to.value);
+  const [hour, setHour] = useState(to.value === "" ? at.value || "03:00" : at.value);
+  const { sending, send } = useSender();
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault();
+    // Without the slash, "Back up now" would take a folder that is not there yet for a file.
+    const changes: [string, string | null][] = [["backup.to", place.trim().replace(/\/*$/, "/")]];
+    // The place comes last, because it starts the schedule.
+    if (hour !== at.value) changes.unshift(["backup.zone", zone], ["backup.at", hour || null]);
+    for (const [key, value] of changes) {
+      if (!(await send(SET, { key, value }))) return;
+    }
+    done();
+  };
+  const end = async () => {
+    if (await send(SET, { key: "backup.to", value: null })) done();
+  };
+  const isWaiting = sending.state === "waiting";
+  return (
+    <form onSubmit={submit}>
+      <label class="field">
+        <span>Folder on this machine</span>
+        <input
+          required
+          pattern=".*\S.*"
+          value={place}
+          placeholder="/mnt/disk/backups/althing"
+          autocapitalize="off"
+          spellcheck={false}
+          onInput={(event) => setPlace(event.currentTarget.value)}
+        />
+        <small>Choose another disk. The node makes the folder, but not the folders above it.</small>
+      </label>
+      <label class="field">
+        <span>Time of day ({plain(zone)})</span>
+        <input type="time" value={hour} onInput={(event) => setHour(event.currentTarget.value)} />
+      </label>
+      {[to, at].map(
+        ({ key, overridden_by }) =>
+          overridden_by !== null && (
+            <p key={key} class="attention">
+              This node was started with {plain(overridden_by)} for {key}, which overrides this
+              form.
+            </p>
+          ),
+      )}
+      <div aria-live="polite">
+        <Failure sending={sending} />
+      </div>
+      <div class="buttons">
+        <button type="submit" disabled={isWaiting}>
+          {to.value === "" ? "Start the schedule" : "Save"}
+        </button>
+        {to.value !== "" && (
+          <button type="button" disabled={isWaiting} onClick={end}>
+            End the schedule
+          </button>
+        )}
+      </div>
+    </form>
+  );
+}

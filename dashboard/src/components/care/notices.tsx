@@ -1,0 +1,165 @@
+import { useState } from "preact/hooks";
+import type { Credential } from "../../accounts.ts";
+import { type Alarm, type Delivery, useAlarms } from "../../alarms.ts";
+import { useMqtt } from "../../mqtt.ts";
+import { to } from "../../route.ts";
+import { useSender } from "../../send.ts";
+import { plain } from "../../words.ts";
+import { Deliveries } from "../alarms/parts.tsx";
+import { Failure } from "../failure.tsx";
+import { Problem } from "../problem.tsx";
+
+/** The name of each service, and the look of its addresses. */
+const SERVICES = {
+  ntfy: ["ntfy", "https://ntfy.sh/TOPIC"],
+  gotify: ["Gotify", "https://HOST/message?token=TOKEN"],
+  discord: ["Discord", "https://discord.com/api/webhooks/…"],
+  slack: ["Slack", "https://hooks.slack.com/services/…"],
+  webhook: ["Another webhook, as JSON", "https://…"],
+  mqtt: ["MQTT", ""],
+} as const;
+
+type Service = keyof typeof SERVICES;
+
+/** The receivers of the alarm on the needs of the house. */
+export function Notices() {
+  const { value, error } = useAlarms();
+  const [isAdding, setAdding] = useState(false);
+  const { sending, send, forget } = useSender<{ deliveries: Delivery[] }>();
+  const alarm = value?.alarms.find(({ needs, state }) => needs && state !== "removed");
+  const receivers = [...(alarm?.webhooks ?? []), ...(alarm?.mqtt ? ["MQTT"] : [])];
+  const added = () => {
+    setAdding(false);
+    forget();
+  };
+  return (
+    <section aria-labelledby="notices">
+      <h2 id="notices">Notices</h2>
+      <Problem error={error} />
+      {value && (
+        <div class="card">
+          {alarm && receivers.length > 0 ? (
+            <p>
+              <b>When something needs you, a notice goes to {plain(receivers.join(", "))}.</b>{" "}
+              <a href={to.alarm(alarm.name)}>See or change the alarm</a>
+            </p>
+          ) : (
+            <p>
+              <b>No notice leaves the house.</b> Only the first page shows a failed backup, or a
+              machine that is away.
+            </p>
+          )}
+          <div class="buttons">
+            {alarm && receivers.length > 0 && (
+              <button
+                type="button"
+                disabled={sending.state === "waiting"}
+                onClick={() => send("action:alarm.try.v1", { name: alarm.name })}
+              >
+                Send a trial
+              </button>
+            )}
+            <button type="button" aria-expanded={isAdding} onClick={() => setAdding(!isAdding)}>
+              Add a receiver…
+            </button>
+          </div>
+          <div class="said" aria-live="polite">
+            {sending.state === "done" && <Deliveries deliveries={sending.answer.deliveries} />}
+            <Failure sending={sending} />
+          </div>
+          {isAdding && (
+            <Form
+              alarm={alarm}
+              name={alarm?.name ?? freeName("house", value.alarms)}
+              done={added}
+            />
+          )}
+        </div>
+      )}
+    </section>
+  );
+}
+
+function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; done: () => void }) {
+  const [service, setService] = useState<Service>("ntfy");
+  const [address, setAddress] = useState("");
+  // If the alarm refuses the receiver, the next try replaces the credential and leaves no second one.
+  const [stored, setStored] = useState<string | null>(null);
+  const { sending, send } = useSender<{ credentials: Credential[] }>();
+  const lacksBroker = useMqtt().value?.state === "off" && service === "mqtt";
+  const store = async () => {
+    const list = await send("query:credentials.list.v1", {});
+    if (list === null) return null;
+    const credential = {
+      name: stored ?? freeName(service, list.credentials),
+      secret: address.trim(),
+    };
+    const format = service === "webhook" ? null : service;
+    if (!(await send("action:credentials.store.v1", { ...credential, format }))) return null;
+    setStored(credential.name);
+    return credential.name;
+  };
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault();
+    const webhooks = [...(alarm?.webhooks ?? [])];
+    if (service !== "mqtt") {
+      const webhook = await store();
+      if (webhook === null) return;
+      webhooks.push(webhook);
+    }
+    const { for_seconds = null, calm_seconds = null, mqtt = false } = alarm ?? {};
+    const rule = { for_seconds, calm_seconds, webhooks, mqtt: mqtt || service === "mqtt" };
+    if (await send("action:alarm.set.v1", { name, needs: true, ...rule })) done();
+  };
+  return (
+    <form onSubmit={submit}>
+      <label class="field">
+        <span>Service</span>
+        <select
+          value={service}
+          onChange={(event) => setService(event.currentTarget.value as Service)}
+        >
+          {Object.entries(SERVICES).map(([key, [words]]) => (
+            <option key={key} value={key}>
+              {words}
+            </option>
+          ))}
+        </select>
+      </label>
+      {service !== "mqtt" && (
+        <label class="field">
+          <span>Address, as the service hands it out</span>
+          <input
+            required
+            type="url"
+            value={address}
+            placeholder={SERVICES[service][1]}
+            autocomplete="off"
+            onInput={(event) => setAddress(event.currentTarget.value)}
+          />
+          <small>The address is a secret. The house keeps it encrypted.</small>
+        </label>
+      )}
+      {lacksBroker && (
+        <p>
+          The house has no broker yet. <a href={to.devices}>Connect one under Devices.</a>
+        </p>
+      )}
+      <div aria-live="polite">
+        <Failure sending={sending} />
+      </div>
+      <div class="buttons">
+        <button type="submit" disabled={sending.state === "waiting" || lacksBroker}>
+          Send notices there
+        </button>
+      </div>
+    </form>
+  );
+}
+
+/** A name that is in use would replace its alarm or its credential. */
+function freeName(wish: string, taken: { name: string }[]): string {
+  let name = wish;
+  for (let n = 2; taken.some((it) => it.name === name); n += 1) name = `${wish}-${n}`;
+  return name;
+}

@@ -1,0 +1,104 @@
+// Backups, notices and the way back to a file on a phone, against a real node and a real webhook.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { after, before, test } from "node:test";
+import type { Browser, Page } from "playwright-core";
+import { launch, visitor } from "./support/browser.ts";
+import { checkAccess, checkWidth } from "./support/checks.ts";
+import { Machine } from "./support/node.ts";
+import { openIn } from "./support/world.ts";
+
+const node = new Machine();
+const got: string[] = [];
+const webhook = createServer(async (request, response) => {
+  got.push(await text(request));
+  response.end();
+});
+let browser: Browser;
+
+before(async () => {
+  [browser] = await Promise.all([
+    launch(),
+    node.up(),
+    once(webhook.listen(0, "127.0.0.1"), "listening"),
+  ]);
+});
+after(async () => {
+  await browser.close();
+  await node.remove();
+  webhook.close();
+});
+
+const open = async () => openIn(await visitor(browser, "phone"), node, "#/care");
+const press = (page: Page, name: string) => page.getByRole("button", { name }).click();
+
+async function check(page: Page): Promise<void> {
+  await checkWidth(page, "#/care");
+  await checkAccess(page, "#/care");
+}
+
+test("a backup is set up, taken and ended without a restart", async () => {
+  const folder = join(node.data, "../Ada's backups");
+  const page = await open();
+  await press(page, "Set up backups");
+  await page.getByLabel("Folder on this machine").fill("relative");
+  await page.getByLabel("Time of day").fill("04:30");
+  await press(page, "Start the schedule");
+  await page.getByText("is no absolute path").waitFor();
+  await check(page);
+  await page.getByLabel("Folder on this machine").fill(folder);
+  await press(page, "Start the schedule");
+  await page.getByText(`It lies at ${folder}`).waitFor();
+  assert.match(readFileSync(join(node.data, "config/host.toml"), "utf8"), /\nat = "04:30"\n/);
+
+  await press(page, "Back up now");
+  await page.getByText("The backup is written.").waitFor();
+  await page.getByText("Restore from the last backup").click();
+  const { backups } = await node.run<{ backups: { id: string }[] }>("backup", "--list");
+  const restore = `althing restore '${folder.replace("'", "'\\''")}' --id ${backups.at(-1)?.id}`;
+  await page.getByText(restore, { exact: true }).waitFor();
+  await check(page);
+
+  await press(page, "Change…");
+  await press(page, "End the schedule");
+  await page.getByText("No schedule is set.").waitFor();
+});
+
+test("another token is told why it cannot set up backups", async () => {
+  const { token } = await node.run<{ token: string }>("token", "new", "ada", "--grant", "*/*");
+  const other = { page: async () => `${node.address}/#token=${token}` };
+  const page = await openIn(await visitor(browser, "phone"), other, "#/care");
+  await press(page, "Set up backups");
+  await page.getByText("only the caller local may see or change them").waitFor();
+});
+
+test("notices go to a service, and no credential is replaced", async () => {
+  const address = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/`;
+  await node.call("action:credentials.store.v1", { name: "slack", secret: `${address}older` });
+  const page = await open();
+  await press(page, "Add a receiver");
+  await page.getByLabel("Service").first().selectOption("Slack");
+  await page.getByLabel("Address, as").fill(address);
+  await check(page);
+  await press(page, "Send notices there");
+  await page.getByText("a notice goes to slack-2.").waitFor();
+  await press(page, "Send a trial");
+  await page.getByText(/slack-2: sent/).waitFor();
+  assert.match(got.join(), /"plain_text"/);
+});
+
+test("a deleted file comes back from Care", async () => {
+  await node.fetch("/v1/capsules/notes/list.txt", { method: "PUT", body: "milk" });
+  await node.run("capsule", "rm", "/notes/list.txt");
+  const page = await open();
+  await page.getByRole("link", { name: "Bring back a file" }).click();
+  await page.getByRole("button", { name: "Bring back", exact: true }).click();
+  await page.getByText("Nothing lies here.").waitFor();
+  assert.equal(await (await node.fetch("/v1/capsules/notes/list.txt")).text(), "milk");
+});

@@ -40,6 +40,11 @@ export interface AlarmDetails {
   lost: number;
 }
 
+/** Whether the only hindrance is that nobody has installed the shipped program. */
+export function lacksProgram(list: AlarmList | null): boolean {
+  return list?.hindrance?.command === "althing packages install alarm";
+}
+
 export function useAlarms() {
   return useAnswer<AlarmList>("query:alarm.list.v1");
 }
@@ -93,6 +98,6 @@ export function inputOf(draft: Draft): JsonObject {
 }
 
 /** The keyboard of a phone begins with a capital, and people write spaces. */
-export function nameOf({ name }: Draft): string {
+export function nameOf({ name }: { name: string }): string {
   return name.trim().toLowerCase().replace(/\s+/g, "-");
 }

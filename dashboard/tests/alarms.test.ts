@@ -55,12 +55,12 @@ async function check(page: Page): Promise<void> {
 
 const click = (page: Page, name: string) => page.getByRole("button", { name }).click();
 
-test("the page names the command that deploys the program, until it has run", async () => {
+test("the page offers the program, until the realm has it", async () => {
   const page = await openIn(await visitor(browser, "phone"), node, "#/alarms");
-  await page.getByText("althing packages install alarm").waitFor();
+  await page.getByRole("button", { name: "Install the program" }).waitFor();
   await check(page);
   await node.deploy("alarm");
-  await page.getByText("althing packages install alarm").waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Install the program" }).waitFor({ state: "detached" });
   await page.context().close();
 });
 

@@ -12,14 +12,14 @@ before(() => office.begin());
 after(() => office.end());
 
 // The other tests need the extension that this test installs.
-test("without the extension, files wait and the pages name the command", async (t) => {
+test("without the extension, files wait and the pages offer it", async (t) => {
   const page = await office.open(t, "#/", "phone");
   await press(page, "More");
   await page.getByRole("link", { name: "Extensions" }).press("Enter");
   await page.getByText("There are no extensions yet.").waitFor();
   await goTo(page, "#/receipts");
   await page.getByText("1 file is not read yet.").waitFor();
-  await page.getByText("althing extension install receipts").waitFor();
+  await page.getByRole("button", { name: "Install receipts" }).waitFor();
   await office.install();
   await shows(page, "Totals", "0.10 EUR");
   await page.getByText("is not installed").waitFor({ state: "detached" });

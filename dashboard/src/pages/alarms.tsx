@@ -1,4 +1,4 @@
-import { type Alarm, newDraft, useAlarms } from "../alarms.ts";
+import { type Alarm, lacksProgram, newDraft, useAlarms } from "../alarms.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
 import { AlarmState, Deliveries, Hindered } from "../components/alarms/parts.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -50,7 +50,7 @@ export function NewAlarmPage({ series }: { series: string }) {
         <a href={to.alarms}>Alarms</a>
       </p>
       <Title tab="New alarm">New alarm</Title>
-      <Hindered list={value} />
+      {!lacksProgram(value) && <Hindered list={value} />}
       <AlarmForm
         first={newDraft(series)}
         taken={live.map(({ name }) => name)}

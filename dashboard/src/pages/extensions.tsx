@@ -1,6 +1,7 @@
 import { useAnswer } from "../answer.ts";
 import { isDenied } from "../api.ts";
-import { Command } from "../components/command.tsx";
+import { Offers } from "../components/extensions/offers.tsx";
+import { MissingPhotoWorker } from "../components/photo-setup.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { type Extension, lacksGrants, STATES } from "../extensions.ts";
@@ -21,6 +22,8 @@ export function ExtensionsPage() {
           <Item key={extension.name} extension={extension} />
         ))}
       </ul>
+      <MissingPhotoWorker />
+      {extensions && <Offers extensions={extensions} />}
     </div>
   );
 }
@@ -29,12 +32,8 @@ function Empty() {
   return (
     <div class="empty">
       <p>
-        <b>There are no extensions yet.</b> This command brings one that reads your receipts. It
-        asks you before it grants anything.
+        <b>There are no extensions yet.</b> Each one asks you before it gets a grant.
       </p>
-      <Command>althing extension install receipts</Command>
-      <p>This command begins an extension of your own:</p>
-      <Command>althing extension new notes</Command>
     </div>
   );
 }

@@ -7,6 +7,7 @@ import { ChosenSensors } from "../components/chosen-sensors.tsx";
 import { Command } from "../components/command.tsx";
 import { MemberNumbers, Numbers } from "../components/numbers.tsx";
 import { Problem } from "../components/problem.tsx";
+import { Samples } from "../components/samples.tsx";
 import { Ago, Time } from "../components/time.tsx";
 import { Title } from "../components/title.tsx";
 import { house, link } from "../live.ts";
@@ -48,6 +49,7 @@ export function HousePage() {
           {isMember && <BackupLine />}
         </div>
       </div>
+      {isMember && <Samples />}
       {readsLog && <Lately />}
     </>
   );

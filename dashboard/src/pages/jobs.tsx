@@ -1,4 +1,5 @@
 import { Command } from "../components/command.tsx";
+import { ShippedExtension } from "../components/extensions/shipped.tsx";
 import { Frame } from "../components/jobs/frame.tsx";
 import { GroupProgress } from "../components/jobs/progress.tsx";
 import { Queue } from "../components/jobs/queue.tsx";
@@ -52,11 +53,10 @@ function Empty() {
   return (
     <div class="empty">
       <p>
-        <b>There are no jobs.</b> A job is work that one machine asks for and a worker does. These
-        commands make a thumbnail of each picture in /photos:
+        <b>There are no jobs.</b> A job is work that one machine asks for and a worker does. With
+        the extension photos, each picture in /photos gives a job that makes its thumbnail.
       </p>
-      <Command>althing job install photo-thumbnails</Command>
-      <Command>althing job map photo-thumbnails --over /photos --to /processed_photos</Command>
+      <ShippedExtension name="photos" />
     </div>
   );
 }

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
-import { Command } from "../components/command.tsx";
+import { Install } from "../components/install.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { UndeliveredMessages } from "../components/undelivered.tsx";
@@ -40,9 +40,9 @@ function NoPrograms() {
     <div class="empty">
       <p>
         <b>There are no programs yet.</b> They will be listed here, each with its methods and its
-        actors. This command brings the samples:
+        actors. To try that, install three samples: a counter, a ledger and a thermostat.
       </p>
-      <Command>althing packages install --all</Command>
+      <Install names={["counter", "ledger", "thermostat"]} label="Install the samples" />
     </div>
   );
 }

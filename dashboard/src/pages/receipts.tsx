@@ -4,7 +4,6 @@ import { save } from "../capsules/content.ts";
 import { useCell } from "../cell.ts";
 import { AddFiles } from "../components/capsules/add-files.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
-import { Command } from "../components/command.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Files, Review } from "../components/receipts/lists.tsx";
 import { ExtensionNotice, ModelNotice } from "../components/receipts/setup.tsx";
@@ -70,9 +69,9 @@ function Empty() {
   return (
     <div class="empty">
       <p>
-        <b>There are no receipts yet.</b> Add one above, or with this command:
+        <b>There are no receipts yet.</b> Add one above, or{" "}
+        <a href={to.accounts}>connect a mailbox</a>.
       </p>
-      <Command>althing capsule put bakery.jpg /receipts/</Command>
     </div>
   );
 }

@@ -10,7 +10,7 @@ export function programs(world: World): void {
     test("a realm without any says what will be there", async () => {
       const page = await world.open(world.three[0], "#/programs", "phone");
       await page.getByText("There are no programs yet.").waitFor();
-      await page.getByText("althing packages install --all").waitFor();
+      await page.getByRole("button", { name: "Install the samples" }).waitFor();
       await page.context().close();
     });
 

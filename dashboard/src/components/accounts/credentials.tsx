@@ -3,6 +3,7 @@ import { useAnswer } from "../../answer.ts";
 import { plain } from "../../words.ts";
 import { Command } from "../command.tsx";
 import { Problem } from "../problem.tsx";
+import { CredentialForm, Opener } from "./forms.tsx";
 import { Heading } from "./heading.tsx";
 
 export function Credentials() {
@@ -17,6 +18,7 @@ export function Credentials() {
           <Item key={credential.name} credential={credential} />
         ))}
       </ul>
+      {value && <Opener label="Add a credential…" Form={CredentialForm} />}
     </section>
   );
 }
@@ -25,10 +27,9 @@ function Empty() {
   return (
     <div class="empty">
       <p>
-        <b>The house keeps no credentials.</b> This command shows how to store a password or a key,
-        and how to log in with a browser:
+        <b>The house keeps no credentials.</b> A credential is a password, an API key or the address
+        of a webhook.
       </p>
-      <Command>althing credentials --help</Command>
     </div>
   );
 }

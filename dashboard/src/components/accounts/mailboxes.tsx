@@ -4,6 +4,7 @@ import { count, plain } from "../../words.ts";
 import { Command } from "../command.tsx";
 import { Problem } from "../problem.tsx";
 import { Ago } from "../time.tsx";
+import { MailboxForm, Opener } from "./forms.tsx";
 import { Heading } from "./heading.tsx";
 
 export function Mailboxes() {
@@ -18,6 +19,7 @@ export function Mailboxes() {
           <Item key={mailbox.name} mailbox={mailbox} />
         ))}
       </ul>
+      {value && <Opener label="Connect a mailbox…" Form={MailboxForm} />}
     </section>
   );
 }
@@ -26,11 +28,8 @@ function Empty() {
   return (
     <div class="empty">
       <p>
-        <b>No mailbox is connected.</b> With one, receipts come by mail. The first command asks for
-        the password.
+        <b>No mailbox is connected.</b> With one, receipts come by mail.
       </p>
-      <Command>althing credentials store home --for imaps://HOST --user USER</Command>
-      <Command>althing mail connect home imaps://HOST</Command>
     </div>
   );
 }

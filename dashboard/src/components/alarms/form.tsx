@@ -1,10 +1,12 @@
-import { useState } from "preact/hooks";
-import { type Draft, inputOf, nameOf } from "../../alarms.ts";
+import { useEffect, useState } from "preact/hooks";
+import { type Draft, inputOf, lacksProgram, nameOf, useAlarms } from "../../alarms.ts";
 import { useAnswer } from "../../answer.ts";
+import { useInstallation } from "../../install.ts";
 import { useReadings } from "../../readings.ts";
 import { useSender } from "../../send.ts";
 import { plain, spanWords } from "../../words.ts";
 import { Failure } from "../failure.tsx";
+import { Progress } from "../install.tsx";
 import { Problem } from "../problem.tsx";
 
 const WAITS_SECONDS = [0, 60, 300, 600, 1_800, 3_600, 21_600, 86_400];
@@ -31,9 +33,22 @@ export function AlarmForm({ first, taken, done }: Props) {
   };
   const isWaiting = sending.state === "waiting";
   const isTaken = !isWaiting && (taken?.includes(nameOf(draft)) ?? false);
+  const program = useInstallation(["alarm"]);
+  const list = useAlarms().value;
+  const isHindered = Boolean(list?.hindrance);
+  const needsProgram = lacksProgram(list) && !draft.needs && program.isAllowed;
+  const [isPending, setPending] = useState(false);
+  const set = async () => {
+    setPending(false);
+    if (await send("action:alarm.set.v1", inputOf(draft))) done(nameOf(draft));
+  };
+  useEffect(() => {
+    if (isPending && !isHindered && !isTaken) void set();
+  }, [isPending, isHindered]);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
-    if (await send("action:alarm.set.v1", inputOf(draft))) done(nameOf(draft));
+    if (needsProgram) setPending(await program.begin());
+    else await set();
   };
   return (
     <form class="card" onSubmit={submit}>
@@ -65,7 +80,16 @@ export function AlarmForm({ first, taken, done }: Props) {
         {isTaken && <p class="problem">Another alarm has this name.</p>}
         <Failure sending={sending} />
       </div>
-      <button type="submit" disabled={isWaiting || isTaken}>
+      {needsProgram && (
+        <>
+          <small>
+            The first alarm on a sensor installs the program alarm. Stay here until the alarm is
+            set.
+          </small>
+          <Progress installation={program} />
+        </>
+      )}
+      <button type="submit" disabled={isWaiting || isTaken || (isPending && program.isBusy)}>
         Set the alarm
       </button>
     </form>

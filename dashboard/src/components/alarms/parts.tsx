@@ -1,6 +1,7 @@
-import type { Alarm, AlarmList, Delivery } from "../../alarms.ts";
+import { type Alarm, type AlarmList, type Delivery, lacksProgram } from "../../alarms.ts";
 import { capital, plain } from "../../words.ts";
 import { Command } from "../command.tsx";
+import { Install } from "../install.tsx";
 import { Time } from "../time.tsx";
 
 const STATES = { quiet: "Quiet", waiting: "Waiting", on: "On", removed: "Removed" };
@@ -33,9 +34,20 @@ export function Deliveries({ deliveries }: { deliveries: Delivery[] }) {
   );
 }
 
-/** The page cannot build a program, so it names the command. */
+/** The page installs a missing program. It replaces none, so it names the command for that. */
 export function Hindered({ list }: { list: AlarmList | null }) {
   if (!list?.hindrance) return null;
+  if (lacksProgram(list)) {
+    return (
+      <div class="card">
+        <p>
+          <b>Alarms on sensors need the program alarm.</b> Your first such alarm installs it, or
+          this button.
+        </p>
+        <Install names={["alarm"]} label="Install the program" />
+      </div>
+    );
+  }
   return (
     <div class="card asking">
       <p>

@@ -2,6 +2,7 @@ import type { Worker } from "../../jobs/types.ts";
 import { to } from "../../route.ts";
 import { count, number, plain } from "../../words.ts";
 import { Command } from "../command.tsx";
+import { PhotoWorker } from "../photo-setup.tsx";
 import { Some } from "../some.tsx";
 import { Ago } from "../time.tsx";
 import { JobProgress } from "./progress.tsx";
@@ -17,9 +18,13 @@ export function Workers({ workers, nowUs }: { workers: Worker[]; nowUs: number }
       <h2>Workers</h2>
       {workers.length === 0 && (
         <div class="card">
-          <p>There is no worker yet. These commands start one on the node's machine:</p>
-          <Command>althing token new helper --role worker --out helper.token</Command>
-          <Command>althing --token-file helper.token worker</Command>
+          <p>There is no worker yet.</p>
+          <PhotoWorker />
+          <details>
+            <summary>A worker for other jobs</summary>
+            <Command>althing token new helper --role worker --out helper.token</Command>
+            <Command>althing --token-file helper.token worker</Command>
+          </details>
         </div>
       )}
       <Some items={presentFirst} first={4} noun="workers">

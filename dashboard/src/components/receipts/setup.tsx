@@ -1,10 +1,10 @@
-import { useAnswer } from "../../answer.ts";
 import { isKind } from "../../api.ts";
 import { lacksGrants, STATES, useExtension } from "../../extensions.ts";
 import { EXTENSION, type Receipt } from "../../receipts/receipt.ts";
 import { to } from "../../route.ts";
 import { capital, count, plain } from "../../words.ts";
-import { Command } from "../command.tsx";
+import { ShippedExtension } from "../extensions/shipped.tsx";
+import { InstallModel, useModels } from "../models.tsx";
 
 /** The reason why the extension does not read, if the token may know it. */
 export function ExtensionNotice() {
@@ -14,13 +14,14 @@ export function ExtensionNotice() {
       <div class="card asking">
         <p>
           <b>The extension that reads receipts is not installed.</b> You can add files now. It reads
-          them after this command:
+          them afterwards.
         </p>
-        <Command>althing extension install receipts</Command>
+        <ShippedExtension name={EXTENSION} />
       </div>
     );
   }
   if (value === null) return null;
+  if (value.active === null && value.staged !== null) return <ShippedExtension name={EXTENSION} />;
   const runs = value.state === "running" || value.state === "starting";
   if (runs && !lacksGrants(value)) return null;
   return (
@@ -33,16 +34,14 @@ export function ExtensionNotice() {
   );
 }
 
-type Models = { models: { name: string; installed: boolean }[] };
-
 /** The reason why pictures wait. */
 export function ModelNotice({ receipts }: { receipts: Receipt[] }) {
-  const { value, error } = useAnswer<Models>("query:models.list.v1");
+  const { value, error } = useModels();
   const waiting = receipts.filter(({ status }) => status === "waiting");
   const files = count(waiting.length, "file waits", "files wait");
-  const isMissing = value?.models.some(({ name, installed }) => name === "ocr" && !installed);
+  const missing = value?.models.find(({ name, installed }) => name === "ocr" && !installed);
   // A person with only text PDFs never needs the model.
-  if (isMissing && (waiting.length > 0 || receipts.length === 0)) {
+  if (missing && (waiting.length > 0 || receipts.length === 0)) {
     return (
       <div class="card asking">
         <p>
@@ -51,7 +50,7 @@ export function ModelNotice({ receipts }: { receipts: Receipt[] }) {
             ? `${files} for it.`
             : "Photos and scans need it. PDFs with text do not."}
         </p>
-        <Command>althing models install ocr</Command>
+        <InstallModel model={missing} />
       </div>
     );
   }

@@ -1,0 +1,40 @@
+import { useAnswer } from "../../answer.ts";
+import type { Extension } from "../../extensions.ts";
+import { Install } from "../install.tsx";
+import { Staged } from "./staged.tsx";
+
+/** The extensions that the node's binary ships, with their uses. */
+export const SHIPPED = {
+  receipts: "Reads the pictures, PDFs and mails in /receipts, and sums them by month.",
+  photos: "Has a thumbnail made of each picture in /photos.",
+  vault: "Moves the files that you mark from /documents to /vault, where they are encrypted.",
+};
+
+export type ShippedName = keyof typeof SHIPPED;
+
+const THUMBNAILS = "photo-thumbnails";
+
+export function useExtensions(): Extension[] | undefined {
+  return useAnswer<{ extensions: Extension[] }>("query:extension.list.v1").value?.extensions;
+}
+
+/** The button for a missing extension, and then the question about its grants. */
+export function ShippedExtension({ name }: { name: ShippedName }) {
+  const all = useExtensions();
+  const own = all?.find((extension) => extension.name === name);
+  if (all === undefined || own?.active) return null;
+  if (own?.staged) return <Staged key={own.staged.id} extension={own} staged={own.staged} />;
+  return name === "photos" ? (
+    <InstallPhotos />
+  ) : (
+    <Install names={[name]} label={`Install ${name}`} />
+  );
+}
+
+/** A task of the same name may be the owner's own, so it stays. */
+function InstallPhotos() {
+  const { value, error } = useAnswer<{ types: { name: string }[] }>("query:jobs.types.v1");
+  if (value === null && error === null) return null;
+  const hasTask = value?.types.some(({ name }) => name === THUMBNAILS);
+  return <Install names={hasTask ? ["photos"] : [THUMBNAILS, "photos"]} label="Install photos" />;
+}

@@ -1,0 +1,44 @@
+import { useAnswer } from "../answer.ts";
+import type { Overview } from "../jobs/types.ts";
+import { ShippedExtension, useExtensions } from "./extensions/shipped.tsx";
+import { Install } from "./install.tsx";
+
+/** The next step to thumbnails: the extension with its task, its grants, a worker. */
+export function PhotoSetup() {
+  return (
+    <>
+      <ShippedExtension name="photos" />
+      <MissingPhotoWorker />
+    </>
+  );
+}
+
+export function MissingPhotoWorker() {
+  const runs = useExtensions()?.some(({ name, active }) => name === "photos" && active !== null);
+  return runs ? <UnlessWorker /> : null;
+}
+
+function UnlessWorker() {
+  const workers = useAnswer<Overview>("query:jobs.overview.v1").value?.workers;
+  if (workers === undefined || workers.some(({ runs_tasks }) => runs_tasks)) return null;
+  return (
+    <div class="card asking">
+      <p>
+        <b>Thumbnails need a worker.</b>
+      </p>
+      <PhotoWorker />
+    </div>
+  );
+}
+
+export function PhotoWorker() {
+  return (
+    <>
+      <p>
+        This machine can be the worker, from now on. The worker gets the role <code>worker</code>,
+        so it may take jobs. It may also read /photos, and write /processed_photos.
+      </p>
+      <Install names={["photo-worker"]} label="Grant that and start the worker" isReady />
+    </>
+  );
+}

@@ -1,0 +1,135 @@
+// The buttons of the empty parts, and the samples, against a real node.
+
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
+import { complaints } from "./support/browser.ts";
+import { bundled } from "./support/bundle.ts";
+import { goTo, press, Shelf } from "./support/capsules.ts";
+import { checkPage, shows } from "./support/office.ts";
+
+const INSTALL = "action:package.install.v1";
+const SAMPLES = ["--samples", "--set", "ai.run_models=false"];
+
+class Empty extends Shelf {
+  protected override async furnish(): Promise<void> {}
+}
+
+const dir = mkdtempSync(join(tmpdir(), "althing-bundle-"));
+const house = new Empty();
+const { node } = house;
+
+before(async () => {
+  const whole = ["alarm", "photos", "photo-thumbnails"];
+  process.env.ALTHING_BIN = await bundled(process.env.ALTHING_BIN ?? "", dir, whole);
+  await house.begin();
+});
+after(async () => {
+  await house.end();
+  rmSync(dir, { recursive: true });
+});
+
+async function keys(prefix: string): Promise<string[]> {
+  const page = await node.call("query:kv.list.v1", { prefix, keys_only: true });
+  return (page as { items: { key: string }[] }).items.map(({ key }) => key);
+}
+
+async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  const end = Date.now() + 120_000;
+  while (!(await holds())) {
+    assert.ok(Date.now() < end, `${what} did not come`);
+    await pause(100);
+  }
+}
+
+test("only an owner installs, and only a shipped thing", async () => {
+  await assert.rejects(node.call(INSTALL, { name: "./mine" }), /is not shipped.*receipts/);
+  const { token } = await node.run<{ token: string }>("token", "new", "op", "--role", "operator");
+  await assert.rejects(node.call(INSTALL, { name: "alarm" }, token), /denied/);
+});
+
+test("the first alarm installs its program", async (t) => {
+  const times = { time_us: Date.now() * 1_000, interval_us: 3_600_000_000 };
+  const reading = { value: 50, unit: "%", quality: "good", ...times };
+  await node.put("/readings/cellar/air/humidity", JSON.stringify(reading));
+  const page = await house.open(t, "#/alarms", "phone");
+  await page.getByRole("link", { name: "Set an alarm" }).click();
+  await page.getByLabel("Name", { exact: true }).fill("damp");
+  await page.getByLabel("Tell me when").selectOption("cellar/air/humidity");
+  await page.getByLabel("is above").fill("70");
+  await page.getByText("The first alarm on a sensor installs").waitFor();
+  await press(page, "Set the alarm");
+  await page.getByText("This alarm has never been on.").waitFor({ timeout: 120_000 });
+});
+
+test("a failed installation says why, and can be tried again", async (t) => {
+  const page = await house.open(t, "#/extensions", "phone");
+  await press(page, "Install vault");
+  await page.getByText(/The installation has failed.*vault\.wasm/).waitFor();
+  assert.ok(await page.getByRole("button", { name: "Install vault" }).isEnabled());
+  await checkPage(page);
+});
+
+test("a mailbox is connected, and a taken name is refused", async (t) => {
+  const page = await house.open(t, "#/accounts", "phone");
+  await press(page, "Add a credential…");
+  await page.getByLabel("Name").fill("Mail");
+  await page.getByLabel("Kind").selectOption("key");
+  await page.getByLabel("Only for this address").fill(node.address);
+  await page.locator("input[type=password]").fill("sesame");
+  await checkPage(page);
+  await press(page, "Store");
+  await shows(page, "Credentials", "An API key, only for");
+  await press(page, "Connect a mailbox…");
+  await page.getByText("Another account has this name.").waitFor();
+  await page.getByLabel("Name").fill("home");
+  // The node's own port speaks no IMAP, so the mailbox is stored and fails.
+  await page.getByLabel("IMAP server").fill(new URL(node.address).host);
+  await page.getByLabel("User").fill("anna");
+  await page.getByLabel("Password").fill("sesame");
+  await checkPage(page);
+  await page.getByRole("button", { name: "Connect", exact: true }).click();
+  await shows(page, "Mailboxes", "to /receipts/mail/home");
+  await shows(page, "Credentials", "A password of anna");
+  await node.run("mail", "disconnect", "home");
+});
+
+test("samples get thumbnails by buttons, go by one button, and do not come again", async (t) => {
+  await node.kill();
+  await node.up(...SAMPLES);
+  await until("the marks", async () => (await keys("/page/samples/")).length === 2);
+  const page = await house.open(t, "#/jobs", "phone");
+  page.setDefaultTimeout(120_000);
+  await press(page, "Install photos");
+  await shows(page, "Waiting version", "/processed_photos");
+  await checkPage(page);
+  await press(page, "Grant and accept");
+  await press(page, "Grant that and start the worker");
+  await until("the thumbnails", async () => (await keys("/processed_photos/")).length === 4);
+
+  const own = ["/receipts/samples/mine.txt", "/receipts/samples/sample-bakery.pdf"];
+  for (const path of own) await house.put(path, "my own");
+  await goTo(page, "#/");
+  await press(page, "Remove the samples");
+  await page.getByLabel("Samples").waitFor({ state: "detached" });
+  assert.deepEqual(await keys("/receipts/"), own);
+  assert.deepEqual([...(await keys("/photos/")), ...(await keys("/processed_photos/"))], []);
+  await page.context().close();
+
+  // The receipts have their turn after the pictures, so their new mark shows that the pictures had theirs.
+  await node.call("action:kv.delete.v1", { key: "/page/samples/receipts" });
+  await node.kill();
+  await node.up(...SAMPLES);
+  await until("the mark", async () => (await keys("/page/samples/")).length === 2);
+  assert.deepEqual([await keys("/photos/"), await keys("/receipts/")], [[], own]);
+});
+
+test("no page asked anybody but its node, or broke its policy", () => {
+  assert.deepEqual(
+    complaints.filter((complaint) => !complaint.includes("status of 404")),
+    [],
+  );
+});

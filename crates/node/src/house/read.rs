@@ -124,7 +124,7 @@ impl Reader {
             unknown.unless("sensors", silences, &["silent-*", "failing-*", "spoke-away-*"]);
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
-        let NodeFeatures { all, capsules, spokes, schedule, .. } = &self.features;
+        let NodeFeatures { all, capsules, spokes, live, .. } = &self.features;
         let capsules = unknown.unless(
             "capsules",
             capsules.report().await,
@@ -151,7 +151,7 @@ impl Reader {
             histories: self.realm.other_histories(),
             spokes,
             // If the status cannot be read, the needs of the backups are unknown too, and say so.
-            last_backup: schedule.status(local).await.ok().and_then(|status| status.last),
+            last_backup: live.schedule.status(local).await.ok().and_then(|it| it.last),
             of_features,
             unknown,
             ..last.facts(status, members)

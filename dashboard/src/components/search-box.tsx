@@ -10,7 +10,7 @@ export function SearchBox({ here }: { here: Route }) {
     if (typed !== "") go(to.search(typed));
   };
   return (
-    <search aria-label="Files" class="search-box">
+    <search aria-label="All files" class="search-box">
       <form
         key={text}
         onSubmit={(event) => {

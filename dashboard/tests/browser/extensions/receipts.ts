@@ -65,7 +65,7 @@ export function receipts(office: Office): void {
     await page.getByLabel("Period").selectOption("All time");
     await page.getByLabel("Search the receipts").fill("CAFE 3,00");
     await shows(page, "Files", /^1 file/);
-    await page.getByLabel("Files").getByRole("link", { name: ODD_SHOWN }).click();
+    await page.getByLabel("Files", { exact: true }).getByRole("link", { name: ODD_SHOWN }).click();
     await page.getByRole("link", { name: `/receipts/${ODD_SHOWN}.pdf` }).click();
     await page.getByText("receipts_correction").waitFor();
     await page.locator("summary", { hasText: /ocr\.txt.*by the extension receipts/ }).click();
@@ -80,11 +80,11 @@ export function receipts(office: Office): void {
     await shows(page, "Totals", "9,999,999,999,999,900.00 IDR");
     assert.ok((await page.locator("main li").count()) < 100);
     await office.put("/receipts/late.pdf", bill("Late Shop", "2025-06-20", "5.00 EUR"));
-    await page.getByLabel("Files").getByRole("link", { name: "Late Shop" }).click();
+    await page.getByLabel("Files", { exact: true }).getByRole("link", { name: "Late Shop" }).click();
     await node.call("action:capsule.remove.v1", { path: "/receipts/late.pdf" });
     await page.getByText("No receipt has this path.").waitFor();
     await page.goBack();
-    await page.getByLabel("Files").filter({ hasNotText: "Late Shop" }).waitFor();
+    await page.getByLabel("Files", { exact: true }).filter({ hasNotText: "Late Shop" }).waitFor();
     await node.kill();
     await node.up();
     await office.put("/receipts/later.pdf", bill("Later Shop", "2025-06-21", "6.00 EUR"));

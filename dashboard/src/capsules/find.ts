@@ -1,5 +1,6 @@
 // Finds files by name and by meaning, in all folders that a token may list.
 
+import { useAnswer } from "../answer.ts";
 import { call } from "../api.ts";
 
 const PAGE_ITEMS = 100;
@@ -41,11 +42,15 @@ export async function* byName(
   }
 }
 
-/** The nearest first. Null if the realm lacks the model. */
-export async function byMeaning(folders: string[], text: string): Promise<Found[] | null> {
+/** Whether the realm has the embedding model. Undefined until the node has answered. */
+export function useHasModel(): boolean | undefined {
   type Models = { models: { name: string; installed: boolean }[] };
-  const { models } = await call<Models>("query:models.list.v1");
-  if (!models.some(({ name, installed }) => name === "embeddings" && installed)) return null;
+  const { value } = useAnswer<Models>("query:models.list.v1");
+  return value?.models.some(({ name, installed }) => name === "embeddings" && installed);
+}
+
+/** The nearest first. */
+export async function byMeaning(folders: string[], text: string): Promise<Found[]> {
   const all: { score: number; entry: Entry }[] = [];
   for (const path of folders) {
     const input = { path, text, limit: 2 * SIMILAR_MAX };

@@ -1,10 +1,11 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
 import { isPicture } from "../capsules/content.ts";
-import { byMeaning, byName, type Found } from "../capsules/find.ts";
+import { byMeaning, byName, type Found, useHasModel } from "../capsules/find.ts";
 import { folderOf, nameIn } from "../capsules/path.ts";
 import { Frame } from "../components/capsules/frame.tsx";
 import { Thumbnail } from "../components/capsules/thumbnail.tsx";
+import { Install } from "../components/install.tsx";
 import { asError } from "../live.ts";
 import { to } from "../route.ts";
 import { plain, size } from "../words.ts";
@@ -72,13 +73,29 @@ function ByName({ folders, text }: Props) {
 }
 
 function ByMeaning({ folders, text }: Props) {
-  const [found, setFound] = useState<Found[] | null | Error>();
-  useEffect(() => void byMeaning(folders, text).catch(asError).then(setFound), []);
+  const [found, setFound] = useState<Found[] | Error>();
+  const hasModel = useHasModel();
+  useEffect(() => {
+    if (hasModel) void byMeaning(folders, text).catch(asError).then(setFound);
+  }, [hasModel]);
+  if (hasModel === false) return <MissingModel />;
   if (found instanceof Error) return <Failed error={found} />;
   if (found === undefined) return <p class="soft">Searching…</p>;
-  if (found === null) return <p class="soft">This house lacks the model “embeddings” for that.</p>;
   if (found.length === 0) return <p class="soft">No indexed file is about this.</p>;
   return <Results files={found} />;
+}
+
+function MissingModel() {
+  return (
+    <div class="empty">
+      <p>
+        This house lacks the model for that. It has 23 MiB, and comes from Hugging Face. To index
+        files by themselves, the machines get the grants to read and write outside private folders,
+        and to use OCR.
+      </p>
+      <Install names={["embeddings"]} label="Grant that and install the model" />
+    </div>
+  );
 }
 
 /** A search does not go on by itself, so this tells of a node that is away too. */

@@ -99,6 +99,7 @@ async fn install(context: &Context, node: &Node, name: &str) -> Result<()> {
         task::install(&remote, task::Args { source: name.into(), name: None }).await.map(drop)
     } else if let Ok(model) = model::named(name) {
         models::install(&remote, model, &Origin::Hub).await?;
+        models::let_nodes_index(&remote, name, true).await?;
         models::provide_program(context, &remote).await
     } else if name == PHOTO_WORKER {
         start_photo_worker(&remote, node).await

@@ -74,9 +74,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             (name, remote.transact(MODELS_REMOVE, &input).await?, "removed")
         }
     };
-    if name == EMBEDDINGS.name
-        && let Err(error) = let_nodes_index(&remote, installs).await
-    {
+    if let Err(error) = let_nodes_index(&remote, &name, installs).await {
         context.out.note(&format!("grants for indexing: unchanged: {}", error.message));
     }
     let title = model::named(&name)?.title;
@@ -85,7 +83,10 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 /// Gives or revokes the grants with which the leader indexes new files.
-async fn let_nodes_index(remote: &Remote, may: bool) -> Result<()> {
+pub(super) async fn let_nodes_index(remote: &Remote, model: &str, may: bool) -> Result<()> {
+    if model != EMBEDDINGS.name {
+        return Ok(());
+    }
     let nodes = format!("role:{NODE_ROLE}");
     let files = Grant { prefix: Some("/".into()), ..grant::draft(&nodes, SYS, "get|list|put") };
     let ocr = grant::draft(&nodes, "node", "ocr");

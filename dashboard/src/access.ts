@@ -8,7 +8,7 @@ import { Cell, useCell } from "./cell.ts";
 const OWN = "query:access.key.v1";
 const ASK_EVERY_MS = 10_000;
 
-interface Grant {
+export interface Grant {
   program: string;
   method: string;
   prefix?: string;
@@ -21,6 +21,17 @@ export class Access {
   /** Whether a grant covers this method of `sys` at `path`. */
   may(method: string, path = ""): boolean {
     return this.prefixes(method).some((prefix) => covers(prefix, path));
+  }
+
+  /** Whether the token may make other tokens. */
+  get mayAdmit(): boolean {
+    return ["grants", "grant", "role_add"].every((method) => this.may(method));
+  }
+
+  /** Whether the token may share `folder` by a link. The top has the readings and the settings too. */
+  mayShare(folder: string): boolean {
+    const isOfFiles = folder !== "/" && !OF_NO_FILES.test(folder);
+    return isOfFiles && this.mayAdmit && this.may("get", folder);
   }
 
   /** The topmost folders within `folder` that the token may list, in order. */

@@ -58,6 +58,7 @@ import { plain } from "./words.ts";
 const Automations = lazy(() => import("./pages/automations.tsx").then((it) => it.Automations));
 
 const SearchPage = lazy(() => import("./pages/search.tsx").then((it) => it.SearchPage));
+const PeoplePage = lazy(() => import("./pages/people.tsx").then((it) => it.PeoplePage));
 
 export function App() {
   const used = useCell(token);
@@ -190,6 +191,8 @@ function Page({ here }: { here: Route }) {
       return <ExtensionPage name={here.name} />;
     case "accounts":
       return <AccountsPage />;
+    case "people":
+      return <PeoplePage />;
     case "care":
       return <CarePage />;
     case "jobs":

@@ -11,6 +11,7 @@ export type Route =
   | { page: "capsule" | "receipt" | "trash"; path: string }
   | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" | "care" }
   | { page: "search"; text: string }
+  | { page: "people" }
   | { page: "job"; id: number }
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
   | { page: "series" | "new-alarm"; series: string }
@@ -38,6 +39,7 @@ export const to = {
   extensions: "#/extensions",
   accounts: "#/accounts",
   care: "#/care",
+  people: "#/people",
   jobs: "#/jobs",
   alarms: "#/alarms",
   alarm: (name: string) => `#/alarms/${encodeURIComponent(name)}`,
@@ -117,6 +119,7 @@ export function parse(hash: string): Route {
   if (page === "actors" && name !== "") return { page: "actor", actor: name };
   if (page === "search" && name !== "") return { page, text: name };
   if (page === "trash") return { page, path: `/${name}` };
+  if (page === "people" && name === "") return { page };
   if (page === "jobs") return inJobs(name);
   if (page === "capsules") return inCapsules(rest.join("/"));
   if ((page === "log" || page === "policies" || page === "store") && name === "") return { page };

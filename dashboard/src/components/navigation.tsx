@@ -41,7 +41,7 @@ export function partsFor(access: Access): Part[] {
   });
   const rare = (...all: Parameters<typeof part>): Part => ({ ...part(...all), isRare: true });
   return [
-    part("House", to.house, ["house"], status),
+    part("House", to.house, ["house", "people"], status),
     part("Sensors", to.sensors, ["sensors", "series"], readings),
     rare("Automations", to.automations, ["automations", "automation", "new-automation"], status),
     rare("Alarms", to.alarms, ["alarms", "alarm", "new-alarm"], status),

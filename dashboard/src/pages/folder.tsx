@@ -11,6 +11,7 @@ import { Frame } from "../components/capsules/frame.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
 import { Command } from "../components/command.tsx";
 import { lazy } from "../components/lazy.tsx";
+import { Share } from "../components/people/share.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Time } from "../components/time.tsx";
 import { to } from "../route.ts";
@@ -55,6 +56,7 @@ export function FolderPage({ folder, after }: Props) {
         </p>
       )}
       {writes && <AddFiles folder={folder} />}
+      <Share folder={folder} />
       <UploadList />
       <Contents folder={folder} after={after} />
       {writes && (

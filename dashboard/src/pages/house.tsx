@@ -47,11 +47,21 @@ export function HousePage() {
           <h2>Machines</h2>
           <Machines machines={machines} />
           {isMember && <BackupLine />}
+          {isMember && <PeopleLine />}
         </div>
       </div>
       {isMember && <Samples />}
       {readsLog && <Lately />}
     </>
+  );
+}
+
+function PeopleLine() {
+  if (!useAccess().mayAdmit) return null;
+  return (
+    <p class="more">
+      <a href={to.people}>Add a person or a machine</a>
+    </p>
   );
 }
 

@@ -60,9 +60,12 @@ export class Machine {
   /** Becomes a member of the realm of `first`, and may do everything there. */
   async join(first: Machine): Promise<void> {
     const { token } = await first.run<{ token: string }>("invite");
-    const ports = ["--listen", "127.0.0.1:0", "--peers", "127.0.0.1:0"];
-    const said = await this.start(["join", token, ...ports]);
+    const said = await this.joinWith(token);
     await first.run("grant", `key:${said.local}`, "*/*");
+  }
+
+  joinWith(token: string): Promise<Said> {
+    return this.start(["join", token, "--listen", "127.0.0.1:0", "--peers", "127.0.0.1:0"]);
   }
 
   /** Follows the realm of `member` from outside. */

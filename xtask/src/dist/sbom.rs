@@ -17,7 +17,7 @@ use std::{
 };
 
 /// The packages of npm whose code is in the page. The others only build the page.
-const PAGE: [&str; 2] = ["preact", "uplot"];
+const PAGE: [&str; 3] = ["preact", "uplot", "uqr"];
 /// Tools that put an interpreter into a guest: registry, name, and the file that pins the version after this mark.
 const RUNTIMES: [(&str, &str, &str, &str); 2] = [
     ("pypi", "componentize-py", "crates/tools/packaging/src/python.rs", "=="),

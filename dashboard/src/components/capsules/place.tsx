@@ -1,5 +1,6 @@
 import { Fragment } from "preact";
 import { useState } from "preact/hooks";
+import { useAccess } from "../../access.ts";
 import { useAsked } from "../../answer.ts";
 import { call } from "../../api.ts";
 import { to } from "../../route.ts";
@@ -27,6 +28,7 @@ interface Layout {
 /** Where the chunks of a capsule lie. Each question goes to all members, so the page asks only on demand. */
 export function Place({ path }: { path: string }) {
   const [isOpen, setOpen] = useState(false);
+  if (!useAccess().may("members")) return null;
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>Where it lies</summary>

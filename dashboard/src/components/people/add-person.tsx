@@ -1,0 +1,59 @@
+import { useState } from "preact/hooks";
+import { type Holder, ISSUE, type Issued, tokenName } from "../../people.ts";
+import { useSender } from "../../send.ts";
+import { Failure } from "../failure.tsx";
+import { Lifetime } from "./lifetime.tsx";
+import { NewLink, Unreached } from "./link.tsx";
+
+const ROLES: Record<string, [words: string, hint: string]> = {
+  household: ["Lives here", "Sees the house, and changes all files but the private ones."],
+  reader: ["Looks at everything", "Changes nothing. The log shows private names and values too."],
+  operator: ["Looks after the house", "May do everything, also add people and remove you."],
+};
+
+export function AddPerson({ others, close }: { others: Holder[]; close: () => void }) {
+  const [typed, setTyped] = useState("");
+  const [role, setRole] = useState("household");
+  const [seconds, setSeconds] = useState(0);
+  const { sending, send } = useSender<Issued>();
+  if (sending.state === "done") {
+    const { name, token } = sending.answer;
+    return <NewLink title={`The link for ${name}`} token={token} close={close} />;
+  }
+  const name = tokenName(typed);
+  const isWaiting = sending.state === "waiting";
+  const isTaken = !isWaiting && others.some((other) => other.name === name);
+  const add = (event: SubmitEvent) => {
+    event.preventDefault();
+    void send(ISSUE, { name, role, ttl_seconds: seconds || null });
+  };
+  return (
+    <form class="card" onSubmit={add}>
+      <Unreached />
+      <label class="field">
+        <span>Name</span>
+        <input required value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
+      </label>
+      <label class="field">
+        <span>Role</span>
+        <select value={role} onChange={(event) => setRole(event.currentTarget.value)}>
+          {Object.entries(ROLES).map(([id, [words]]) => (
+            <option key={id} value={id}>
+              {words}
+            </option>
+          ))}
+        </select>
+        <small>{ROLES[role]?.[1]}</small>
+      </label>
+      <Lifetime seconds={seconds} set={setSeconds} mayLast />
+      <div aria-live="polite">
+        {typed !== "" && name === "" && <p class="problem">A name needs a letter from a to z.</p>}
+        {isTaken && <p class="problem">Somebody else has this name.</p>}
+        <Failure sending={sending} />
+      </div>
+      <button type="submit" disabled={isWaiting || isTaken || name === ""}>
+        Make the link
+      </button>
+    </form>
+  );
+}

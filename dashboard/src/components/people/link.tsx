@@ -1,0 +1,65 @@
+import { useEffect, useRef } from "preact/hooks";
+import { usePhoneOrigin } from "../../members.ts";
+import { useSender } from "../../send.ts";
+import { Command } from "../command.tsx";
+import { Failure } from "../failure.tsx";
+import { Qr } from "./qr.tsx";
+
+/** The link of a new token. No node keeps the token, so the page can show it only now. */
+export function NewLink(props: { title: string; token: string; close: () => void }) {
+  const origin = usePhoneOrigin();
+  const card = useRef<HTMLElement>(null);
+  // The form that had the focus is gone.
+  useEffect(() => card.current?.focus(), []);
+  const link = `${origin ?? location.origin}/#token=${props.token}`;
+  return (
+    <section ref={card} class="card secret" tabIndex={-1} aria-label={props.title}>
+      <b>{props.title}</b>
+      <p>The page shows it only this once. Anybody who has it gets in.</p>
+      {origin && <Qr text={link} />}
+      {origin !== undefined && <Command>{link}</Command>}
+      {origin && (
+        <small>
+          Scan it with the phone's camera. If the browser warns of the certificate, continue: the
+          page says how to end that.
+        </small>
+      )}
+      {origin === null && <small>This link works only on the node's own machine.</small>}
+      <div class="buttons">
+        <button type="button" onClick={props.close}>
+          Done
+        </button>
+      </div>
+    </section>
+  );
+}
+
+/** Says that no phone reaches the node, and offers to change that. */
+export function Unreached() {
+  const { sending, send } = useSender();
+  if (usePhoneOrigin() !== null) return null;
+  const listen = { key: "http.listen", value: `0.0.0.0:${location.port || 80}` };
+  return (
+    <div class="notice">
+      <b>No phone reaches this node.</b>
+      <span>It listens only on its own machine, so a link opens nowhere else.</span>
+      <div aria-live="polite">
+        <Failure sending={sending} />
+        {sending.state === "done" && (
+          <p>Saved. Start the node again, without --listen. Then make the link.</p>
+        )}
+      </div>
+      {sending.state !== "done" && (
+        <div class="buttons">
+          <button
+            type="button"
+            disabled={sending.state === "waiting"}
+            onClick={() => send("action:config.set.v1", listen)}
+          >
+            Listen on the network
+          </button>
+        </div>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,62 @@
+import { useState } from "preact/hooks";
+import { isDenied } from "../../api.ts";
+import { nameIn } from "../../capsules/path.ts";
+import {
+  DAY_SECONDS,
+  freeName,
+  ISSUE,
+  type Issued,
+  sharedFolder,
+  tokenName,
+  useHolders,
+} from "../../people.ts";
+import { useSender } from "../../send.ts";
+import { plain } from "../../words.ts";
+import { Failure } from "../failure.tsx";
+import { Holders } from "./holders.tsx";
+import { Lifetime } from "./lifetime.tsx";
+import { NewLink, Unreached } from "./link.tsx";
+import "../../style/people.css";
+
+export function ShareForm({ folder, close }: { folder: string; close: () => void }) {
+  const holders = useHolders().value ?? [];
+  const [seconds, setSeconds] = useState(7 * DAY_SECONDS);
+  const { sending, send } = useSender<Issued>();
+  const title = `The link to ${plain(nameIn(folder))}`;
+  const share = (event: SubmitEvent) => {
+    event.preventDefault();
+    const name = freeName(tokenName(`link ${nameIn(folder)}`), holders);
+    // Some operations name a folder without its slash. `/a//` keeps it, or the link would open `/a/`.
+    const prefix = folder.endsWith("//") ? folder : folder.slice(0, -1);
+    void send(ISSUE, { name, role: "guest", prefix, ttl_seconds: seconds });
+  };
+  const error = sending.state === "failed" ? sending.error : null;
+  const isPrivate = isDenied(error) && error.message.includes("reserves it for others");
+  return (
+    <div class="people">
+      {sending.state === "done" ? (
+        <NewLink title={title} token={sending.answer.token} close={close} />
+      ) : (
+        <form class="card" onSubmit={share}>
+          <Unreached />
+          <p>
+            A guest sees the files of this folder and below it, and changes nothing. Deleted files,
+            earlier versions and private folders in it stay hidden.
+          </p>
+          <Lifetime seconds={seconds} set={setSeconds} />
+          <div aria-live="polite">
+            {isPrivate ? (
+              <p class="soft">This folder is private. Only its holders may share it.</p>
+            ) : (
+              <Failure sending={sending} />
+            )}
+          </div>
+          <button type="submit" disabled={sending.state === "waiting"}>
+            Make the link
+          </button>
+        </form>
+      )}
+      <Holders holders={holders.filter((holder) => sharedFolder(holder) === folder)} />
+    </div>
+  );
+}

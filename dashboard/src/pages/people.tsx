@@ -1,0 +1,45 @@
+import { useState } from "preact/hooks";
+import { useAccess } from "../access.ts";
+import { AddPerson } from "../components/people/add-person.tsx";
+import { Holders } from "../components/people/holders.tsx";
+import { Invitations } from "../components/people/machines.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Title } from "../components/title.tsx";
+import { sharedFolder, useHolders } from "../people.ts";
+import "../style/people.css";
+
+export function PeoplePage() {
+  const access = useAccess();
+  const { value, error } = useHolders();
+  const [isAdding, setAdding] = useState(false);
+  const all = value ?? [];
+  const links = all.filter((holder) => sharedFolder(holder) !== null);
+  return (
+    <div class="people">
+      <Title tab="People">People and machines</Title>
+      <p class="lead">Everybody who gets into this house. Each way in can be taken back.</p>
+      <h2>People</h2>
+      <Problem error={error} />
+      <Holders holders={all.filter((holder) => !links.includes(holder))} />
+      {access.mayAdmit && (
+        <div class="buttons">
+          <button type="button" aria-expanded={isAdding} onClick={() => setAdding(!isAdding)}>
+            Add a person…
+          </button>
+        </div>
+      )}
+      {isAdding && <AddPerson others={all} close={() => setAdding(false)} />}
+      <h2>Shared folders</h2>
+      <Holders holders={links} />
+      {value && links.length === 0 && (
+        <p class="soft">No folder is shared. Open a folder, and press Share.</p>
+      )}
+      {access.may("member_invite") && (
+        <>
+          <h2>Machines</h2>
+          <Invitations />
+        </>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,122 @@
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import type { Browser, Page } from "playwright-core";
+import { complaints, launch, textOf, visitor } from "./support/browser.ts";
+import { checkAccess, checkWidth } from "./support/checks.ts";
+import { Machine } from "./support/node.ts";
+import { openIn } from "./support/world.ts";
+
+const home = new Machine();
+const named = new Machine(["--set", "node.labels={https='pi.lan:3000'}"]);
+const second = new Machine();
+let browser: Browser;
+
+before(async () => {
+  [browser] = await Promise.all([launch(), home.up(), named.up()]);
+});
+after(async () => {
+  await browser.close();
+  await Promise.all([home, named, second].map((machine) => machine.remove()));
+});
+
+async function open(machine: Machine, hash: string): Promise<Page> {
+  return openIn(await visitor(browser, "phone"), machine, hash);
+}
+
+function press(page: Page, name: string): Promise<void> {
+  return page.getByRole("button", { name }).click();
+}
+
+async function check(page: Page): Promise<void> {
+  await checkWidth(page, page.url());
+  await checkAccess(page, page.url());
+}
+
+async function takeBack(page: Page, words: string): Promise<void> {
+  const item = page.getByRole("listitem").filter({ hasText: words });
+  await item.getByRole("button", { name: "Take back" }).click();
+  await press(page, "Take it back");
+  await item.waitFor({ state: "detached" });
+}
+
+function put(path: string): Promise<Response> {
+  const address = `/v1/capsules/${encodeURIComponent(path.slice(1))}`;
+  return home.fetch(address, { method: "PUT", body: "some words" });
+}
+
+test("a person gets a code for the address that a phone reaches", async () => {
+  const page = await open(named, "#/");
+  await page.getByRole("link", { name: "Add a person or a machine" }).click();
+  await press(page, "Add a person");
+  await page.getByLabel("Name").fill("Tante Jürgen");
+  await page.getByLabel("Ends").selectOption("After a week");
+  await check(page);
+  await press(page, "Make the link");
+  await page.getByRole("img", { name: "QR code" }).waitFor();
+  const [origin, token] = (await page.locator(".secret code").innerText()).split("/#token=");
+  assert.equal(origin, "https://pi.lan:3000");
+  await page.getByText(/Sees and changes the files · until/).waitFor();
+  await check(page);
+  const write = () => named.call("action:kv.put.v1", { key: "/note", value: "1" }, token);
+  await write();
+  await press(page, "Done");
+  assert.doesNotMatch(await textOf(page), /althing_/);
+  await takeBack(page, "tante-jurgen");
+  await assert.rejects(write);
+  await page.context().close();
+});
+
+test("a guest sees one folder, beside the owner's tab, until the link is taken back", async () => {
+  const folder = `/photos/<img src=x>"'/*`;
+  const paths = [`${folder}/beach.txt`, `${folder}/regret.txt`, `${folder}2/other.txt`];
+  for (const path of paths) await put(path);
+  const hash = `#/capsules${folder.split("/").map(encodeURIComponent).join("/")}/`;
+  const owner = await open(home, hash);
+  await press(owner, "Share");
+  await owner.getByText("No phone reaches this node.").waitFor();
+  await check(owner);
+  await press(owner, "Make the link");
+  const link = await owner.locator(".secret code").innerText();
+  await home.call("action:capsule.remove.v1", { path: paths[1] });
+
+  const guest = await owner.context().newPage();
+  await guest.goto(link);
+  await guest.getByRole("heading", { name: "*", exact: true }).waitFor();
+  await guest.getByText("beach.txt").waitFor();
+  assert.doesNotMatch(await textOf(guest), /regret|other\.txt|Trash|Share|House|may not/);
+  await guest.getByText("beach.txt").click();
+  await guest.getByText("some words").waitFor();
+  assert.doesNotMatch(await textOf(guest), /Remove|Rename|Where it lies|may not/);
+  const [, token] = link.split("#token=");
+  const trash = await home.call("query:trash.list.v1", { path: folder }, token);
+  assert.doesNotMatch(JSON.stringify(trash), /regret/);
+  await assert.rejects(home.call("query:capsule.stat.v1", { path: paths[2] }, token), /denied/);
+
+  await owner.bringToFront();
+  await owner.reload();
+  await press(owner, "Share");
+  await takeBack(owner, `Sees ${folder}/`);
+  await guest.bringToFront();
+  await guest.reload();
+  await guest.getByText("It may have been revoked").waitFor();
+  await owner.reload();
+  await owner.getByRole("button", { name: "Share" }).waitFor();
+  await owner.context().close();
+});
+
+test("a machine joins with the command, and an invitation can be taken back", async () => {
+  const page = await open(home, "#/people");
+  await press(page, "Add a machine");
+  await page.getByText("althing join ").waitFor();
+  await check(page);
+  await takeBack(page, "Invitation");
+  await press(page, "Add a machine");
+  const command = await page.getByText("althing join ").innerText();
+  await second.joinWith(command.replace("althing join ", ""));
+  await page.getByText("Invitation for one machine").waitFor({ state: "detached" });
+  await page.context().close();
+});
+
+test("no page asked anybody but its node, or broke its policy", () => {
+  assert.deepEqual(complaints, []);
+});

@@ -1,6 +1,6 @@
 //! The operations by which a running node installs the things that its binary ships.
 
-use super::{extension, job::install as task, models, packages, presets, rights};
+use super::{extension, job::install as task, models, packages, rights};
 use crate::{bundle, prelude::*, shipped};
 use althing_capsules::path::RESERVED;
 use althing_node::Node;
@@ -116,7 +116,7 @@ async fn start_photo_worker(remote: &Remote, node: &Node) -> Result<()> {
         let (subject, method, prefix) = (format!("key:{key}"), method.into(), folder.into());
         sys::grant(&Grant { subject, program: SYS.into(), method, prefix, ..Grant::default() })
     });
-    presets::prepare(remote, "worker").await?;
+    rights::prepare_role(remote, "worker").await?;
     rights::submit(remote, &grants).await?;
     remote.call("action:role.add.v1", json!({"role": "worker", "key": key.to_string()})).await?;
     Ok(())

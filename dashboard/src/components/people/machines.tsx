@@ -78,7 +78,11 @@ function Unreached() {
       <b>No other machine reaches this node.</b>
       <label class="field">
         <span>Its address in your network, like 192.168.1.7</span>
-        <input required value={address} onInput={(event) => setAddress(event.currentTarget.value)} />
+        <input
+          required
+          value={address}
+          onInput={(event) => setAddress(event.currentTarget.value)}
+        />
       </label>
       <div aria-live="polite">
         <Failure sending={sending} />

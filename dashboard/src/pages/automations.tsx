@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
-import { useAsked } from "../answer.ts";
-import { call } from "../api.ts";
+import { useAnswer } from "../answer.ts";
 import { newDraft } from "../automations/draft.ts";
 import type { Automation } from "../automations/types.ts";
 import { AutomationForm } from "../components/automations/form.tsx";
@@ -13,8 +12,6 @@ import "../style/automations.css";
 import { capital, plain } from "../words.ts";
 import { AutomationPage } from "./automation.tsx";
 
-const LIST = "query:automation.list.v1";
-
 /** The pages of this part load together. */
 export function Automations({ here }: { here: Route }) {
   if (here.page === "automation") return <AutomationPage name={here.name} />;
@@ -23,7 +20,7 @@ export function Automations({ here }: { here: Route }) {
 }
 
 function useAutomations() {
-  return useAsked(LIST, () => call<{ automations: Automation[] }>(LIST));
+  return useAnswer<{ automations: Automation[] }>("query:automation.list.v1");
 }
 
 function AutomationsPage() {

@@ -125,7 +125,7 @@ function pageOf(need: Need): string | null {
   const extension = /^extension-(.+)/.exec(need.id)?.[1];
   if (extension !== undefined) return to.extension(extension);
   if (need.id.startsWith("alarm-")) return to.alarm(need.id.slice("alarm-".length));
-  if (need.id.startsWith("automation")) return to.automations;
+  if (need.id.startsWith("automation-")) return to.automation(need.id.slice("automation-".length));
   if (need.id.startsWith("alarms-")) return to.alarms;
   if (need.id.startsWith("jobs-")) return to.jobs;
   return need.id === "dead-letters" ? to.programs : null;

@@ -7,6 +7,7 @@ import { Star } from "../components/star.tsx";
 import { Title } from "../components/title.tsx";
 import { nameWords } from "../measure.ts";
 import { useReadings } from "../readings.ts";
+import { to } from "../route.ts";
 import type { Reading } from "../types.ts";
 import { plain } from "../words.ts";
 
@@ -59,8 +60,14 @@ function NoSensors() {
     <div class="empty">
       <p>
         <b>Nothing is measured yet.</b> Each value will be here, large, and with its past behind it.
-        Start the node with a simulated board to see how that looks:
+        Many sensors of a house announce themselves at an MQTT broker.
       </p>
+      <p>
+        <a class="button" href={to.devices}>
+          Connect a broker
+        </a>
+      </p>
+      <p>A node with a simulated board has sensors to try:</p>
       <Command>althing up --board simulated</Command>
     </div>
   );

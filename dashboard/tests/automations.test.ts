@@ -53,6 +53,8 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await page.getByText("More conditions").click();
   await press(page, "Save");
   await field("Only above").fill("-40");
+  await press(page, "Try on the past week");
+  await page.getByText("It would not have come on.").waitFor();
   await check(page);
   await press(page, "Save");
   await page.getByRole("heading", { name: "frost-guard" }).waitFor();

@@ -1,16 +1,20 @@
 // One story on a phone, with a real node and a real broker. After `up`, nothing happens in a terminal.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
-import { complaints, launch, visitor } from "./support/browser.ts";
-import { press } from "./support/capsules.ts";
+import { takenAt } from "./made-up/photos.ts";
+import { complaints, launch, textOf, visitor } from "./support/browser.ts";
+import { choose, goTo, press } from "./support/capsules.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { LOGIN, Mosquitto } from "./support/mosquitto.ts";
-import { Machine } from "./support/node.ts";
+import { Machine, REPOSITORY } from "./support/node.ts";
 import { openIn } from "./support/world.ts";
 
 const STEP = { timeout: 90_000 };
+const PICTURES = join(REPOSITORY, "packages/tasks/photo-thumbnails/tests/pictures");
 
 const node = new Machine();
 const broker = new Mosquitto();
@@ -88,8 +92,6 @@ test("the dehumidifier's automation switches the plug on and off", STEP, async (
   await field("Limit").fill("65");
   await field("Then").selectOption("switch Dehumidifier on");
   await field("Limit of the way back").fill("55");
-  await press(page, "Try on the past week");
-  await page.getByText("It would not have come on.").waitFor();
   await check();
   await press(page, "Save");
   await page.getByRole("heading", { name: "cellar-humidity" }).waitFor();
@@ -100,6 +102,77 @@ test("the dehumidifier's automation switches the plug on and off", STEP, async (
   assert.equal(await measure(50, command()), "OFF");
   await state.getByText("Off", { exact: true }).waitFor();
   await check();
+});
+
+function photo(name: string, day: number): [string, Buffer] {
+  const jpeg = readFileSync(join(PICTURES, "progressive.jpg"));
+  return [name, takenAt(jpeg, `2024:07:0${day} 12:00:00`)];
+}
+
+function tile(shown: Page, name: string) {
+  return shown.locator(".grid").getByRole("button", { name });
+}
+
+async function find(shown: Page, text: string): Promise<void> {
+  await shown.getByLabel("Find files").fill(text);
+  await shown.keyboard.press("Enter");
+}
+
+test("the person uploads photos, finds one, deletes it, and brings it back", STEP, async () => {
+  await follow("Capsules");
+  await choose(page, [photo("beach-private.jpg", 1)], "Add photos");
+  await tile(page, "beach-private.jpg").waitFor();
+  await press(page, "Folder…");
+  await page.getByLabel("Name of a new or existing folder").fill("holiday");
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "holiday" }).waitFor();
+  const photos = [photo("beach.jpg", 2), photo("harbour.jpg", 3), photo("lighthouse.jpg", 4)];
+  await choose(page, photos, "Add photos");
+  for (const [name] of photos) await tile(page, name).locator("img").waitFor();
+  await check();
+
+  await find(page, "harb");
+  await page.locator(".results").getByText("harbour.jpg").tap();
+  await press(page, "Remove…");
+  await press(page, "Remove it");
+  await tile(page, "beach.jpg").waitFor();
+  await tile(page, "harbour.jpg").waitFor({ state: "detached" });
+  await follow("Trash");
+  await press(page, "Bring all deleted files back");
+  await page.getByText("Brought back 1 file.").waitFor();
+  await page.goBack();
+  await tile(page, "harbour.jpg").locator("img").waitFor();
+});
+
+test("a guest sees the shared folder, and nothing else", STEP, async () => {
+  await page.getByRole("button", { name: "Share" }).tap();
+  await press(page, "Make the link");
+  const link = await page.locator(".secret code").innerText();
+  const guest = await (await visitor(browser, "phone")).newPage();
+  await guest.goto(link);
+  await tile(guest, "harbour.jpg").locator("img").waitFor();
+  assert.equal(await guest.locator(".grid button").count(), 3);
+  assert.deepEqual(await guest.locator("#page > nav a").allInnerTexts(), ["Capsules"]);
+  await check(guest);
+  await find(guest, "beach");
+  await guest.locator(".results").getByText("beach.jpg").waitFor();
+  await guest.getByText("Searching…").first().waitFor({ state: "detached" });
+  assert.doesNotMatch(await textOf(guest), /private/);
+
+  // The node refuses, whatever the page offers.
+  const [, token] = link.split("#token=");
+  const others: [operation: string, input: object][] = [
+    ["query:capsule.stat.v1", { path: "/beach-private.jpg" }],
+    ["action:capsule.remove.v1", { path: "/holiday/beach.jpg" }],
+    ["query:automation.list.v1", {}],
+    ["query:readings.history.v1", { series: "mqtt-in/cellar/humidity" }],
+    ["query:mqtt.show.v1", {}],
+  ];
+  for (const [operation, input] of others) {
+    await assert.rejects(node.call(operation, input, token), /denied/, operation);
+  }
+  await goTo(guest, "#/automations");
+  await guest.getByText("This token may not").waitFor();
 });
 
 test("no page asked anybody but its node, or broke its policy", () => {

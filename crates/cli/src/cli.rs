@@ -2,13 +2,13 @@
 
 use crate::{
     commands::{
-        access, actor, ai, alarm, audit, board, build, capsule, command, completions, config,
-        credentials, deploy, describe, doctor, entry, events, explain, extension, grant, ingest,
-        init, inspect, invite, job, join, key, keys, kv, leases, leave, lifecycle, lock, log, mail,
-        man, mcp, members, models, mqtt, new, observe, ocr, ops, outbox, packages, page, placement,
-        plugins, policy, private, program, programs, readings, receipts, recover, repair, role,
-        search, semantics, service, sidecar, sign, snapshot, spokes, status, test, token,
-        transform, trust, up, worker, zfs,
+        access, actor, ai, alarm, audit, automation, board, build, capsule, command, completions,
+        config, credentials, deploy, describe, doctor, entry, events, explain, extension, grant,
+        ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave, lifecycle, lock,
+        log, mail, man, mcp, members, models, mqtt, new, observe, ocr, ops, outbox, packages, page,
+        placement, plugins, policy, private, program, programs, readings, receipts, recover,
+        repair, role, search, semantics, service, sidecar, sign, snapshot, spokes, status, test,
+        token, transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -94,6 +94,8 @@ enum Command {
     Readings(readings::Command),
     #[command(subcommand)]
     Alarm(alarm::Command),
+    #[command(subcommand)]
+    Automation(automation::Command),
     Plugins(plugins::Args),
     Board(board::Args),
     #[allow(clippy::enum_variant_names, reason = "people type this name")]
@@ -238,6 +240,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Models(command) => models::run(&context, command).await,
         Command::Zfs(args) => zfs::run(&context, args).await,
         Command::Alarm(command) => alarm::run(&context, command).await,
+        Command::Automation(command) => automation::run(&context, command).await,
         Command::Readings(command) => readings::run(&context, command).await,
         Command::Plugins(args) => plugins::run(&context, args).await,
         Command::Command(command) => command::run(&context, command).await,

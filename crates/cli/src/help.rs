@@ -8,7 +8,7 @@ const GROUPS: [(&str, &str); 12] = [
         "Keys and files",
         "kv capsule ingest zfs entry sidecar policy transform trust placement lock leases",
     ),
-    ("Sensors", "readings alarm plugins board command spokes"),
+    ("Sensors", "readings alarm automation plugins board command spokes"),
     ("Access", "token private access grant revoke grants role key realm-keys"),
     ("Backups", "backup restore snapshot repair recover"),
     (

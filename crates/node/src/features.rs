@@ -58,7 +58,7 @@ impl NodeFeatures {
         let spokes = all.try_add(|node| spokes::start(node, dir, settings, drivers.as_ref()))?;
         let mqtt = all.add(|node| Mqtt::new(node, &capsules));
         all.add(|node| Mail::new(node, &capsules, &outbound));
-        all.add(|node| althing_alarms::Alarms::new(node, &outbound, &mqtt));
+        all.add(|node| althing_alarms::Alarms::new(node, &capsules, &outbound, &mqtt));
         // Extensions call the operations of all other features.
         let extensions = all.add(|node| Extensions::new(node, &capsules, dir.join("extensions")));
         let schedule = all.try_add(|node| {

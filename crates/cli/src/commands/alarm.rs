@@ -74,7 +74,7 @@ pub(crate) struct Named {
     name: String,
 }
 
-fn seconds(text: &str) -> Result<u64, String> {
+pub(super) fn seconds(text: &str) -> Result<u64, String> {
     // `10M` would be ten months.
     let duration = values::duration(&text.to_lowercase().replace(',', "."))?;
     let is_whole = duration.subsec_nanos() == 0;

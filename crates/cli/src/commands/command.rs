@@ -97,14 +97,9 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             let input = FanInput { node, speed, within_ms };
             (to, "fan".into(), remote.answer(COMMAND_FAN, &input).await?)
         }
-        Command::Led { to, index, colour } => {
-            let colour = match colour.to_lowercase().as_str() {
-                AUTO => None,
-                "off" => Some("#000000".into()),
-                _ => Some(colour),
-            };
+        Command::Led { to, index, colour: text } => {
             let (node, within_ms) = to.checked(&remote).await?;
-            let input = LedInput { node, index, colour, within_ms };
+            let input = LedInput { node, index, colour: colour(&text), within_ms };
             (to, format!("led/{index}"), remote.answer(COMMAND_LED, &input).await?)
         }
     };
@@ -169,8 +164,14 @@ impl To {
     }
 }
 
+/// Null for `auto`.
+pub(super) fn colour(text: &str) -> Option<String> {
+    let colour = if text.eq_ignore_ascii_case("off") { "#000000" } else { text };
+    (!text.eq_ignore_ascii_case(AUTO)).then(|| colour.into())
+}
+
 /// A share from 0 to 1, or null for `auto`.
-fn speed(text: &str) -> Result<Option<f64>, String> {
+pub(super) fn speed(text: &str) -> Result<Option<f64>, String> {
     let text = text.trim().to_lowercase();
     let number = |digits: &str| digits.trim().replace(',', ".").parse::<f64>().ok();
     let share = match (text.as_str(), text.strip_suffix('%')) {

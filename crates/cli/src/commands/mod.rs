@@ -6,6 +6,7 @@ pub(crate) mod ai;
 pub(crate) mod alarm;
 mod arguments;
 pub(crate) mod audit;
+pub(crate) mod automation;
 pub(crate) mod backup;
 pub(crate) mod board;
 pub(crate) mod build;

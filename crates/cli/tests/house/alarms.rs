@@ -79,7 +79,7 @@ fn says(user: &User, line: &str) -> String {
 }
 
 /// The reading is stale after three times `interval_ms`.
-fn measure(user: &User, series: &str, value: f64, interval_ms: u64) {
+pub(crate) fn measure(user: &User, series: &str, value: f64, interval_ms: u64) {
     let time_us = std::time::UNIX_EPOCH.elapsed().unwrap().as_micros() as u64;
     let reading = json!({
         "value": value, "unit": "°C", "quality": "good", "time_us": time_us, "interval_us": interval_ms * 1_000,

@@ -7,13 +7,18 @@ mod cluster;
 mod common;
 #[path = "../faults/machine.rs"]
 mod machine;
+#[path = "../../../features/mqtt/tests/broker/mosquitto.rs"]
+mod mosquitto;
 #[path = "../faults/network.rs"]
 mod network;
 
 mod alarms;
 mod authors;
+mod automations;
 mod import;
 mod neighbours;
 mod prometheus;
 mod spokes;
 mod voters;
+
+use althing_test_host::until_some as until;

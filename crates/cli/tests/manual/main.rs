@@ -27,6 +27,7 @@ pages! {
     alarms: "docs/alarms.md",
     api: "docs/api.md",
     audit: "docs/audit.md",
+    automations: "docs/automations.md",
     node_logs: "docs/node-logs.md",
     backup: "docs/backup.md",
     backup_schedule: "docs/backup-schedule.md",

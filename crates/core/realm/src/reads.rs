@@ -55,6 +55,13 @@ impl Realm {
         grants.allow(key, need, now_us)
     }
 
+    /// The grants that any author needs for `instructions`.
+    pub fn needs_of(&self, instructions: &[v1::Instruction]) -> Result<Vec<Need>> {
+        let semantics = self.grants()?.0.semantics();
+        let each = instructions.iter().map(|it| self.core.machine.needs_of(semantics, it));
+        Ok(each.collect::<Result<Vec<_>>>()?.concat())
+    }
+
     /// The current grants, and the log's current time in microseconds.
     pub fn grants(&self) -> Result<(Arc<GrantTable>, u64)> {
         let view = self.core.store.view();

@@ -5,7 +5,9 @@ pub use crate::{
     automations::operations::PauseInput,
     automations::rule::{Action, AutomationRule, Proviso, Silent, When, Window},
     automations::shown::{Automation, AutomationEvent, AutomationList},
-    input::{Limit, SetInput},
+    automations::trial::{AutomationTrial, TryInput},
+    input::{Limit, SetInput, number},
+    notify::NotifyInput,
     operations::NameInput,
 };
 
@@ -21,6 +23,8 @@ pub const ALARM_REMOVE: Op<NameInput, AlarmRemoved> = Op::new("action:alarm.remo
 pub const ALARM_LIST: Op<Nothing, AlarmList> = Op::new("query:alarm.list.v1");
 /// Shows an alarm with its last notices.
 pub const ALARM_SHOW: Op<NameInput, AlarmDetails> = Op::new("query:alarm.show.v1");
+/// Sends one notice.
+pub const ALARM_NOTIFY: Op<NotifyInput, Nothing> = Op::new("action:alarm.notify.v1");
 /// Sets an automation.
 pub const AUTOMATION_SET: Op<AutomationRule, Automation> = Op::new("action:automation.set.v1");
 /// Pauses or resumes an automation.
@@ -31,3 +35,5 @@ pub const AUTOMATION_REMOVE: Op<NameInput, NameInput> = Op::new("action:automati
 pub const AUTOMATION_LIST: Op<Nothing, AutomationList> = Op::new("query:automation.list.v1");
 /// Shows an automation with its history.
 pub const AUTOMATION_SHOW: Op<NameInput, Automation> = Op::new("query:automation.show.v1");
+/// Runs a rule over the past.
+pub const AUTOMATION_TRY: Op<TryInput, AutomationTrial> = Op::new("query:automation.try.v1");

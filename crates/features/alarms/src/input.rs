@@ -132,7 +132,7 @@ fn limit(field: &str, limit: Option<Limit>) -> Result<Option<f64>> {
 }
 
 /// Takes a decimal comma, and the minus sign and the dash of keyboards that correct the writer.
-fn number(text: &str) -> Result<f64, &'static str> {
+pub fn number(text: &str) -> Result<f64, &'static str> {
     let text = text.trim().replace(['\u{2212}', '\u{2013}'], "-");
     if let Some((whole, rest)) = text.trim_start_matches(['-', '+']).split_once(',')
         && (1..=3).contains(&whole.len())

@@ -24,6 +24,7 @@ mod evaluator;
 mod house;
 mod input;
 mod needs;
+mod notify;
 mod operations;
 mod receivers;
 mod sender;
@@ -42,6 +43,7 @@ pub use shown::{
 };
 
 use actors::Actors;
+use althing_capsules::Capsules;
 use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode, Urgency};
 use althing_mqtt::Mqtt;
 use althing_operations::Operation;
@@ -60,6 +62,7 @@ pub struct Alarms {
     automations: store::Store<automations::record::Record>,
     /// The needs of the members at the leader's last look.
     reports: parking_lot::Mutex<needs::record::Reports>,
+    capsules: Arc<Capsules>,
     running_node: OnceLock<Weak<dyn RunningNode>>,
     receivers: Arc<dyn Receivers>,
     /// Setting and removing take several entries each, so this node does one at a time.
@@ -68,16 +71,26 @@ pub struct Alarms {
 
 impl Alarms {
     /// Starts nothing yet.
-    pub fn new(node: NodeContext, outbound: &Arc<Outbound>, mqtt: &Arc<Mqtt>) -> Arc<Self> {
+    pub fn new(
+        node: NodeContext,
+        capsules: &Arc<Capsules>,
+        outbound: &Arc<Outbound>,
+        mqtt: &Arc<Mqtt>,
+    ) -> Arc<Self> {
         let receivers = WebhooksAndBroker(Arc::clone(outbound), Arc::clone(mqtt));
-        Self::sending_to(node, Arc::new(receivers))
+        Self::sending_to(node, Arc::clone(capsules), Arc::new(receivers))
     }
 
-    fn sending_to(node: NodeContext, receivers: Arc<dyn Receivers>) -> Arc<Self> {
+    fn sending_to(
+        node: NodeContext,
+        capsules: Arc<Capsules>,
+        receivers: Arc<dyn Receivers>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             needs: store::Store::new(Arc::clone(&node.realm), node.key.clone()),
             automations: store::Store::new(Arc::clone(&node.realm), node.key.clone()),
             reports: Default::default(),
+            capsules,
             actors: Actors::new(Arc::clone(&node.realm), node.key.clone()),
             node,
             running_node: OnceLock::new(),
@@ -110,7 +123,7 @@ impl Feature for Alarms {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
-        let all = operations::operations(&self).into_iter();
+        let all = operations::operations(&self).into_iter().chain([notify::operation(&self)]);
         all.chain(automations::operations::all(&self)).collect()
     }
 

@@ -54,6 +54,11 @@ impl Capsules {
         self.keyring.get(view)?.map_or(Ok(None), |keys| keys.unseal(key.as_bytes(), value))
     }
 
+    /// Makes the first realm key, unless the realm has one.
+    pub async fn provide_keys(&self) -> Result<()> {
+        self.keyring.provide().await.map(drop)
+    }
+
     /// The keys with which `signer` acts on any node: one for each realm key, the newest first. Blocks.
     ///
     /// # Errors

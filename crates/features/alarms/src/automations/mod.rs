@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!   on the leader:   readings, needs, clock ──> watch ──> record ── owed ──> acting ──> any action
+//!   on any node:     the history ─────────────> trial ──> record
 //! ```
 
 mod acting;
@@ -11,4 +12,5 @@ pub(crate) mod rule;
 pub(crate) mod shown;
 #[cfg(test)]
 mod tests;
+pub(crate) mod trial;
 pub(crate) mod watch;

@@ -1,4 +1,4 @@
-//! The operations: set, pause, remove, list and show automations.
+//! The operations: set, pause, remove, list, show and try automations.
 
 use super::acting::{self, MANAGE};
 use super::record::{Record, State};
@@ -11,7 +11,7 @@ use althing_context::zone::Zone;
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, text::on_one_line, with};
 use althing_outbound::stored::quoted;
 use althing_protocol::{Error, Result, SYS};
-use althing_realm::{Freshness, blocking};
+use althing_realm::{Freshness, access::is_private, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -45,7 +45,7 @@ pub(crate) fn all(alarms: &Arc<Alarms>) -> Vec<Operation> {
             move |rule: &AutomationRule| manage(&rule.name),
             with(alarms, set),
         )
-        .example(rule),
+        .example(rule.clone()),
         Operation::local_action(
             api::AUTOMATION_PAUSE,
             "Pauses or resumes an automation. Its device stays as it is.",
@@ -56,7 +56,7 @@ pub(crate) fn all(alarms: &Arc<Alarms>) -> Vec<Operation> {
         .example(json!({"name": "dry", "paused": true})),
         Operation::local_action(
             api::AUTOMATION_REMOVE,
-            "Removes an automation. Its device stays as it is.",
+            "Removes an automation, and revokes the grants of its key. Its device stays as it is.",
             managing(),
             move |input: &NameInput| manage(&input.name),
             with(alarms, remove),
@@ -65,6 +65,13 @@ pub(crate) fn all(alarms: &Arc<Alarms>) -> Vec<Operation> {
         Operation::needing(api::AUTOMATION_LIST, "Lists automations.", see(), with(alarms, list)),
         Operation::needing(api::AUTOMATION_SHOW, "Shows an automation.", see(), with(alarms, show))
             .example(json!({"name": "dry"})),
+        Operation::needing(
+            api::AUTOMATION_TRY,
+            "Tells when a rule would have switched in the past days. Switches nothing.",
+            see(),
+            with(alarms, super::trial::run),
+        )
+        .example(json!({"rule": rule})),
     ]
 }
 
@@ -89,20 +96,25 @@ pub(super) async fn record(
     }
     let (author, by) =
         (context.caller.key.to_string(), on_one_line(&context.caller.name, NAME_BYTES_MAX));
-    Ok(Record { rule, author, by, zone, units, is_paused: false, state: State::default() })
+    let (paths, state) = (Vec::new(), State::default());
+    Ok(Record { rule, author, by, zone, units, paths, is_paused: false, state })
 }
 
 async fn set(alarms: Arc<Alarms>, context: Context, rule: AutomationRule) -> Result<Automation> {
     check_is_member(&alarms)?;
-    let (name, new) = (rule.name.clone(), record(&alarms, &context, rule).await?);
-    acting::check(&alarms, &new).await?;
+    let (name, mut new) = (rule.name.clone(), record(&alarms, &context, rule).await?);
+    let needs = acting::check(&alarms, &new).await?;
+    new.paths = needs.iter().map(|it| String::from_utf8_lossy(&it.path).into_owned()).collect();
     let _changing = alarms.changing.lock().await;
     let mut others = alarms.automations.all(Freshness::Linearizable).await?;
-    others.remove(&name);
+    let had_grants = others.remove(&name).is_some_and(|old| !old.paths.is_empty());
     if others.len() >= AUTOMATIONS_MAX {
         return Err(Error::exhausted(format!(
-            "automation {name}: the realm has {AUTOMATIONS_MAX}, which is the limit; remove one"
+            "automation {name}: the realm has {AUTOMATIONS_MAX}, which is the limit; `althing automation rm` makes room"
         )));
+    }
+    if had_grants || !needs.is_empty() {
+        acting::grant(&alarms, &context, &name, needs).await?;
     }
     let mut plan = |old: Option<Record>| {
         let is_paused = old.as_ref().is_some_and(|old| old.is_paused);
@@ -134,11 +146,13 @@ async fn pause(alarms: Arc<Alarms>, context: Context, input: PauseInput) -> Resu
     show(alarms, context, NameInput { name }).await
 }
 
-async fn remove(alarms: Arc<Alarms>, _: Context, input: NameInput) -> Result<NameInput> {
+async fn remove(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<NameInput> {
     check_is_member(&alarms)?;
     let (_changing, name) = (alarms.changing.lock().await, &input.name);
     let all = alarms.automations.all(Freshness::Linearizable).await?;
-    all.get(name).ok_or_else(|| unknown(name))?;
+    if !all.get(name).ok_or_else(|| unknown(name))?.paths.is_empty() {
+        acting::grant(&alarms, &context, name, Vec::new()).await?;
+    }
     alarms.automations.replace(name, &mut |_| None).await?;
     Ok(input)
 }
@@ -158,17 +172,22 @@ async fn find(alarms: &Alarms, context: &Context, name: &str) -> Result<Record> 
     found.ok_or_else(|| unknown(name))
 }
 
-/// The caller must see the series of an automation.
+/// The caller must see the series of an automation, and each private path that its actions touch.
 async fn visible(alarms: &Alarms, context: &Context) -> Result<Vec<Record>> {
     let mut all = Vec::from_iter(alarms.automations.all(context.read).await?.into_values());
-    let may_see = series_check(alarms, context)?;
+    let (may_see, (table, now_us)) = (series_check(alarms, context)?, alarms.node.realm.grants()?);
+    let is_hidden = |path: &String| {
+        is_private(&table, path.as_bytes(), now_us)
+            && !table.allows(&context.caller.key, &Need::new(SYS, "get").at(path.as_str()), now_us)
+    };
     all.retain(|it| it.rule.series().into_iter().flatten().all(|series| may_see(series)));
+    all.retain(|it| !it.paths.iter().any(is_hidden));
     Ok(all)
 }
 
 fn unknown(name: &str) -> Error {
     Error::not_found(format!(
-        "automation {}: is not set; query:automation.list.v1 has all",
+        "automation {}: is not set; see `althing automation list`",
         quoted(name)
     ))
 }

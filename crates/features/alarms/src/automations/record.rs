@@ -26,6 +26,8 @@ pub(crate) struct Record {
     pub(super) zone: String,
     /// The units of the rule's two series.
     pub(super) units: [String; 2],
+    /// The paths at which its key has grants. Empty if no action needs an instruction.
+    pub(super) paths: Vec<String>,
     pub(super) is_paused: bool,
     pub(super) state: State,
 }

@@ -190,6 +190,8 @@ impl Action {
         let field = |name: &str| quoted(input[name].as_str().unwrap_or_default());
         match self.operation.as_str() {
             "action:mqtt.publish.v1" => format!("send {} to {}", field("payload"), field("topic")),
+            "action:alarm.notify.v1" => format!("send the notice {}", field("text")),
+            "action:jobs.dispatch.v1" => format!("ask for the job {}", field("type")),
             other => on_one_line(&format!("run {other} with {input}"), 160),
         }
     }

@@ -76,8 +76,6 @@ impl Record {
         let title = format!("The automation {name} {fault}");
         let remedy = "See why, then mend the cause or set the automation again.";
         let need = Need::new(format!("automation-{name}"), title, reason, remedy);
-        Some(need.command(format!(
-            "althing ops call query:automation.show.v1 '{{\"name\": \"{name}\"}}'"
-        )))
+        Some(need.command(format!("althing automation show {name}")))
     }
 }

@@ -20,6 +20,7 @@ fn dry(fields: serde_json::Value) -> Record {
         by: "me".into(),
         zone: BERLIN.into(),
         units: ["%".into(), "°C".into()],
+        paths: Vec::new(),
         is_paused: false,
         state: State::default(),
     }
@@ -206,4 +207,13 @@ fn two_that_set_each_other_off_are_stopped_and_a_fluttering_sensor_is_not() {
         let flutter = two_rules(|second, _| if second / period % 2 == 0 { 70.0 } else { 60.0 });
         assert!(flutter.iter().all(Record::runs), "{period}");
     }
+}
+
+#[test]
+fn a_trial_judges_between_two_values_too() {
+    let past = BTreeMap::from([(60_000, Value(70.0)), (900_000, Silent)]);
+    let record = dry(json!({"for_seconds": 300}));
+    let trial = super::trial::replay(record, &[past, BTreeMap::new()], 0, 3_600_000);
+    let events = Vec::from_iter(trial.events.iter().map(|it| (it.time_ms, it.kind.as_str())));
+    assert_eq!(events, [(360_000, "on"), (900_000, "off")]);
 }

@@ -156,7 +156,12 @@ async fn send(alarms: Arc<Alarms>, name: String) -> Result<()> {
 }
 
 async fn act(alarms: &Arc<Alarms>, record: &Record, switching: Switching) -> Result<()> {
-    let Some(action) = record.rule.action(switching.is_on).cloned() else { return Ok(()) };
+    let Some(mut action) = record.rule.action(switching.is_on).cloned() else { return Ok(()) };
     let (context, node) = (acting::context(alarms, record).await?, alarms.running_node()?);
+    let schema = node.registry().resolve(&action.operation)?.descriptor().input.as_value();
+    if schema["properties"].get("idempotency_key").is_some() {
+        let key = format!("{}-{}", record.rule.name, switching.at_ms);
+        action.input.insert("idempotency_key".into(), key.into());
+    }
     node.call(context, action.operation, action.input.into()).await.map(drop)
 }

@@ -154,3 +154,46 @@ async fn bad_rules_and_hostile_names_are_refused() {
     }
     refused(world.call(SET, cool(json!({}))).await, Kind::Exhausted, "which is the limit");
 }
+
+#[tokio::test]
+async fn an_instruction_is_signed_by_a_key_with_only_its_grant() {
+    let (world, _) = house().await;
+    let put = |key: &str| {
+        let on = json!({"operation": "action:kv.put.v1", "input": {"key": key, "value": "1"}});
+        cool(json!({"on": on, "off": null}))
+    };
+    refused(world.call(SET, put("/.althing/x")).await, Kind::Invalid, "no automation can run this");
+    world.give(AUTHOR, "automation|list|put").await;
+    refused(world.call_as(AUTHOR, SET, put("/warm")).await, Kind::Denied, "sys/grant");
+    world.give(AUTHOR, "grant|revoke").await;
+    for key in ["/first", "/warm"] {
+        world.call_as(AUTHOR, SET, put(key)).await.unwrap();
+        assert_eq!(world.grants_for("put").await.len(), 1);
+    }
+    world.measure(-9.0).await;
+    until("the key", async || world.node.get("/warm").await.is_some()).await;
+
+    // The key keeps its grant, and the author's loss counts all the same.
+    world.give(AUTHOR, "automation|list").await;
+    world.run(sys::revoke(world.grants_for("automation|list|put").await[0])).await;
+    world.measure(-18.0).await;
+    until("off", async || world.automation_as(FOUNDER).await.unwrap()["state"] == "off").await;
+    world.measure(-9.0).await;
+    world.automation_fails("sys/put").await;
+    world.call(REMOVE, json!({"name": "cool"})).await.unwrap();
+    assert!(world.grants_for("put").await.is_empty());
+}
+
+#[tokio::test]
+async fn a_notice_needs_no_right_to_grant_and_names_its_switching() {
+    let (world, _) = house().await;
+    let input = json!({"text": "warm\u{1b}", "webhook": "phone"});
+    let rule =
+        cool(json!({"on": {"operation": "action:alarm.notify.v1", "input": input}, "off": null}));
+    world.give(AUTHOR, "automation|list|alarm").await;
+    world.call_as(AUTHOR, SET, rule).await.unwrap();
+    world.measure(-9.0).await;
+    assert_eq!(world.inbox.events("phone", 1).await, ["notice"]);
+    let body = &world.inbox.of("phone")[0];
+    assert!(body["text"] == "warm\u{fffd}" && body["id"].as_str().unwrap().starts_with("cool-"));
+}

@@ -108,7 +108,8 @@ impl World {
     }
 
     fn start(node: &TestNode, inbox: &Arc<Inbox>) -> Arc<Alarms> {
-        node.add(|context| Alarms::sending_to(context, Arc::<Inbox>::clone(inbox)))
+        let capsules = node.capsules();
+        node.add(|context| Alarms::sending_to(context, capsules, Arc::<Inbox>::clone(inbox)))
     }
 
     /// As a new leader: it knows only the state.

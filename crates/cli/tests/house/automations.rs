@@ -1,0 +1,54 @@
+//! Automations with real nodes that are killed, and a real broker.
+
+use crate::{
+    alarms::measure, cluster::Cluster, common::User, machine::until, mosquitto::Mosquitto,
+};
+use std::time::{Duration, Instant};
+
+const SERIES: &str = "cellar/dht22/humidity";
+const PLUG: &str = "cmnd/plug/POWER";
+
+/// Waits until the automation is in this state, and has recorded its action.
+async fn settles(user: &User, name: &str, state: &str) {
+    let has_settled = async || {
+        let shown = user.json(&["automation", "show", name]);
+        shown["state"] == state && shown["owes"] == false
+    };
+    until(state, has_settled).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_between() {
+    let (broker, mut cluster) = (Mosquitto::open().await, Cluster::of(3).await);
+    let (plug, user) = (broker.witness().await, &cluster.running().user);
+    user.says(&["mqtt", "set", &broker.address()]);
+    measure(user, SERIES, 60.0, 3_600_000);
+    let [on, off] = ["ON", "OFF"].map(|payload| format!("mqtt {PLUG} {payload}"));
+    let limits = format!("automation set dry --series {SERIES} --above 65 --release 55");
+    user.says(&Vec::from_iter(limits.split(' ').chain([
+        "--on",
+        on.as_str(),
+        "--off",
+        off.as_str(),
+    ])));
+    let put = r#"op kv.put {"key": "/away", "value": "yes"}"#;
+    user.says(&["automation", "set", "away", "--need", "--on", put]);
+    measure(user, SERIES, 70.0, 3_600_000);
+    plug.sees(PLUG, "ON").await;
+    settles(user, "dry", "on").await;
+
+    let leader = cluster.leader().await;
+    cluster.machines[leader].kill();
+    let killed = Instant::now();
+    cluster.leader().await;
+    let user = &cluster.running().user;
+    measure(user, SERIES, 50.0, 3_600_000);
+    plug.sees(PLUG, "OFF").await;
+    assert!(killed.elapsed() < Duration::from_secs(10), "{:?}", killed.elapsed());
+    settles(user, "dry", "off").await;
+
+    // The dead machine is a need, and the new leader signs with the automation's key.
+    settles(user, "away", "on").await;
+    assert!(user.says(&["kv", "get", "/away"]).contains("yes"));
+    assert_eq!(plug.count(PLUG), 2);
+}

@@ -47,8 +47,8 @@ pub fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
     if reached.is_empty() {
         return Err(Error::conflict(
             "members of the realm: no member says at which address other machines reach it, so \
-             nobody could join; set peers.advertise in the node's configuration (config/host.toml \
-             beside its data) and start the node again",
+             nobody could join; run `althing config set peers.advertise HOST:PORT`, and start the \
+             node again",
         ));
     }
     reached.sort_by_key(|(member, _)| member.role != v1::MemberRole::Voter.to_string());

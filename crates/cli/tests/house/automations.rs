@@ -52,3 +52,37 @@ async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_b
     assert!(user.says(&["kv", "get", "/away"]).contains("yes"));
     assert_eq!(plug.count(PLUG), 2);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_sensor_at_the_broker_still_switches_after_the_node_that_received_it_is_killed() {
+    let (broker, mut cluster) = (Mosquitto::open().await, Cluster::of(3).await);
+    let (plug, user) = (broker.witness().await, &cluster.running().user);
+    user.says(&["mqtt", "set", &broker.address()]);
+    user.says(&["mqtt", "add", "cellar/humidity", "cellar", "--unit", "%"]);
+    let series = format!("{}/cellar/humidity", althing_mqtt::NODE);
+    let is_recorded = async || {
+        broker.publish("cellar", &["-m", "60"]).await;
+        user.says(&["readings"]).contains(&series)
+    };
+    until("a reading", is_recorded).await;
+    let on = format!("mqtt {PLUG} ON");
+    user.says(&["automation", "set", "dry", "--series", &series, "--above", "65", "--on", &on]);
+    let is_short = async || {
+        let lease =
+            user.json(&["ops", "call", "query:leases.get.v1", r#"{"name": "althing/mqtt"}"#]);
+        lease["lease"]["ttl_us"] == 5_000_000 && user.json(&["mqtt"])["state"] == "connected"
+    };
+    until("the short lease", is_short).await;
+
+    let holder = user.json(&["mqtt"])["member"].clone();
+    let statuses = cluster.statuses().await;
+    let place = statuses.iter().flatten().position(|it| it["member"] == holder).unwrap();
+    cluster.machines[place].kill();
+    let killed = Instant::now();
+    let has_switched = async || {
+        broker.publish("cellar", &["-m", "70"]).await;
+        plug.count(PLUG) > 0
+    };
+    until("the plug's message", has_switched).await;
+    assert!(killed.elapsed() < Duration::from_secs(10), "{:?}", killed.elapsed());
+}

@@ -10,7 +10,7 @@ use crate::{
 use althing_context::lease::{Lease, LeaseTerms};
 use althing_outbound::stored;
 use althing_protocol::{Backoff, Result};
-use althing_realm::{Freshness, now_us};
+use althing_realm::{Freshness, kv, now_us};
 use futures::FutureExt as _;
 use std::{
     convert::Infallible,
@@ -23,6 +23,10 @@ use tokio::{sync::watch, time::sleep};
 const LOOK: Duration = Duration::from_millis(500);
 /// The pause after a failure doubles, from the first of these times to the second.
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
+/// The folder in which the crate `alarms` keeps the automations.
+const AUTOMATIONS: &str = "/.althing/nodes/automations/";
+/// With an election and a new connection, an automation then has readings again within ten seconds.
+const SHORT_LEASE: Duration = Duration::from_secs(5);
 
 /// The things that outlast a connection while this node has the lease.
 pub(crate) struct Holder<'a> {
@@ -44,9 +48,19 @@ async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
     if mqtt.obstacle(&view).await.is_some() {
         return Ok(None);
     }
-    let ttl = Duration::from_secs(settings.broker.lease_s.into());
+    let ttl = ttl(mqtt, &settings).await?;
     let terms = LeaseTerms { name: LEASE.into(), note: "the connection to the MQTT broker", ttl };
     Ok(Some((terms, settings)))
+}
+
+/// A short lease costs many entries. It pays only if an automation may wait for an input, and a node may die.
+async fn ttl(mqtt: &Mqtt, settings: &Settings) -> Result<Duration> {
+    let usual = Duration::from_secs(settings.broker.lease_s.into());
+    let first = |_: &_, view: &_| kv::first(view, AUTOMATIONS, AUTOMATIONS.as_bytes());
+    let is_urgent = !settings.inputs.is_empty()
+        && mqtt.capsules.look(Freshness::Local, first).await?.is_some()
+        && mqtt.node.realm.status()?.voters >= 3;
+    Ok(if is_urgent { usual.min(SHORT_LEASE) } else { usual })
 }
 
 /// Returns when the settings ask for another lease, or for none.
@@ -65,7 +79,7 @@ async fn hold(mqtt: &Mqtt, lease: &Lease, first: Settings) {
 async fn follow(mqtt: &Mqtt, lease: &Lease, changes: &watch::Sender<Settings>) {
     let mut applied = mqtt.node.realm.applied();
     while let Ok(Some(settings)) = Settings::look(mqtt, Freshness::Local).await {
-        if lease.ttl != Duration::from_secs(settings.broker.lease_s.into()) {
+        if ttl(mqtt, &settings).await.is_ok_and(|ttl| ttl != lease.ttl) {
             return;
         }
         changes.send_replace(settings);

@@ -104,9 +104,9 @@ test("the dehumidifier's automation switches the plug on and off", STEP, async (
   await check();
 });
 
-function photo(name: string, day: number): [string, Buffer] {
+function photo(name: string, hour: number): [string, Buffer] {
   const jpeg = readFileSync(join(PICTURES, "progressive.jpg"));
-  return [name, takenAt(jpeg, `2024:07:0${day} 12:00:00`)];
+  return [name, takenAt(jpeg, `2024:07:01 0${hour}:00:00`)];
 }
 
 function tile(shown: Page, name: string) {
@@ -128,6 +128,9 @@ test("the person uploads photos, finds one, deletes it, and brings it back", STE
   await page.getByRole("heading", { name: "holiday" }).waitFor();
   const photos = [photo("beach.jpg", 2), photo("harbour.jpg", 3), photo("lighthouse.jpg", 4)];
   await choose(page, photos, "Add photos");
+  await page.getByText("3 of 3 files added.").waitFor();
+  // Only pictures in sight are fetched.
+  await press(page, "Close");
   for (const [name] of photos) await tile(page, name).locator("img").waitFor();
   await check();
 

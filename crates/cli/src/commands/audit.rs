@@ -113,27 +113,41 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     (input.since, input.since_us) = When::resolve(args.since, &remote).await?;
     (input.before, input.before_us) = When::resolve(args.before, &remote).await?;
-    let mut printer = Printer { context, names: &names, printed: 0, unknown: 0 };
+    let (mut printed, mut unknown) = (0, 0);
+    let mut print = |records: &[AuditRecord], grants: &BTreeMap<u64, AuditGrant>| -> Outcome {
+        for record in records {
+            if printed == 0 {
+                context.out.say(titles())?;
+            }
+            let under: Vec<_> = grant_ids(record).filter_map(|id| grants.get(id)).collect();
+            let mut item = json!(record);
+            item["under"] = json!(under);
+            context.out.item(&item, || line(record, &names))?;
+            printed += 1;
+            unknown += u64::from(record.grants.is_none());
+        }
+        Ok(())
+    };
     let mut pages = Pages::new(&remote, input, args.since.is_none());
     if args.since.is_some() {
         while let Some(records) = pages.next(PAGE_RECORDS).await? {
-            printer.print(&records, &pages.grants)?;
+            print(&records, &pages.grants)?;
         }
     } else {
         let records = pages.last(args.lines as usize).await?;
-        printer.print(&records, &pages.grants)?;
+        print(&records, &pages.grants)?;
     }
-    context.out.say(match printer.printed {
+    context.out.say(match printed {
         0 => NOTHING.to_owned(),
         _ => legend(pages.grants.values(), &names),
     })?;
-    if printer.unknown > 0 {
+    if unknown > 0 {
         context.out.note(&format!(
             "this node has no note of the grants of {}; to find them, add --replay",
-            counted(printer.unknown, "instruction")
+            counted(unknown, "instruction")
         ));
     }
-    let reaches_back = args.since.is_some() || printer.printed < u64::from(args.lines);
+    let reaches_back = args.since.is_some() || printed < u64::from(args.lines);
     if let Some(gap) = gap(pages.first_kept, pages.since).filter(|_| reaches_back) {
         context.out.note(&gap);
     }
@@ -224,33 +238,6 @@ async fn name_receivers(remote: &Remote, records: &mut [AuditRecord]) -> Result<
 
 fn grant_ids(record: &AuditRecord) -> impl Iterator<Item = &u64> {
     record.grants.iter().flatten()
-}
-
-/// Prints records as they come.
-struct Printer<'a> {
-    context: &'a Context,
-    names: &'a Names,
-    printed: u64,
-    /// Records whose grants the node does not know.
-    unknown: u64,
-}
-
-impl Printer<'_> {
-    fn print(&mut self, records: &[AuditRecord], grants: &BTreeMap<u64, AuditGrant>) -> Outcome {
-        for record in records {
-            if self.printed == 0 {
-                self.context.out.say(titles())?;
-            }
-            // A line of JSON stands alone, so it has its grants in full.
-            let under: Vec<_> = grant_ids(record).filter_map(|id| grants.get(id)).collect();
-            let mut item = json!(record);
-            item["under"] = json!(under);
-            self.context.out.item(&item, || line(record, self.names))?;
-            self.printed += 1;
-            self.unknown += u64::from(record.grants.is_none());
-        }
-        Ok(())
-    }
 }
 
 /// The changes that one key made.

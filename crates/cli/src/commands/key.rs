@@ -68,23 +68,17 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Revoke(args) => revoke::run(context, &args).await,
         Command::List => {
             let list = Context::keystore()?.list()?;
-            let documents: Vec<_> = list.iter().map(document).collect();
-            context.out.show(&json!({ "keys": documents }), || {
-                let rows = list.iter().map(|KeyInfo { name, public, .. }| {
-                    vec![
-                        name.clone(),
-                        public.as_ref().map_or_else(|e| format!("({e})"), PublicKey::to_string),
-                    ]
-                });
+            let documents = list.iter().map(|KeyInfo { name, public, .. }| match public {
+                Ok(key) => json!({ "name": name, "key": key.to_string() }),
+                Err(e) => json!({ "name": name, "error": e.message }),
+            });
+            let rows = list.iter().map(|KeyInfo { name, public, .. }| {
+                let key = public.as_ref().map_or_else(|e| format!("({e})"), PublicKey::to_string);
+                vec![name.clone(), key]
+            });
+            context.out.show(&json!({ "keys": Vec::from_iter(documents) }), || {
                 table(&["NAME", "KEY"], rows, "no keys; make one with `althing key new NAME`")
             })
         }
-    }
-}
-
-fn document(info: &KeyInfo) -> Value {
-    match &info.public {
-        Ok(key) => json!({ "name": info.name, "key": key.to_string() }),
-        Err(e) => json!({ "name": info.name, "error": e.message }),
     }
 }

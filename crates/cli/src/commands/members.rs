@@ -162,12 +162,10 @@ async fn change(context: &Context, id: u64, role: Role, priority: Option<u32>) -
     let mut document = MEMBER_SET.encode(&input)?;
     document["index"] = output.index.into();
     context.out.show(&document, || {
-        let role = v1::MemberRole::from(role);
-        let with = priority.map(|priority| format!(" with priority {priority}"));
+        let (role, index) = (v1::MemberRole::from(role), output.index);
+        let with = or_blank(priority.map(|priority| format!(" with priority {priority}")));
         format!(
-            "member {id}: is to be a {role}{}, by entry {}; the node that leads sees to it",
-            with.unwrap_or_default(),
-            output.index
+            "member {id}: is to be a {role}{with}, by entry {index}; the node that leads sees to it"
         )
     })
 }

@@ -4,10 +4,7 @@ use super::{confirm, up};
 use crate::prelude::*;
 use althing_capsules::limits::PATHS_SHOWN_MAX;
 use althing_node::{Config, FormerMember, Recovery, Stuck, Survived};
-use std::{
-    path::Path,
-    time::{Duration, UNIX_EPOCH},
-};
+use std::time::{Duration, UNIX_EPOCH};
 
 /// Make this stopped node the whole realm, after most voters were lost for good
 #[derive(Debug, clap::Args)]
@@ -58,21 +55,18 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.show(&document, || match &previous {
         None => format!("{}\n\nNothing has changed: this was a dry run.", losses(&recovery)),
         Some(previous) => {
-            let done = done(&recovery, previous, &up::command(context, &data));
+            let member =
+                format!("{}, the only one since entry {}", recovered.member, recovered.index);
+            let done = fields(&[
+                ("realm", recovered.realm.to_string()),
+                ("member", member),
+                ("line", recovered.line.clone()),
+                ("before", format!("moved to {}", previous.display())),
+                ("next", format!("{} up", up::command(context, &data))),
+            ]);
             if asks { done } else { format!("{}\n\n{done}", losses(&recovery)) }
         }
     })
-}
-
-fn done(recovery: &Recovery, previous: &Path, althing: &str) -> String {
-    let recovered = &recovery.survived.recovered;
-    fields(&[
-        ("realm", recovered.realm.to_string()),
-        ("member", format!("{}, the only one since entry {}", recovered.member, recovered.index)),
-        ("line", recovered.line.clone()),
-        ("before", format!("moved to {}", previous.display())),
-        ("next", format!("{althing} up")),
-    ])
 }
 
 /// The data that may be lost, and the members that go.

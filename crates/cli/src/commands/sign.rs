@@ -93,17 +93,16 @@ fn sign_claim(context: &Context, args: &Sign, claim: ImageClaim<'_>) -> Outcome 
     let key = key(context)?;
     let out = args.out.clone().unwrap_or_else(|| beside(&args.file));
     let signature = signature::write(&out, &key, claim)?;
-    let (program, version) = (claim.program.to_owned(), claim.version.to_owned());
-    let image = claim.image.to_string();
+    let (program, version, image) = (claim.program, claim.version, claim.image.to_string());
     let document = json!({
         "file": out, "program": program, "version": version, "image": image,
         "publisher": signature.publisher, "signature": signature.signature,
     });
     context.out.show(&document, || {
         fields(&[
-            ("program", program.clone()),
-            ("version", version.clone()),
-            ("image", image.clone()),
+            ("program", program.into()),
+            ("version", version.into()),
+            ("image", image),
             ("publisher", signature.publisher.clone()),
             ("signature", out.display().to_string()),
         ])

@@ -41,13 +41,19 @@ pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     if args.dry_run {
         let now = find(&remote, &args.actor, None).await?;
         let (step, state) = (now.step, now.state.as_ref());
-        let restored = kept.or(given.as_ref());
+        let (restored, undone) = (kept.or(given.as_ref()), step.saturating_sub(args.to));
         let document = json!({
             "actor": args.actor, "dry_run": true, "step": step, "to": args.to,
-            "undone": step.saturating_sub(args.to), "now": state,
-            "then": restored,
+            "undone": undone, "now": state, "then": restored,
         });
-        return context.out.show(&document, || planned(&args, step, [state, restored]));
+        return context.out.show(&document, || {
+            let (Rollback { actor, to, .. }, undone) = (&args, counted(undone, "step"));
+            let [now, then] = [state, restored].map(|state| shown(state.unwrap_or(&Value::Null)));
+            format!(
+                "{actor}: would go back from step {step} to step {to}, over {undone}\n\n\
+                 now\n{now}\n\nthen\n{then}"
+            )
+        });
     }
     let input = RollbackInput { actor: args.actor.clone(), to: args.to, state: given };
     let output = remote.answer(ACTOR_ROLLBACK, &input).await?;
@@ -67,14 +73,4 @@ async fn computed(remote: &Remote, args: &Rollback, from: Option<u64>) -> Result
         return Err(Error::new(Kind::Conflict, differs(&args.actor, difference)));
     }
     Ok(replayed.state)
-}
-
-fn planned(args: &Rollback, step: u64, states: [Option<&Value>; 2]) -> String {
-    let Rollback { actor, to, .. } = args;
-    let undone = output::counted(step.saturating_sub(*to), "step");
-    let [now, then] = states.map(|state| shown(state.unwrap_or(&Value::Null)));
-    format!(
-        "{actor}: would go back from step {step} to step {to}, over {undone}\n\nnow\n{now}\n\n\
-         then\n{then}"
-    )
 }

@@ -67,9 +67,13 @@ pub(super) async fn info(remote: &Remote, actor: &str) -> Result<ShownActor> {
 
 pub(super) async fn state(context: &Context, args: State) -> Outcome {
     let found = find(&context.remote().await?, &args.actor, args.step).await?;
-    let Some(state) = &found.state else {
-        return Err(not_kept(&args.actor, &found).into());
-    };
+    let state = found.state.as_ref().ok_or_else(|| {
+let (actor, step, from) = (&args.actor, found.step, found.replay_from.unwrap_or_default());
+Error::not_found(format!(
+            "state of actor {actor} after step {step}: is no longer kept; `althing actor replay {actor} \
+             --from {from} --to {step}` computes it from the history"
+))
+})?;
     context.out.show(&found, || shown(state))?;
     if context.verbose() {
         let info = &found.info;
@@ -84,14 +88,6 @@ pub(super) async fn state(context: &Context, args: State) -> Outcome {
         context.out.say(fields(&pairs))?;
     }
     Ok(())
-}
-
-fn not_kept(actor: &str, found: &StateOutput) -> Error {
-    let (step, from) = (found.step, found.replay_from.unwrap_or_default());
-    Error::not_found(format!(
-        "state of actor {actor} after step {step}: is no longer kept; `althing actor replay {actor} \
-         --from {from} --to {step}` computes it from the history"
-    ))
 }
 
 pub(super) async fn describe(context: &Context, program: String) -> Outcome {

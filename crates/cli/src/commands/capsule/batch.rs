@@ -68,7 +68,11 @@ impl Batch {
         let (mut summary, mut first) = (Summary::default(), None);
         while !summary.is_hopeless() {
             match results.next().await {
-                Some(Ok(done)) => summary.add(&done),
+                Some(Ok(done)) => {
+                    summary.capsules += 1;
+                    summary.bytes += done.bytes;
+                    summary.index = summary.index.max(done.index);
+                }
                 Some(Err(error)) if count == 1 => return Err(error.into()),
                 Some(Err(error)) => {
                     if !self.out.json() && summary.failures.last() != Some(&error.message) {
@@ -93,12 +97,6 @@ impl Batch {
 }
 
 impl Summary {
-    fn add(&mut self, done: &Done) {
-        self.capsules += 1;
-        self.bytes += done.bytes;
-        self.index = self.index.max(done.index);
-    }
-
     /// If many capsules fail in the same words, the cause is the node, and the rest would fail too.
     fn is_hopeless(&self) -> bool {
         let last = self.failures.last_chunk::<AT_ONCE>();

@@ -24,8 +24,8 @@ pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<()
         // An older node and an observer cannot drain. The caller learns of a missing grant in the next step.
         let drained = none_if(&[Kind::NotFound, Kind::Conflict, Kind::Denied], drained)?;
         let Some(Drained { dependent, health }) = drained else { return Ok(()) };
-        let is_away = |id| health.members.iter().any(|it| it.member == id && is_away(it.state));
-        if member.is_some_and(is_away) {
+        let leaving = health.members.iter().find(|it| Some(it.member) == member);
+        if leaving.is_some_and(|it| matches!(it.state, Presence::Silent | Presence::Gone)) {
             warn_of_loss(remote.out, &health);
             return Ok(());
         }
@@ -33,7 +33,9 @@ pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<()
         if last.replace(work) != Some(work) {
             since = Instant::now();
         }
-        let obstacle = obstacle(&health);
+        let mut members = health.members.iter();
+        let obstacle =
+            members.find_map(|it| Some(format!("member {}: {}", it.member, it.obstacle.as_ref()?)));
         let patience = if obstacle.is_some() { OBSTACLE_WAIT } else { STANDSTILL_WAIT };
         let is_done = work == [0; 4];
         match dependent {
@@ -45,17 +47,6 @@ pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<()
         }
         sleep(ASK_AGAIN).await;
     }
-}
-
-fn is_away(presence: Presence) -> bool {
-    matches!(presence, Presence::Silent | Presence::Gone)
-}
-
-fn obstacle(health: &Health) -> Option<String> {
-    health
-        .members
-        .iter()
-        .find_map(|it| Some(format!("member {}: {}", it.member, it.obstacle.as_ref()?)))
 }
 
 fn warn_of_loss(out: Output, health: &Health) {

@@ -11,20 +11,16 @@ use std::path::{Path, PathBuf};
 pub(super) struct Files {
     /// The package's manifest [default: the component with the ending .toml]
     #[arg(long, value_name = "FILE")]
-    manifest: Option<PathBuf>,
+    pub manifest: Option<PathBuf>,
     /// A publisher's signature [default: the component with the ending .sig, if it is there]
     #[arg(long, value_name = "FILE")]
-    signature: Option<PathBuf>,
+    pub signature: Option<PathBuf>,
     /// Install it under this name, whatever name the manifest gives
     #[arg(long = "as", value_name = "NAME")]
-    name: Option<String>,
+    pub name: Option<String>,
 }
 
 impl Files {
-    pub(super) fn with_manifest(manifest: Option<PathBuf>) -> Self {
-        Self { manifest, ..Self::default() }
-    }
-
     /// The package that `source` names. Sources are built first.
     pub(super) async fn package(&self, out: Output, source: &Path) -> Result<Package> {
         let file = component(out, ShippedPackages::EXTENSIONS, source).await?;

@@ -60,7 +60,7 @@ impl Wish {
     /// The recovery key for a new realm, if the user wants one.
     pub(crate) fn key(&self, context: &Context) -> Result<Option<Paper>> {
         match (self.recovery, self.no_recovery) {
-            (true, _) => Paper::new().map(Some),
+            (true, _) => Ok(Some(Paper(generate()?))),
             (_, true) => Ok(None),
             _ => Paper::for_terminal(context),
         }
@@ -71,13 +71,9 @@ impl Wish {
 pub(crate) struct Paper(SecretKey);
 
 impl Paper {
-    fn new() -> Result<Self> {
-        generate().map(Self)
-    }
-
     /// A key if a person reads stdout. In a journal or a script's log, the words would be no secret.
     pub(crate) fn for_terminal(context: &Context) -> Result<Option<Self>> {
-        (stdout().is_terminal() && !context.out.json()).then(Self::new).transpose()
+        (stdout().is_terminal() && !context.out.json()).then(|| generate().map(Self)).transpose()
     }
 
     pub(crate) fn public(&self) -> PublicKey {
@@ -133,7 +129,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         .into());
     }
     // The words go out first: no backup may be encrypted to a key that nobody has.
-    let (paper, out) = (Paper::new()?, args.out.as_deref().filter(|out| *out != "-"));
+    let (paper, out) = (Paper(generate()?), args.out.as_deref().filter(|out| *out != "-"));
     paper.deliver(context, out)?;
     let key = paper.public();
     let grants = Vec::from_iter(recovery::grants(&key, &rights.grants).iter().map(sys::grant));

@@ -26,11 +26,8 @@ pub(super) fn difference(before: &Policy, after: &Policy) -> String {
             lines.extend(block.lines().map(|line| format!("{mark} {line}")));
         }
     }
-    if lines.is_empty() {
-        "The policy equals the one that holds now.".to_owned()
-    } else {
-        lines.join("\n")
-    }
+    let same = "The policy equals the one that holds now.";
+    if lines.is_empty() { same.to_owned() } else { lines.join("\n") }
 }
 
 /// A text for each setting and each transform. The text of an absent setting is empty.

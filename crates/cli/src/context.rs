@@ -146,12 +146,9 @@ impl Context {
         if name.len() == 64 && name.bytes().all(|b| b.is_ascii_hexdigit()) {
             return name.parse();
         }
-        Self::keystore()?.show(name).map_err(|e| {
-            Error::new(
-                e.kind,
-                format!("{}; or give a public key as 64 hexadecimal digits", e.message),
-            )
-        })
+        let remedy = "or give a public key as 64 hexadecimal digits";
+        let shown = Self::keystore()?.show(name);
+        shown.map_err(|e| Error::new(e.kind, format!("{}; {remedy}", e.message)))
     }
 
     /// The outbox of the key that signs.
@@ -239,10 +236,8 @@ impl Context {
 
     async fn dial(&self, answer_timeout: Duration) -> Result<Remote> {
         self.refuse_later("this form of the command")?;
-        let session_file = match &self.globals.key {
-            Some(name) => Some(Self::keystore()?.session_file(name)?),
-            None => None,
-        };
+        let key = self.globals.key.as_deref();
+        let session_file = key.map(|name| Self::keystore()?.session_file(name)).transpose()?;
         let options = Options { answer_timeout, session_file, ..Options::default() };
         let signer = self.signer()?;
         let mut last = Error::unavailable("no node is known");
@@ -258,10 +253,11 @@ impl Context {
     /// The nodes to ask, one after the other: the one that the user names, the one on this machine, or those that
     /// the token names.
     pub(crate) fn endpoints(&self) -> Result<Vec<Endpoint>> {
-        if let (None, Some(path)) = (&self.globals.url, &self.globals.token_file) {
-            let token = token(path)?;
-            let named = Endpoint::of_token(&token)?;
-            if !named.is_empty() && !self.is_here(&token)? {
+        let Globals { url, token_file, .. } = &self.globals;
+        let token = token_file.as_deref().map(token).transpose()?;
+        if let (None, Some(path), Some(token)) = (url, token_file, &token) {
+            let named = Endpoint::of_token(token)?;
+            if !named.is_empty() && !self.is_here(token)? {
                 return Ok(named);
             }
             // On a machine without a node, the usual advice would found a second realm.
@@ -274,8 +270,7 @@ impl Context {
                 )));
             }
         }
-        let token = self.globals.token_file.as_deref().map(token).transpose()?;
-        Ok(vec![match (&self.globals.url, token) {
+        Ok(vec![match (url, token) {
             (Some(url), Some(token)) => Endpoint::new(url, token),
             (url, token) => {
                 let found = Endpoint::discover(&self.find_data()?)?;

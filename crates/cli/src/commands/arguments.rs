@@ -20,22 +20,9 @@ pub(super) enum By {
     Query,
 }
 
-impl By {
-    /// Its command, the list that has its methods, and what one of them is.
-    fn names(self) -> (&'static str, &'static str, &'static str) {
-        match self {
-            Self::Call => ("call", "calls", "a call"),
-            Self::Query => ("query", "queries", "a query"),
-        }
-    }
-
-    fn other(self) -> Self {
-        match self {
-            Self::Call => Self::Query,
-            Self::Query => Self::Call,
-        }
-    }
-}
+/// The command for a kind of method, the list that has these methods, and what one of them is.
+const CALL: (&str, &str, &str) = ("call", "calls", "a call");
+const QUERY: (&str, &str, &str) = ("query", "queries", "a query");
 
 /// Checks `input`, which names `program`, `method` and perhaps `args`.
 pub(super) async fn check(remote: &Remote, by: By, call: &CallInput) -> Result<()> {
@@ -52,7 +39,8 @@ pub(super) async fn check(remote: &Remote, by: By, call: &CallInput) -> Result<(
 
 fn compare(description: &Value, by: By, input: &Value) -> Result<()> {
     let (program, method) = (inline(&input["program"]), inline(&input["method"]));
-    let (_, list, one) = by.names();
+    let ((_, list, one), (command, other, it_is)) =
+        if by == By::Call { (CALL, QUERY) } else { (QUERY, CALL) };
     if description.get(list).is_none() {
         return Ok(());
     }
@@ -67,7 +55,6 @@ fn compare(description: &Value, by: By, input: &Value) -> Result<()> {
             ))
         });
     }
-    let (command, other, it_is) = by.other().names();
     if find(other).is_some() {
         let remedy = format!("althing {command} {program} {method}");
         return Err(Error::invalid(format!("`{method}` is {it_is}: `{remedy}`")));

@@ -159,13 +159,10 @@ fn change(told: &ChangeShown) -> String {
 
 /// Bytes on a line: text in quotes, or base64, and how many there are.
 fn bytes(told: &BytesShown) -> String {
-    let count = output::number(told.bytes);
-    match &told.text {
-        Some(text) => format!("\"{}\"", preview(text.as_bytes(), WIDTH)),
-        None => format!(
-            "base64 {} ({count})",
-            preview(told.base64.as_deref().unwrap_or_default().as_bytes(), WIDTH)
-        ),
+    let start = |text: &str| preview(text.as_bytes(), WIDTH);
+    match (&told.text, told.base64.as_deref().unwrap_or_default()) {
+        (Some(text), _) => format!("\"{}\"", start(text)),
+        (None, base64) => format!("base64 {} ({})", start(base64), number(told.bytes)),
     }
 }
 

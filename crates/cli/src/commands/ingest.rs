@@ -168,7 +168,7 @@ async fn drive(
     let Some(mut watch) = watch else {
         context.out.show(&first, || text(&first))?;
         // After a success, a script may delete the files.
-        return if args.contents && first.errors > 0 { Err(Stop::Refuted) } else { Ok(()) };
+        return verdict(!args.contents || first.errors == 0);
     };
     let mut signals = Signals::new()?;
     context

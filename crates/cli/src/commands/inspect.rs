@@ -149,11 +149,8 @@ impl Inspected {
         }
         if let Some(largest) = &report.largest_function {
             let name = largest.name.clone().unwrap_or_else(|| format!("number {}", largest.index));
-            let size = output::size(largest.bytes);
-            pairs.push((
-                "largest function",
-                format!("{name} of core module {}, {size}", largest.module),
-            ));
+            let (module, size) = (largest.module, size(largest.bytes));
+            pairs.push(("largest function", format!("{name} of core module {module}, {size}")));
         }
         pairs.push(("imports", imports(&report.imports)));
         pairs.push(("exports", listed(report.exports.clone())));

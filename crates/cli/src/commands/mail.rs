@@ -178,10 +178,8 @@ async fn fetch(remote: &Remote, mailbox: &Mailbox, wait: Option<Duration>) -> Ou
     remote.out.show(&json!(all), || {
         let [stored, known, too_large] =
             [all.stored.len() as u64, all.known, all.too_large].map(number);
-        format!(
-            "{}: {stored} new, {known} known, {too_large} too large",
-            printable(&input.source.path)
-        )
+        let path = printable(&input.source.path);
+        format!("{path}: {stored} new, {known} known, {too_large} too large")
     })
 }
 

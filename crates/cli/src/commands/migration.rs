@@ -29,7 +29,7 @@ impl Activation {
 
     /// The line for people. `change` names the change, for the case that the version runs.
     pub(super) fn line(self, program: &str, change: &str) -> String {
-        let (index, with) = match self {
+        let (index, migrated) = match self {
             Self::Migrating { migrated, actors, .. } => {
                 let (migrated, actors) = (number(migrated), number(actors));
                 return format!(
@@ -37,15 +37,13 @@ impl Activation {
                      {program}` says how it goes on"
                 );
             }
-            Self::Contract { index } | Self::Migrated { index, migrated: 0, .. } => {
-                (index, String::new())
-            }
-            Self::Migrated { index, migrated: 1, .. } => {
-                (index, ", with its actor migrated".into())
-            }
-            Self::Migrated { index, migrated, .. } => {
-                (index, format!(", with its {} actors migrated", number(migrated)))
-            }
+            Self::Contract { index } => (index, 0),
+            Self::Migrated { index, migrated, .. } => (index, migrated),
+        };
+        let with = match migrated {
+            0 => String::new(),
+            1 => ", with its actor migrated".into(),
+            _ => format!(", with its {} actors migrated", number(migrated)),
         };
         format!("{program}: {change} from entry {index}{with}")
     }
@@ -88,13 +86,11 @@ fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Resu
     };
     let whose = or_blank(last.actor.as_ref().map(|actor| format!(" because of actor {actor}")));
     let kind = Kind::ALL.into_iter().find(|kind| kind.name() == failure.kind);
-    Err(Error::new(
-        kind.unwrap_or(Kind::Internal),
-        format!(
-            "upgrade of {program}: discarded in entry {}{whose}, so the previous version keeps running: {}",
-            last.index, failure.message
-        ),
-    ))
+    let message = format!(
+        "upgrade of {program}: discarded in entry {}{whose}, so the previous version keeps running: {}",
+        last.index, failure.message
+    );
+    Err(Error::new(kind.unwrap_or(Kind::Internal), message))
 }
 
 #[cfg(test)]

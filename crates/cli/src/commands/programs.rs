@@ -125,9 +125,8 @@ pub(super) fn state(program: &Program) -> &'static str {
 
 /// How many keys a program has, as far as they were counted.
 pub(super) fn keys(program: &Shown) -> String {
-    let more = program.keys_more == Some(true);
-    let keys = output::number(program.keys.unwrap_or(0));
-    if more { format!("more than {keys}") } else { keys }
+    let keys = number(program.keys.unwrap_or(0));
+    if program.keys_more == Some(true) { format!("more than {keys}") } else { keys }
 }
 
 fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> String {

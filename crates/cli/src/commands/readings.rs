@@ -144,10 +144,9 @@ fn value(reading: &Reading) -> String {
 
 /// What a person has to know beside the value.
 fn notes(reading: &Reading) -> String {
-    let quality = (reading.quality != QualityShown::Good).then(|| super::word(reading.quality));
-    let quality = quality.map(|quality| match reading.reason.as_deref() {
-        None | Some("") => quality,
-        Some(reason) => format!("{quality}: {reason}"),
+    let quality = (reading.quality != QualityShown::Good).then(|| {
+        let reason = reading.reason.as_ref().filter(|reason| !reason.is_empty());
+        super::word(reading.quality) + &or_blank(reason.map(|reason| format!(": {reason}")))
     });
     let stale = reading.stale.then(|| "stale".to_owned());
     let simulated = reading.simulated.then(|| "simulated".to_owned());

@@ -89,13 +89,10 @@ fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> S
         pairs.push(("semantics", status.semantics.to_string()));
     }
     if let Some(actors) = status.actors.as_ref().filter(|actors| actors.total > 0) {
-        let told = format!(
-            "{}; {} messages wait, {} dead letters, {} timers",
-            number(actors.total),
-            number(actors.waiting),
-            number(actors.letters),
-            number(actors.timers)
-        );
+        let [total, waiting, letters, timers] =
+            [actors.total, actors.waiting, actors.letters, actors.timers].map(number);
+        let told =
+            format!("{total}; {waiting} messages wait, {letters} dead letters, {timers} timers");
         pairs.push(("actors", told));
     }
     pairs.extend(mail);
@@ -109,15 +106,15 @@ fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> S
 fn clock(status: &Status) -> String {
     // A node of an older version says only what time its last entry has.
     let now_us = status.clock_us.max(status.timestamp_us);
-    match status.clock_ahead_us == 0 {
-        true => output::time(now_us),
-        false => format!(
-            "{}, {} ahead of this machine's clock: a machine had a wrong clock once. Timers, grants and \
-             invitations follow the log's clock",
-            output::time(now_us),
-            output::duration(status.clock_ahead_us / 1_000_000)
-        ),
+    let now = time(now_us);
+    if status.clock_ahead_us == 0 {
+        return now;
     }
+    let ahead = output::duration(status.clock_ahead_us / 1_000_000);
+    format!(
+        "{now}, {ahead} ahead of this machine's clock: a machine had a wrong clock once. Timers, grants and \
+         invitations follow the log's clock"
+    )
 }
 
 /// Who this node is among the others, and who leads.

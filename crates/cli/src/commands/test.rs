@@ -72,10 +72,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
                     let deploy = async |node: &Endpoint, wanted: Deployment<'_>| {
                         deploy(context.out, node, &package, wanted).await
                     };
-                    reports.push(
-                        althing_scenario::run(scenario, &package.program, &out(&project), deploy)
-                            .await?,
-                    );
+                    let (id, out) = (&package.program, out(&project));
+                    reports.push(althing_scenario::run(scenario, id, &out, deploy).await?);
                 }
                 reports.extend(play(package, of_actors).await?);
             }
@@ -168,11 +166,11 @@ pub(super) fn played(reports: &[Report]) -> Vec<String> {
         lines.push(format!("{}: {verdict}, {count}", here(Path::new(&report.scenario))));
         for step in report.steps.iter().filter(|step| !step.passed) {
             lines.push(format!("  line {}, {}", step.line, step.does));
-            lines.extend(step.differences.iter().map(|d| format!("    {}", output::printable(d))));
+            let indented = |line: &String| format!("    {}", printable(line));
+            lines.extend(step.differences.iter().map(indented));
             if !step.log.is_empty() {
                 lines.push("  its log:".to_owned());
-                lines
-                    .extend(step.log.iter().map(|line| format!("    {}", output::printable(line))));
+                lines.extend(step.log.iter().map(indented));
             }
         }
     }

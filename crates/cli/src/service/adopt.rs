@@ -37,9 +37,8 @@ pub(crate) async fn adopt(context: &Context, source: Option<PathBuf>) -> Outcome
     context.out.say(format!("Moved {} to {}.", source.display(), machine::data().display()))?;
     if let Some(left) = &left {
         let left = left.display();
-        context
-            .out
-            .say(format!("The old files stay in {left}. Delete them; never start that copy."))?;
+        let text = format!("The old files stay in {left}. Delete them; never start that copy.");
+        context.out.say(text)?;
     }
     // The owner could read the token before, so the group gives the owner no new right.
     let user = account(&owner.to_string()).ok().filter(|_| owner != 0).map(|(name, _)| name);

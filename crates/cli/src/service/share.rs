@@ -59,16 +59,16 @@ impl Share {
 
 async fn lock(dir: &Path) -> Result<File> {
     let path = dir.join("lock");
-    let file = File::options().create(true).append(true).mode(FILE_MODE).open(&path);
-    let file = file.map_err(|error| file_error(&path, &error))?;
-    let opened = file.set_permissions(Permissions::from_mode(FILE_MODE));
-    opened.map_err(|error| file_error(&path, &error))?;
+    let failed = |error| file_error(&path, &error);
+    let file =
+        File::options().create(true).append(true).mode(FILE_MODE).open(&path).map_err(failed)?;
+    file.set_permissions(Permissions::from_mode(FILE_MODE)).map_err(failed)?;
     for _ in 0..LOCK_TRIES {
         match file.try_lock() {
             Ok(()) => return Ok(file),
             // A client that looks for the node holds the lock for a moment.
             Err(TryLockError::WouldBlock) => tokio::time::sleep(LOCK_RETRY).await,
-            Err(TryLockError::Error(error)) => return Err(file_error(&path, &error)),
+            Err(TryLockError::Error(error)) => return Err(failed(error)),
         }
     }
     Err(Error::conflict(format!("--share {}: another node uses it; name another", dir.display())))

@@ -46,19 +46,14 @@ impl Topic {
     }
 }
 
-pub(super) async fn subscribe(context: &Context, topic: Topic) -> Outcome {
-    let output = context.perform(ACTOR_SUBSCRIBE, &topic.input()).await?;
+pub(super) async fn change(context: &Context, topic: Topic, subscribes: bool) -> Outcome {
+    let (op, state) = match subscribes {
+        true => (ACTOR_SUBSCRIBE, "subscribed"),
+        false => (ACTOR_UNSUBSCRIBE, "no longer subscribed"),
+    };
+    let output = context.perform(op, &topic.input()).await?;
     context.out.show(&output, || {
-        let entry = output.index;
-        format!("{}: subscribed to {}, from entry {entry}", topic.actor, topic.named())
-    })
-}
-
-pub(super) async fn unsubscribe(context: &Context, topic: Topic) -> Outcome {
-    let output = context.perform(ACTOR_UNSUBSCRIBE, &topic.input()).await?;
-    context.out.show(&output, || {
-        let entry = output.index;
-        format!("{}: no longer subscribed to {}, from entry {entry}", topic.actor, topic.named())
+        format!("{}: {state} to {}, from entry {}", topic.actor, topic.named(), output.index)
     })
 }
 

@@ -42,21 +42,20 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
     let selected = select(&remote, &args.from).await?;
     let (operation, verb) =
         if is_move { (CAPSULE_MOVE, "moved") } else { (CAPSULE_COPY, "copied") };
-    let note;
-    let jobs = match &selected {
+    let (jobs, note) = match &selected {
         Selected::One(item) => {
             let to = placed(&item.path, &args.to);
             check_is_no_folder(&remote, &to).await?;
             if !replaces && stat(&remote, &to).await.is_ok_and(|it| it.capsule.path != item.path) {
                 return Err(in_the_way(&[&to]).into());
             }
-            note = slips::of_transfer(&remote, &item.path, &to, is_move).await?;
-            vec![(item, to)]
+            let note = slips::of_transfer(&remote, &item.path, &to, is_move).await?;
+            (vec![(item, to)], note)
         }
         Selected::Folder(from, items) => {
             let to = folder(&placed(&args.from, &args.to));
             let jobs = plan(items, from, &to)?;
-            note = slips::of_transfer(&remote, from, &to, is_move).await?;
+            let note = slips::of_transfer(&remote, from, &to, is_move).await?;
             if !replaces {
                 check_are_free(&remote, &to, &jobs).await?;
             }
@@ -66,7 +65,7 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
                     context.out.note(&format!("does not follow the folder: {}", user.trim_start()));
                 }
             }
-            jobs
+            (jobs, note)
         }
     };
     note.iter().for_each(|note| context.out.note(note));

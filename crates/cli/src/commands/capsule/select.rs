@@ -21,14 +21,9 @@ pub(crate) struct Item {
 
 impl From<Capsule> for Item {
     fn from(capsule: Capsule) -> Self {
-        let read_size = capsule.result.map(|result| result.size);
-        Self {
-            path: capsule.path,
-            size: capsule.size,
-            read_size,
-            is_transformed: !capsule.transforms.is_empty(),
-            policy: capsule.policy,
-        }
+        let Capsule { path, size, result, transforms, policy, .. } = capsule;
+        let read_size = result.map(|result| result.size);
+        Self { path, size, read_size, is_transformed: !transforms.is_empty(), policy }
     }
 }
 

@@ -73,13 +73,12 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Schedule { folder, every, keep, off } => {
             let done = format!("{} the schedule of {folder}", if off { "ended" } else { "set" });
             let every_seconds = every.map(|it| it.as_secs());
-            let input =
-                SnapshotScheduleInput { folder: folder.clone(), every_seconds, keep, sign: false };
+            let input = SnapshotScheduleInput { folder, every_seconds, keep, sign: false };
             let index = remote.transact(FOLDER_SCHEDULE_SNAPSHOTS, &input).await?;
-            (
-                json!({ "folder": folder, "every_seconds": every_seconds, "keep": keep, "index": index }),
-                done,
-            )
+            let document = json!({
+                "folder": input.folder, "every_seconds": every_seconds, "keep": keep, "index": index,
+            });
+            (document, done)
         }
         Command::Rm { folder, name, yes } => {
             confirm(yes, &format!("Remove the snapshot {name:?} of {folder:?} for good?"))?;

@@ -50,35 +50,25 @@ fn needs(report: &Report) -> Vec<String> {
         "The leader has yet to check or compute the size of a read for {}.",
         counted(report.to_measure, "capsule")
     );
+    let damaged = "`althing capsule verify` names the damaged capsules.";
+    let full = "A disk is too full for puts. Make room, or run `althing capsule empty-trash` and `althing capsule gc`.";
+    let import = "No member has the realm keys. Run `althing realm-keys import FILE`.";
+    let rotation = "A former member has the realm keys. Run `althing realm-keys rotate`.";
     let all = [
-        (report.to_measure > 0, measuring.as_str()),
-        (report.damaged > 0, "`althing capsule verify` names the damaged capsules."),
-        (
-            report.full,
-            "A disk is too full for puts. Make room, or run `althing capsule empty-trash` and `althing capsule gc`.",
-        ),
-        (
-            report.needs_import,
-            "No member has the realm keys. Run `althing realm-keys import FILE`.",
-        ),
-        (
-            report.needs_rotation,
-            "A former member has the realm keys. Run `althing realm-keys rotate`.",
-        ),
+        (report.to_measure > 0).then_some(measuring.as_str()),
+        (report.damaged > 0).then_some(damaged),
+        report.full.then_some(full),
+        report.needs_import.then_some(import),
+        report.needs_rotation.then_some(rotation),
     ];
-    all.into_iter().filter(|(holds, _)| *holds).map(|(_, text)| text.to_owned()).collect()
+    all.into_iter().flatten().map(str::to_owned).collect()
 }
 
 pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
     let (remote, input) = (context.patient_remote().await?, VerifyInput { prefix: path.into() });
     let survey = Survey::of(&remote, CAPSULE_VERIFY, &input).await?;
-    let row = |checked: &Checked| {
-        vec![
-            number(checked.chunks),
-            size(checked.bytes),
-            number(checked.mended),
-            number(checked.damaged),
-        ]
+    let row = |it: &Checked| {
+        vec![number(it.chunks), size(it.bytes), number(it.mended), number(it.damaged)]
     };
     let damaged = |checked: &Checked| {
         let line = |path| {

@@ -98,10 +98,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
 /// The account of this name, or an empty one. A caller who may not list credentials gives all options.
 async fn connected(remote: &Remote, name: &str) -> Result<Credential> {
     let all = none_if(&[Kind::Denied], list(remote).await)?;
-    let Some(all) = all else { return Ok(Credential::default()) };
-    let found =
-        all.credentials.iter().find(|one| one.name == name && one.kind == CredentialKind::Oauth);
-    Ok(found.cloned().unwrap_or_default())
+    let mut all = all.into_iter().flat_map(|all| all.output.credentials);
+    Ok(all.find(|one| one.name == name && one.kind == CredentialKind::Oauth).unwrap_or_default())
 }
 
 fn client(args: &Args, old: Option<OauthClient>) -> Result<OauthClient> {

@@ -111,16 +111,8 @@ async fn store(context: &Context, args: Store) -> Outcome {
     if is_password && secret.trim() != secret {
         context.out.note("the password begins or ends with a space, which is stored too");
     }
-    let input = StoreInput {
-        name,
-        secret,
-        receivers,
-        user,
-        api_key,
-        header,
-        format,
-        ..StoreInput::default()
-    };
+    let usual = StoreInput::default();
+    let input = StoreInput { name, secret, receivers, user, api_key, header, format, ..usual };
     show_done(context, &input.name, remote.transact(CREDENTIALS_STORE, &input).await?, "stored")
 }
 
@@ -139,11 +131,9 @@ fn row(credential: &Credential) -> Vec<String> {
     let state = match state {
         None => String::new(),
         Some(CredentialState::Connected) => "connected".into(),
-        Some(CredentialState::Failing) => {
-            format!("failing: {}", reason.as_deref().unwrap_or_default())
-        }
+        Some(CredentialState::Failing) => format!("failing: {}", or_blank(reason.as_ref())),
         Some(CredentialState::Reconnect) => {
-            format!("reconnect: run `{}`", command.as_deref().unwrap_or_default())
+            format!("reconnect: run `{}`", or_blank(command.as_ref()))
         }
     };
     vec![name.clone(), word(kind) + remedy, receivers.join(" "), printable(&state).into_owned()]

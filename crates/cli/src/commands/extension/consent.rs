@@ -60,10 +60,8 @@ impl Answers {
             recall_answers(extension.active.as_ref(), staged);
         }
         let Some(grants) = self.to_requests(staged)? else { return Ok(None) };
-        let is_doubtful = extension
-            .active
-            .as_ref()
-            .is_some_and(|active| !changes.is_empty() || lacks_new_grant(active, staged, &grants));
+        let doubts = |active| !changes.is_empty() || lacks_new_grant(active, staged, &grants);
+        let is_doubtful = extension.active.as_ref().is_some_and(doubts);
         let may_run = match is_asked {
             // The owner gets at least one question.
             true if is_doubtful || open(staged).next().is_none() => {
@@ -125,17 +123,12 @@ fn introduce(name: &str, version: &VersionShown, changes: &[String]) {
 
 /// A granted request gets no question. And a yes to a withheld request undoes an earlier answer.
 fn recall_answers(active: Option<&VersionShown>, staged: &VersionShown) {
+    let before = active.map_or(&[][..], |old| &old.requests);
     for (number, request) in (1..).zip(&staged.requests) {
         if request.granted {
-            eprintln!(
-                "Request {number} is granted already: {}.",
-                printable(&request.words.join("; "))
-            );
-        } else if active
-            .iter()
-            .flat_map(|old| &old.requests)
-            .any(|old| old.grants == request.grants)
-        {
+            let words = request.words.join("; ");
+            eprintln!("Request {number} is granted already: {}.", printable(&words));
+        } else if before.iter().any(|old| old.grants == request.grants) {
             eprintln!("Request {number} is not new: you have withheld it from the active version.");
         }
     }

@@ -121,11 +121,10 @@ pub(super) async fn bring(
     let staged = stage(remote, package).await?;
     let decided = decide(remote, staged, choices).await;
     // A version that failed must not go on asking for its owner. After a conflict, another version may be staged.
-    if decided
-        .as_ref()
-        .is_err_and(|error| !matches!(error.kind, Kind::Unavailable | Kind::Conflict))
-        && let Err(error) =
-            remote.send(EXTENSION_DISCARD, &NameInput { name: package.manifest.name.clone() }).await
+    let name = package.manifest.name.clone();
+    if let Err(error) = &decided
+        && !matches!(error.kind, Kind::Unavailable | Kind::Conflict)
+        && let Err(error) = remote.send(EXTENSION_DISCARD, &NameInput { name }).await
     {
         remote.out.note(&format!("the version stays staged: {}", error.message));
     }
@@ -171,9 +170,8 @@ pub(super) async fn decide(
         && let Ok(Models { models, .. }) = remote.send(MODELS_LIST, &ListModelsInput {}).await
         && !models.iter().any(|model| model.name == althing_ocr::model::OCR.name && model.installed)
     {
-        remote
-            .out
-            .note("the model that reads pictures is missing; run: althing models install ocr");
+        let note = "the model that reads pictures is missing; run: althing models install ocr";
+        remote.out.note(note);
     }
     Ok(activated)
 }
@@ -181,5 +179,5 @@ pub(super) async fn decide(
 /// Prints the result. If a version still waits, the answer of the command is no.
 pub(super) fn conclude(context: &Context, extension: &Extension) -> Outcome {
     context.out.show(extension, || status(extension))?;
-    if extension.staged.is_some() { Err(Stop::Refuted) } else { Ok(()) }
+    verdict(extension.staged.is_none())
 }

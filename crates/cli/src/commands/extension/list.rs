@@ -71,11 +71,8 @@ fn facts(extension: &Extension) -> String {
         pairs.extend(limits(version.limits));
     }
     if extension.skipped > 0 {
-        let events = counted(extension.skipped, "event");
-        pairs.push((
-            "skipped",
-            format!("{events}; see `althing extension logs {}`", extension.name),
-        ));
+        let (events, name) = (counted(extension.skipped, "event"), &extension.name);
+        pairs.push(("skipped", format!("{events}; see `althing extension logs {name}`")));
     }
     pairs.retain(|(_, value)| !value.is_empty());
     fields(&pairs)
@@ -122,14 +119,10 @@ fn limits(limits: Limits) -> [(&'static str, String); 3] {
             .map(|bytes| size(bytes.into()));
     let [calls, cpu, wall] = [limits.calls_per_minute, limits.cpu_ms_max, limits.wall_ms_max]
         .map(|count| number(count.into()));
-    [
-        ("memory", format!("up to {memory}")),
-        (
-            "calls",
-            format!("up to {calls} a minute, with payloads of {payload} and replies of {reply}"),
-        ),
-        ("an event", format!("up to {cpu} ms on the processor, and {wall} ms on the clock")),
-    ]
+    let calls =
+        format!("up to {calls} a minute, with payloads of {payload} and replies of {reply}");
+    let event = format!("up to {cpu} ms on the processor, and {wall} ms on the clock");
+    [("memory", format!("up to {memory}")), ("calls", calls), ("an event", event)]
 }
 
 fn versions(extension: &Extension) -> String {

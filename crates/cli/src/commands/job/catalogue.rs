@@ -18,24 +18,15 @@ pub(super) async fn ask(remote: &Remote) -> Result<Answer<JobTypes>> {
 pub(super) fn check(types: &[JobType], work: &JobWork) -> Result<()> {
     let name = &work.job_type;
     let named = types.iter().filter(|known| known.name == *name);
-    let verdict = named.map(|known| compare(known, work)).reduce(Result::or);
-    if verdict == Some(Ok(())) {
-        return Ok(());
+    if let Some(verdict) = named.map(|known| compare(known, work)).reduce(Result::or) {
+        let remedy = format!("see `althing job types {}`", shell_word(name));
+        return verdict
+            .map_err(|reason| Error::invalid(format!("{}; {remedy}", printable(&reason))));
     }
-    if let Some(Err(reason)) = verdict {
-        return Err(Error::invalid(format!(
-            "{}; see `althing job types {}`",
-            printable(&reason),
-            shell_word(name)
-        )));
-    }
-    match nearest(types, name).filter(|_| !name.starts_with('/')) {
-        Some(near) => Err(Error::not_found(format!(
-            "job type {name:?}: is unknown; did you mean {near:?}? If the name is right, add \
-             --unchecked"
-        ))),
-        None => Ok(()),
-    }
+    let Some(near) = nearest(types, name).filter(|_| !name.starts_with('/')) else { return Ok(()) };
+    Err(Error::not_found(format!(
+        "job type {name:?}: is unknown; did you mean {near:?}? If the name is right, add --unchecked"
+    )))
 }
 
 fn compare(known: &JobType, work: &JobWork) -> Result<(), String> {

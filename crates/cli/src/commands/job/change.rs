@@ -91,15 +91,14 @@ async fn select(remote: &Remote, filter: &Filter, change: Change) -> Result<Vec<
         let page = filter.page(remote, next, PAGE_JOBS).await?;
         let suited = page.jobs.iter().filter(|job| change.suits(job.state, filter));
         ids.extend(suited.map(|job| job.id));
-        next = page.next;
-        if next.is_none() {
-            // A job waits only for older jobs, and dies if one of them is dead or cancelled.
-            ids.sort_unstable();
-            ids.dedup();
-            if change == Change::Cancel {
-                ids.reverse();
-            }
-            return Ok(ids);
-        }
+        let Some(more) = page.next else { break };
+        next = Some(more);
     }
+    // A job waits only for older jobs, and dies if one of them is dead or cancelled.
+    ids.sort_unstable();
+    ids.dedup();
+    if change == Change::Cancel {
+        ids.reverse();
+    }
+    Ok(ids)
 }

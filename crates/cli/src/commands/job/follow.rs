@@ -69,12 +69,8 @@ impl<'a> Follower<'a> {
         state: Option<JobState>,
         mut visit: impl FnMut(ShownJob),
     ) -> Result<()> {
-        let mut input = ListInput {
-            group: Some(group.into()),
-            state,
-            limit: Some(PAGE_JOBS),
-            ..Default::default()
-        };
+        let (group, limit) = (Some(group.into()), Some(PAGE_JOBS));
+        let mut input = ListInput { group, state, limit, ..Default::default() };
         loop {
             let page = self.ask(JOBS_LIST, &input).await?.output;
             page.jobs.into_iter().for_each(&mut visit);

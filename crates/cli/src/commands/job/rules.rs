@@ -56,15 +56,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         let overview = list::overview(&context.remote().await?).await?;
         return context.out.show(&overview.json["rules"], || described(&overview.rules));
     }
-    let limit = limit.into_iter().collect();
-    let input = ConfigureInput {
-        keep_us,
-        keep_jobs,
-        queue_jobs,
-        limit,
-        unlimit,
-        ..ConfigureInput::default()
-    };
+    let (limit, unchanged) = (limit.into_iter().collect(), ConfigureInput::default());
+    let input = ConfigureInput { keep_us, keep_jobs, queue_jobs, limit, unlimit, ..unchanged };
     configure(&context.remote().await?, input, described).await
 }
 

@@ -105,10 +105,8 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
 
 fn replaced(former: &ShownSchedule, new: &ShownSchedule) -> String {
     let text = format!("replaced schedule {}, which had the times {}", former.name, former.cron);
-    if zone(former) == zone(new) {
-        return text;
-    }
-    format!("{text}; the zone changes from {} to {}", zone(former), zone(new))
+    let (from, to) = (zone(former), zone(new));
+    if from == to { text } else { format!("{text}; the zone changes from {from} to {to}") }
 }
 
 async fn all(remote: &Remote) -> Result<Answer<JobSchedules>> {

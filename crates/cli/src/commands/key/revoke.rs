@@ -96,22 +96,14 @@ fn programs_note(programs: &Result<Vec<String>>, heir: Option<String>) -> Option
 
 /// The effects of the revocation that the user may not expect. `rights` are those from before.
 fn notes(rights: &Rights, key: &PublicKey) -> Vec<String> {
-    let mut notes = Vec::new();
-    if rights.recovery_key() == Some(*key) {
-        notes
-            .push("This was the recovery key. Backups need a new one: althing key recovery".into());
-    }
-    if rights.is_founder(key) {
-        notes.push(
-            "The key could grant. Its grants to other keys, its tokens and its invitations still count; \
-             look for them below."
-                .into(),
-        );
-    }
-    if rights.granted_to("any".into()).next().is_some() {
-        notes.push(
-            "The grants to `any` still count for the key; `althing grants` shows them.".into(),
-        );
-    }
-    notes
+    let recovery = "This was the recovery key. Backups need a new one: althing key recovery";
+    let founder = "The key could grant. Its grants to other keys, its tokens and its invitations still count; \
+                   look for them below.";
+    let any = "The grants to `any` still count for the key; `althing grants` shows them.";
+    let notes = [
+        (rights.recovery_key() == Some(*key)).then_some(recovery),
+        rights.is_founder(key).then_some(founder),
+        rights.granted_to("any".into()).next().map(|_| any),
+    ];
+    notes.into_iter().flatten().map(str::to_owned).collect()
 }

@@ -69,10 +69,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         let moved =
             format!("moved {} from {} to key {new}", taken.in_words(), short(&old.key.to_string()));
         let kept = former.map(|former| {
-            format!(
-                "The new key is called {}. The old key stays in your keystore as {former}.",
-                old.name
-            )
+            let name = old.name;
+            format!("The new key is called {name}. The old key stays in your keystore as {former}.")
         });
         Vec::from_iter([Some(moved), kept, note].into_iter().flatten()).join("\n")
     })

@@ -118,12 +118,11 @@ fn listed(n: usize, typed: &str) -> Result<&'static str, String> {
     let near = Vec::from_iter(near.map(|word| (typos(word), word)));
     let fewest = near.iter().map(|(typos, _)| *typos).min().filter(|typos| *typos <= TYPOS_MAX);
     let nearest = near.iter().filter(|(typos, _)| Some(*typos) == fewest).map(|(_, word)| *word);
-    Err(match Vec::from_iter(nearest).join(" or ") {
-        none if none.is_empty() => {
-            format!("word {n} is not in the list of words; compare it with your paper")
-        }
-        nearest => format!("word {n} is not in the list of words; did you mean {nearest}?"),
-    })
+    let remedy = match Vec::from_iter(nearest).join(" or ").as_str() {
+        "" => "compare it with your paper".to_owned(),
+        nearest => format!("did you mean {nearest}?"),
+    };
+    Err(format!("word {n} is not in the list of words; {remedy}"))
 }
 
 #[cfg(test)]

@@ -100,8 +100,6 @@ async fn follow(context: &Context, watch: &mut Watch, node: &mut Node) -> Result
 fn shown(change: &KeyChange) -> String {
     let key = preview(&change.key, usize::MAX);
     let value_of = |value: &[u8]| claimed_size(value).map_or_else(|| preview(value, 80), capsule);
-    match &change.value {
-        Some(value) => format!("{:>8}  {key}  {}", change.index, value_of(value)),
-        None => format!("{:>8}  {key}  (deleted)", change.index),
-    }
+    let value = change.value.as_deref().map_or_else(|| "(deleted)".into(), value_of);
+    format!("{:>8}  {key}  {value}", change.index)
 }

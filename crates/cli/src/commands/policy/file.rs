@@ -47,10 +47,8 @@ impl Proposal {
             Kind::NotFound => "; `althing packages build NAME` makes a shipped transform",
             _ => "",
         };
-        Err(Error::new(
-            error.kind,
-            format!("transform {}: {}{remedy}", transform.name, error.message),
-        ))
+        let message = format!("transform {}: {}{remedy}", transform.name, error.message);
+        Err(Error::new(error.kind, message))
     }
 
     /// Whether the present policy of the prefix has a module with the hash that `transform` names.

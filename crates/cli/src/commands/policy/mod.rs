@@ -91,9 +91,8 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
     let input = proposal.upload(&remote, &policy).await?;
     let index = remote.transact(POLICY_SET, &input).await?;
     if select::is_folder(&remote, &proposal.prefix).await == Some(false) {
-        context
-            .out
-            .note(&format!("no capsule lies below {} yet", select::folder(&proposal.prefix)));
+        let folder = select::folder(&proposal.prefix);
+        context.out.note(&format!("no capsule lies below {folder} yet"));
     }
     let trial = async {
         let input = proposal.upload(&remote, &policy).await?;
@@ -113,11 +112,8 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
             (chain(&policy, Trigger::OnRead), chain(&policy, Trigger::OnWrite));
         let placed =
             placer(&policy).map(|program| format!("; the program {program} places the capsules"));
-        format!(
-            "policy of {}: set; reads run {on_read}; later puts run {on_write}{}",
-            proposal.prefix,
-            placed.unwrap_or_default()
-        )
+        let (prefix, placed) = (&proposal.prefix, or_blank(placed));
+        format!("policy of {prefix}: set; reads run {on_read}; later puts run {on_write}{placed}")
     })
 }
 

@@ -127,12 +127,8 @@ async fn add(
     for holder in holders {
         let subject = grant::subject(names, holder)?;
         let expires_us = lifetime::of_new_right(remote, &subject).await?.unwrap_or(0);
-        grants.push(Grant {
-            subject,
-            method: format!("{METHODS}|{PAST}"),
-            expires_us,
-            ..plain.clone()
-        });
+        let method = format!("{METHODS}|{PAST}");
+        grants.push(Grant { subject, method, expires_us, ..plain.clone() });
     }
     grants.push(Grant { subject: NOBODY.into(), method: METHODS.into(), exclusive: true, ..plain });
     grants.retain(|new| rights.grants.iter().all(|(_, present)| present != new));

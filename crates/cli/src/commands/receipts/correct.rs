@@ -124,9 +124,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         let correction = Some(now.metadata.remove(CORRECTION).unwrap_or_default());
         if let Some(summary) = Summary::of(&now).filter(|summary| summary.correction == correction)
         {
-            return context
-                .out
-                .show(&summary, || list::with_reasons(std::slice::from_ref(&summary)));
+            let receipts = std::slice::from_ref(&summary);
+            return context.out.show(&summary, || list::with_reasons(receipts));
         }
         tokio::time::sleep(PAUSE).await;
     }

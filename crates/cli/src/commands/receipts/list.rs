@@ -111,10 +111,9 @@ fn doubted(receipt: &Summary) -> String {
 
 pub(super) async fn csv(context: &Context, filter: &Filter) -> Outcome {
     let remote = context.remote().await?;
-    let (receipts, others): (Vec<_>, Vec<_>) = find(&remote, filter)
-        .await?
-        .into_iter()
-        .partition(|receipt| receipt.status.as_deref() == Some("counted"));
+    let found = find(&remote, filter).await?.into_iter();
+    let (receipts, others): (Vec<_>, Vec<_>) =
+        found.partition(|receipt| receipt.status.as_deref() == Some("counted"));
     if context.out.json() {
         return context.out.show(&json!({"receipts": receipts}), String::new);
     }

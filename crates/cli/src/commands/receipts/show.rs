@@ -45,8 +45,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 
 fn values(receipt: &Receipt) -> String {
     let row = |name: &str, value: String, source: &Source| {
-        let line = source.line.map(|line| line.to_string()).unwrap_or_default();
-        vec![name.into(), value, line, source.text.clone()]
+        vec![name.into(), value, or_blank(source.line), source.text.clone()]
     };
     let named = [
         ("merchant", &receipt.merchant),
@@ -60,10 +59,8 @@ fn values(receipt: &Receipt) -> String {
         Some(field) => row(name, field.value.clone(), &field.source),
         None => row(name, cell(&None), &Source::default()),
     });
-    let items = receipt
-        .items
-        .iter()
-        .map(|item| row("item", format!("{} {}", item.amount, item.name), &item.source));
+    let items = receipt.items.iter();
+    let items = items.map(|it| row("item", format!("{} {}", it.amount, it.name), &it.source));
     table(&["FIELD", "VALUE", "LINE", "SOURCE"], values.into_iter().chain(items), "")
 }
 
@@ -72,10 +69,9 @@ fn verdict(receipt: &Receipt) -> String {
     lines.extend(receipt.same_as.as_deref().map(|path| ("same as", path.to_owned())));
     lines.extend(receipt.attachment.clone().map(|name| ("attachment", name)));
     if let Some(advice) = &receipt.model {
-        let is_named = !advice.model.is_empty();
-        lines.extend(
-            is_named.then(|| ("model", format!("{} at {}", advice.model, advice.provider))),
-        );
+        if !advice.model.is_empty() {
+            lines.push(("model", format!("{} at {}", advice.model, advice.provider)));
+        }
         lines.extend(advice.refused.iter().map(|doubt| ("not taken", question(doubt))));
     }
     lines.extend(receipt.needs_review.iter().map(|doubt| ("review", question(doubt))));

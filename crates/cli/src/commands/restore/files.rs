@@ -48,13 +48,11 @@ pub(super) async fn run(context: &Context, job: Job) -> Outcome {
         let (files, bytes) = (counted(summary.files, "file"), size(summary.bytes));
         format!("restored {files}, {bytes}, into {}", printable(&to))
     })?;
-    match summary.failures.len() as u64 {
-        0 => Ok(()),
-        left => {
-            let left = counted(left, "file");
-            Err(Error::invalid(format!("{left}: not restored; see the failures above")).into())
-        }
+    if summary.failures.is_empty() {
+        return Ok(());
     }
+    let left = counted(summary.failures.len() as u64, "file");
+    Err(Error::invalid(format!("{left}: not restored; see the failures above")).into())
 }
 
 impl Job {

@@ -150,28 +150,21 @@ fn with_way_out(error: Error, place: &Place, backup: &Backup, key: Option<&Secre
         let ids = archive.list().ok()?.into_iter().rev();
         ids.filter(|id| *id != backup.id).find(|id| archive.find(Some(id)).is_ok_and(has_state))
     });
-    Error::invalid(match other {
-        Some(id) => format!(
-            "{fault}; its state is hurt. The newest backup with a whole state is {id}: add --id {id}"
-        ),
-        None => format!(
-            "{fault}; its state is hurt, and no other backup there has a whole one. Use another copy"
-        ),
-    })
+    let remedy = match other {
+        Some(id) => format!(". The newest backup with a whole state is {id}: add --id {id}"),
+        None => ", and no other backup there has a whole one. Use another copy".to_owned(),
+    };
+    Error::invalid(format!("{fault}; its state is hurt{remedy}"))
 }
 
 fn outcome(restored: &RestoredBackup) -> Vec<(&'static str, String)> {
     let (unpacked, verified) = (&restored.unpacked, &restored.unpacked.verified);
     let signatures = counted(verified.signatures, "signature");
     let holds = [counted(unpacked.images, "image"), counted(unpacked.chunks, "chunk")].join(", ");
-    let mut lines = vec![
-        ("verified", format!("the state hash, both chains and {signatures}")),
-        ("holds", holds),
-    ];
-    lines.extend(
-        restored.previous.iter().map(|to| ("before", format!("moved to {}", to.display()))),
-    );
-    lines
+    let verified = format!("the state hash, both chains and {signatures}");
+    let before =
+        restored.previous.iter().map(|to| ("before", format!("moved to {}", to.display())));
+    [("verified", verified), ("holds", holds)].into_iter().chain(before).collect()
 }
 
 fn warnings(backup: &Backup, restored: &RestoredBackup) -> Vec<String> {
@@ -198,11 +191,10 @@ fn warnings(backup: &Backup, restored: &RestoredBackup) -> Vec<String> {
 }
 
 fn next_steps(restored: &RestoredBackup, data: &Path, is_dry_run: bool) -> String {
-    if is_dry_run && !restored.unpacked.gaps.is_empty() {
-        return "The backup has the gaps that are named above. This was a dry run, so nothing was changed.".into();
-    }
     if is_dry_run {
-        return "The backup can be restored. This was a dry run, so nothing was changed.".into();
+        let is_whole = restored.unpacked.gaps.is_empty();
+        let state = if is_whole { "can be restored" } else { "has the gaps that are named above" };
+        return format!("The backup {state}. This was a dry run, so nothing was changed.");
     }
     let recovered = &restored.unpacked.recovered;
     let mut text = format!("Start the node: {}", althing_client::start_command(data));

@@ -113,12 +113,14 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     (input.since, input.since_us) = When::resolve(args.since, &remote).await?;
     (input.before, input.before_us) = When::resolve(args.before, &remote).await?;
+    // `unknown` counts the records whose grants the node does not know.
     let (mut printed, mut unknown) = (0, 0);
     let mut print = |records: &[AuditRecord], grants: &BTreeMap<u64, AuditGrant>| -> Outcome {
         for record in records {
             if printed == 0 {
                 context.out.say(titles())?;
             }
+            // A line of JSON stands alone, so it has its grants in full.
             let under: Vec<_> = grant_ids(record).filter_map(|id| grants.get(id)).collect();
             let mut item = json!(record);
             item["under"] = json!(under);

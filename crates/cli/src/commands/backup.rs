@@ -89,9 +89,7 @@ async fn take(context: &Context, args: Args) -> Outcome {
         None => {}
     }
     let taken = context.patient_remote().await?.answer(BACKUP_TAKE, &input).await?;
-    for warning in &taken.warnings {
-        context.out.note(warning);
-    }
+    taken.warnings.iter().for_each(|warning| context.out.note(warning));
     context.out.show(&taken, || {
         let mut lines = describe(&taken.place, &taken.backup);
         lines.push(("added", output::size(taken.backup.added_bytes)));

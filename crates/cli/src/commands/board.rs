@@ -58,10 +58,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 fn shown(devices: &Devices) -> String {
-    let row = |device: &Device| {
-        vec![device.name.clone(), device.bus.clone(), device.fault.clone().unwrap_or_default()]
-    };
-    let rows = devices.devices.iter().map(row);
+    let row = |it: &Device| vec![it.name.clone(), it.bus.clone(), or_blank(it.fault.as_ref())];
     let none = match devices.board.as_deref() {
         Some("linux") => {
             "this board is real, and only its plugins know its devices; see `althing plugins`"
@@ -70,5 +67,5 @@ fn shown(devices: &Devices) -> String {
             "no devices are known here; board.kind = \"simulated\" in the configuration makes some up"
         }
     };
-    table(&["DEVICE", "BUS", "FAULT"], rows, none)
+    table(&["DEVICE", "BUS", "FAULT"], devices.devices.iter().map(row), none)
 }

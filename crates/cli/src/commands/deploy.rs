@@ -171,10 +171,8 @@ pub(super) fn version_json(info: &Image) -> Value {
 
 /// The version that `program` runs, for people.
 pub(super) fn running(program: &Program) -> String {
-    match &program.active {
-        Some(info) => named(&info.manifest.version, &info.image),
-        None => "nothing".to_owned(),
-    }
+    let active = program.active.as_ref();
+    active.map_or_else(|| "nothing".to_owned(), |info| named(&info.manifest.version, &info.image))
 }
 
 /// A version and its image, for people.

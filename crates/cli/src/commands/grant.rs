@@ -234,17 +234,13 @@ pub(super) async fn left(
         let each = left.iter().map(|id| format!("{command}{id}"));
         each.collect::<Vec<_>>().join(between)
     };
-    Ok(Some(match revokes {
-        true => {
-            let done = format!("revoked its grants: {}", listed("", ", "));
-            [vec![done], revoke_all(remote, &rights, &left).await?].concat().join("\n")
-        }
-        false => format!(
-            "its grants stay, and count again if somebody has the key: {}\nto revoke them: {}",
-            listed("", ", "),
-            listed("althing revoke ", " && ")
-        ),
-    }))
+    let ids = listed("", ", ");
+    if revokes {
+        let notes = revoke_all(remote, &rights, &left).await?;
+        return Ok(Some([vec![format!("revoked its grants: {ids}")], notes].concat().join("\n")));
+    }
+    let remedy = format!("to revoke them: {}", listed("althing revoke ", " && "));
+    Ok(Some(format!("its grants stay, and count again if somebody has the key: {ids}\n{remedy}")))
 }
 
 pub(crate) async fn grants(context: &Context) -> Outcome {

@@ -171,9 +171,8 @@ async fn drive(
         return verdict(!args.contents || first.errors == 0);
     };
     let mut signals = Signals::new()?;
-    context
-        .out
-        .item(&first, || format!("{}\n\nwatching {}; Ctrl-C stops", text(&first), first.root))?;
+    let watching = || format!("{}\n\nwatching {}; Ctrl-C stops", text(&first), first.root);
+    context.out.item(&first, watching)?;
     let follow = async {
         let mut missed = false;
         loop {

@@ -80,9 +80,8 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
     let document = json!({ "member": id, "index": index });
     let by = or_blank(index.map(|index| format!(", by entry {index}")));
     context.out.show(&document, || format!("member {id}: left{by}; the node stops"))?;
-    context
-        .out
-        .say("If the realm has capsules, run on a remaining member: althing realm-keys rotate")
+    let advice = "If the realm has capsules, run on a remaining member: althing realm-keys rotate";
+    context.out.say(advice)
 }
 
 pub(crate) async fn transfer_leader(context: &Context, args: TransferLeader) -> Outcome {

@@ -91,8 +91,7 @@ pub(super) fn welcome(context: &Context, data: &Path, node: &Node) -> Outcome {
             ("data", data.display().to_string()),
         ];
         pairs.extend(node.url().map(|url| ("elsewhere", url)));
-        let page = page.as_ref().map(|page| format!(" Open its page of the house:\n  {page}"));
-        let page = page.unwrap_or_default();
+        let page = or_blank(page.map(|page| format!(" Open its page of the house:\n  {page}")));
         format!(
             "{}\n\nThis machine reads along, and changes nothing.{page}\n\n\
              Ctrl-C stops it. To start it again: {} up",

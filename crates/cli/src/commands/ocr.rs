@@ -35,10 +35,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     } else {
         let source = Source::file_or_stdin(&args.file);
         let bytes = source.read(FILE_BYTES_MAX).map_err(|error| match error.kind {
-            Kind::NotFound => Error::not_found(format!(
-                "{}; for a file in the realm, add --capsule",
-                error.message
-            )),
+            Kind::NotFound => {
+                Error::not_found(error.message + "; for a file in the realm, add --capsule")
+            }
             _ => error,
         })?;
         input.upload = Some(upload(&remote.client, SCRATCH, bytes).await?);

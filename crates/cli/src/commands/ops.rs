@@ -39,9 +39,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::List => {
             let list = context.remote().await?.client.operations().await?;
             context.out.show(&json!({ "operations": list }), || {
-                let row = |operation: &Descriptor| {
-                    vec![operation.name.clone(), operation.summary.clone()]
-                };
+                let row = |it: &Descriptor| vec![it.name.clone(), it.summary.clone()];
                 table(&["OPERATION", "DOES"], list.iter().map(row), "no operations")
             })
         }

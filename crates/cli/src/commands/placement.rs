@@ -60,11 +60,8 @@ pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outc
     let file = build::component(context.out, ShippedPackages::PLACEMENT, &test.file).await?;
     let image = inspect::image(&file)?;
     if althing_sandbox::report(&image).kind != Some(Kind::Placement) {
-        return Err(Error::invalid(format!(
-            "{}: is no placement program; `althing new placement NAME` makes one",
-            file.display()
-        ))
-        .into());
+        let fault = "is no placement program; `althing new placement NAME` makes one";
+        return Err(Error::invalid(fault).at(file.display()).into());
     }
     // Nothing is staged, so the file needs no manifest.
     let (program, hash) = (ProgramId::new("trial")?, Hash::of(&image));

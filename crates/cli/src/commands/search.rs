@@ -34,10 +34,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let similar = remote.send(VDFS_SEARCH_SIMILAR, &input).await?;
     let remedy = format!("run `althing ai index {}`", printable(&folder));
     if similar.outdated > 0 {
-        let count = number(similar.outdated);
-        context
-            .out
-            .note(&format!("changed since the last indexing, and left out: {count}; {remedy}"));
+        let left_out = number(similar.outdated);
+        let note = format!("changed since the last indexing, and left out: {left_out}; {remedy}");
+        context.out.note(&note);
     }
     let rows = similar.results.iter();
     let rows = rows.map(|found| vec![format!("{:.2}", found.score), found.entry.path.clone()]);

@@ -73,12 +73,9 @@ async fn show(context: &Context) -> Outcome {
     let shown = context.remote().await?.answer(SEMANTICS_SHOW, &Nothing {}).await;
     let shown = shown.map_err(name_old_node)?;
     context.out.show(&shown, || {
-        let mut parts = vec![advice(&shown)];
-        parts.extend(
-            shown.unsettled.iter().map(|why| format!("This may be old: {}", printable(why))),
-        );
-        parts.push(listed(&shown.members));
-        parts.join("\n\n")
+        let doubt =
+            shown.unsettled.iter().map(|why| format!("This may be old: {}", printable(why)));
+        [vec![advice(&shown)], doubt.collect(), vec![listed(&shown.members)]].concat().join("\n\n")
     })
 }
 

@@ -114,10 +114,8 @@ async fn get(remote: &Remote, named: &Named, writer: Option<String>) -> Outcome 
         let input = SidecarReadInput { entry, name: name.clone(), writer, offset, length: None };
         let piece = remote.send(VDFS_READ_SIDECAR, &input).await?;
         if *hash.get_or_insert_with(|| piece.hash.clone()) != piece.hash {
-            return Err(Error::conflict(format!(
-                "sidecar {name:?}: has changed meanwhile; read it again"
-            ))
-            .into());
+            let text = format!("sidecar {name:?}: has changed meanwhile; read it again");
+            return Err(Error::conflict(text).into());
         }
         let bytes = decode_base64("data", &piece.data_base64)?;
         match (remote.out.json(), stdout().is_terminal()) {
@@ -131,11 +129,8 @@ async fn get(remote: &Remote, named: &Named, writer: Option<String>) -> Outcome 
 }
 
 fn for_terminal(bytes: &[u8], is_whole: bool) -> Result<String> {
-    str::from_utf8(bytes)
-        .ok()
-        .filter(|_| is_whole)
-        .map(printable_lines)
-        .ok_or_else(|| Error::invalid("sidecar: is no short text; send it to a file with > FILE"))
+    let text = str::from_utf8(bytes).ok().filter(|_| is_whole).map(printable_lines);
+    text.ok_or_else(|| Error::invalid("sidecar: is no short text; send it to a file with > FILE"))
 }
 
 async fn put(context: &Context, remote: &Remote, named: &Named, value: Source) -> Outcome {

@@ -108,12 +108,9 @@ fn hold(dir: &Path) -> Result<Option<File>> {
         Ok(()) => Ok(Some(file)),
         Err(TryLockError::Error(error)) => Err(file_error(&path, &error)),
         Err(TryLockError::WouldBlock) => {
-            let at = Endpoint::discover(dir).map(|node| format!(" at {}", node.url));
-            Err(Error::conflict(format!(
-                "node of {}: runs{}; stop it, then repeat this command",
-                dir.display(),
-                at.unwrap_or_default()
-            )))
+            let at = or_blank(Endpoint::discover(dir).ok().map(|node| format!(" at {}", node.url)));
+            let remedy = "stop it, then repeat this command";
+            Err(Error::conflict(format!("node of {}: runs{at}; {remedy}", dir.display())))
         }
     }
 }

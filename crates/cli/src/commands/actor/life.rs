@@ -37,9 +37,8 @@ pub(super) async fn spawn(context: &Context, actor: String, program: String) -> 
 
 pub(super) async fn stop(context: &Context, actor: String) -> Outcome {
     let output = context.perform(ACTOR_STOP, &ActorInput { actor: actor.clone() }).await?;
-    context
-        .out
-        .show(&output, || format!("{actor}: takes no more messages, from entry {}", output.index))
+    let index = output.index;
+    context.out.show(&output, || format!("{actor}: takes no more messages, from entry {index}"))
 }
 
 pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {

@@ -7,7 +7,7 @@ use crate::{
 };
 use althing_node::api::realm::{ACTOR_TIMERS, TimersInput};
 use althing_operations::{
-    actor::{CancelInput, SendAtInput, SendEveryInput, ShownTimer},
+    actor::{CancelInput, SendAtInput, SendEveryInput},
     api::{ACTOR_CANCEL, ACTOR_SEND_AT, ACTOR_SEND_EVERY},
 };
 use std::time::{Duration, SystemTime};
@@ -123,16 +123,13 @@ pub(super) async fn timers(context: &Context, args: Timers) -> Outcome {
     let input = TimersInput { actor: args.actor, after: args.after, limit: Some(args.limit) };
     let output = context.remote().await?.answer(ACTOR_TIMERS, &input).await?;
     context.out.show(&output, || {
-        let row = |timer: &ShownTimer| {
-            let every = match timer.period_us {
-                None => "once".to_owned(),
-                Some(us) => humantime::format_duration(Duration::from_micros(us)).to_string(),
-            };
-            let due = output::time(timer.due_us);
-            vec![timer.timer.clone(), due, every, line(&timer.message, WIDTH)]
-        };
-        let titles = ["TIMER", "NEXT", "EVERY", "MESSAGE"];
-        with_more(table(&titles, output.timers.iter().map(row), "no timers"), output.more)
+        let every = |us| humantime::format_duration(Duration::from_micros(us)).to_string();
+        let table = Columns::of(output.timers.iter())
+            .column("TIMER", |it| &it.timer)
+            .column("NEXT", |it| time(it.due_us))
+            .column("EVERY", |it| it.period_us.map_or_else(|| "once".to_owned(), every))
+            .column("MESSAGE", |it| line(&it.message, WIDTH));
+        with_more(table.or("no timers"), output.more)
     })
 }
 

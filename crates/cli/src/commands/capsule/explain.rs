@@ -31,11 +31,9 @@ fn overview(explained: &Explanation, machines: &Machines) -> Vec<(&'static str, 
     let moving = if *is_settled { "" } else { "; chunks are on their way" };
     let mut pairs = vec![("path", path.clone()), ("layout", located(layout, machines) + moving)];
     pairs.push(("decided by", decided.as_ref().map_or_else(|| "the default".to_owned(), author)));
-    if let Some(run) = decided {
-        pairs.extend(run.decision.as_ref().map(|decision| ("decision", words(decision))));
-        pairs.extend(
-            run.warning.as_ref().map(|why| ("warning", format!("the default holds: {why}"))),
-        );
+    if let Some(Run { decision, warning, .. }) = decided {
+        pairs.extend(decision.iter().map(|decision| ("decision", words(decision))));
+        pairs.extend(warning.iter().map(|why| ("warning", format!("the default holds: {why}"))));
     }
     pairs.extend(again.as_ref().map(|again| ("run again", repeated(again))));
     let today = match now {

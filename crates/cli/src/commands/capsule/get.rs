@@ -77,10 +77,8 @@ struct Get<'a> {
 impl Get<'_> {
     async fn open(&self, item: &Item) -> Result<Download<'_>> {
         let Args { raw, range, .. } = self.args;
-        self.remote
-            .client
-            .download(&item.path, *raw, range.as_deref(), self.context.globals.read)
-            .await
+        let read = self.context.globals.read;
+        self.remote.client.download(&item.path, *raw, range.as_deref(), read).await
     }
 
     /// A person who takes the files for the originals may put them back.
@@ -122,10 +120,8 @@ impl Get<'_> {
     async fn folder(&self, folder: &str, items: &[Item]) -> Outcome {
         let Args { path, file, raw, range } = self.args;
         if file == "-" || range.is_some() {
-            return Err(Error::invalid(format!(
-                "{folder}: is a folder; name a folder of this machine for it, and no --range"
-            ))
-            .into());
+            let remedy = "name a folder of this machine for it, and no --range";
+            return Err(Error::invalid(format!("{folder}: is a folder; {remedy}")).into());
         }
         self.note_transforms(items);
         let root = placed(path, file);

@@ -19,11 +19,10 @@ pub(super) async fn status(context: &Context) -> Outcome {
     if let Some(Report { paths, bytes, trash_versions, trash_bytes, .. }) = survey.answered().next()
     {
         context.out.say(format!("{}, {}", counted(*paths, "capsule"), size(*bytes)))?;
-        let versions = counted(*trash_versions, "version");
-        context.out.say(format!(
-            "in the trash and in snapshots of folders: {versions}, {}",
-            size(*trash_bytes)
-        ))?;
+        let (versions, bytes) = (counted(*trash_versions, "version"), size(*trash_bytes));
+        context
+            .out
+            .say(format!("in the trash and in snapshots of folders: {versions}, {bytes}"))?;
     }
     let row = |report: &Report| {
         let free = report.free_bytes.map(size).unwrap_or_default();

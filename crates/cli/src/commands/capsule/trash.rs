@@ -87,10 +87,8 @@ pub(super) async fn versions(context: &Context, path: &str) -> Outcome {
         stat => Some(stat?.capsule),
     };
     if present.is_none() && old.is_empty() {
-        return Err(Error::not_found(format!(
-            "file {path}: has no version; for a folder, run `althing capsule list --deleted`"
-        ))
-        .into());
+        let remedy = "for a folder, run `althing capsule list --deleted`";
+        return Err(Error::not_found(format!("file {path}: has no version; {remedy}")).into());
     }
     context.out.show(&json!({ "present": present, "versions": old }), || {
         let row = |id: &str, bytes, us, until| vec![name(id), size(bytes), time(us), until];

@@ -120,8 +120,8 @@ pub(super) async fn bring(
     choices.check(&package.manifest)?;
     let staged = stage(remote, package).await?;
     let decided = decide(remote, staged, choices).await;
-    // A version that failed must not go on asking for its owner. After a conflict, another version may be staged.
     let name = package.manifest.name.clone();
+    // A version that failed must not go on asking for its owner. After a conflict, another version may be staged.
     if let Err(error) = &decided
         && !matches!(error.kind, Kind::Unavailable | Kind::Conflict)
         && let Err(error) = remote.send(EXTENSION_DISCARD, &NameInput { name }).await

@@ -99,9 +99,8 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
     let is_enabled = !matches!(state, State::Disabled | State::Waiting);
     if args.dry_run {
         let when = if is_enabled { ", once it is disabled" } else { "" };
-        return context
-            .out
-            .show(&document, || format!("would delete extension {name} with {parts}{when}"));
+        let plan = || format!("would delete extension {name} with {parts}{when}");
+        return context.out.show(&document, plan);
     }
     // The node refuses an enabled extension, and names the remedy.
     if !is_enabled && !args.yes {

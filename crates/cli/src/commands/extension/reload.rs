@@ -67,9 +67,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         return Err(Error::invalid(format!("--grant: needs a new version; {remedy}")).into());
     }
     if project(source).is_ok() {
-        context
-            .out
-            .note("a name reloads the installed version; to build anew, give the project's path");
+        let note = "a name reloads the installed version; to build anew, give the project's path";
+        context.out.note(note);
     }
     let input = ReloadInput { name: name.into(), settings: choices.settings() };
     let extension = remote.send(EXTENSION_RELOAD, &input).await?;

@@ -51,9 +51,8 @@ impl Tally {
             return Err(Error::new(Kind::GuestFailed, message).into());
         }
         if self.cancelled > 0 {
-            out.note(&format!(
-                "to run the cancelled jobs: althing job retry {flag} --state cancelled"
-            ));
+            let retry = format!("althing job retry {flag} --state cancelled");
+            out.note(&format!("to run the cancelled jobs: {retry}"));
             return Err(Stop::Refuted);
         }
         Ok(())

@@ -80,10 +80,8 @@ pub(super) fn status(status: &JobStatus) -> String {
 }
 
 pub(super) fn reason(waits: &JobWait) -> String {
-    match &waits.remedy {
-        Some(remedy) => format!("{}; try: {remedy}", waits.text),
-        None => waits.text.clone(),
-    }
+    let remedy = waits.remedy.as_ref().map(|remedy| format!("; try: {remedy}"));
+    waits.text.clone() + &or_blank(remedy)
 }
 
 /// The most useful fact about a job in its state.

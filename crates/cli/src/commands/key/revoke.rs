@@ -52,11 +52,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 
     let changes = audit::changes_of(&remote, &key, args.since.unwrap_or(0)).await;
     let changes = changes.map_err(|error| {
-        let message = format!(
-            "key {}: has no rights now, but its changes are not listed: {}",
-            args.key, error.message
-        );
-        Error::new(error.kind, message)
+        let fault = "has no rights now, but its changes are not listed";
+        Error::new(error.kind, format!("key {}: {fault}: {}", args.key, error.message))
     })?;
     let document =
         json!({ "key": key.to_string(), "revoked": taken, "notes": notes, "changes": changes });

@@ -84,10 +84,8 @@ impl Args {
             on_one_line(&note, room / char::MAX.len_utf8())
         });
         if words.len() > room {
-            return Err(Error::invalid(format!(
-                "--note: {} bytes; use at most {room}",
-                words.len()
-            )));
+            let bytes = words.len();
+            return Err(Error::invalid(format!("--note: {bytes} bytes; use at most {room}")));
         }
         Ok(words + &mark)
     }
@@ -100,9 +98,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     });
     // No process of the command is left here.
     if let (Err(error), Ok(()) | Err(Stop::Code(_))) = (holder.release().await, &outcome) {
-        context
-            .out
-            .note(&format!("the command has ended, but the release failed: {}", error.message));
+        let note = format!("the command has ended, but the release failed: {}", error.message);
+        context.out.note(&note);
     }
     outcome
 }

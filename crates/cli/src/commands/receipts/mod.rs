@@ -123,9 +123,8 @@ fn cell(value: &Option<String>) -> String {
 
 fn day(text: &str) -> Result<String, String> {
     let exists = humantime::parse_rfc3339(&format!("{text}T00:00:00Z")).is_ok() && text < "2100";
-    exists
-        .then(|| text.into())
-        .ok_or_else(|| "wants a day from 1970 to 2099, like 2026-03-24".into())
+    let fault = "wants a day from 1970 to 2099, like 2026-03-24";
+    exists.then(|| text.into()).ok_or_else(|| fault.into())
 }
 
 /// Whether `date` lies in the period `last` or before it.

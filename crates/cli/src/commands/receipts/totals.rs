@@ -33,12 +33,9 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     check_range(from, to)?;
     let remote = context.remote().await?;
     let input = |offset| ReadInput { path: REPORT.into(), offset, length: None };
-    let report = match read(&remote, CAPSULE_READ, input).await {
-        Err(error) if error.kind == Kind::NotFound => {
-            let reason = unread::reason(&remote).await;
-            return Err(Error::not_found(format!("totals: are not written yet; {reason}")).into());
-        }
-        report => report?,
+    let Some(report) = none_if(&[Kind::NotFound], read(&remote, CAPSULE_READ, input).await)? else {
+        let reason = unread::reason(&remote).await;
+        return Err(Error::not_found(format!("totals: are not written yet; {reason}")).into());
     };
     let mut report: Report = stored::parse(REPORT, &report)?;
     report.months.retain(|month| is_within(month.month.as_deref(), from, to));

@@ -35,10 +35,8 @@ pub(super) struct Args {
 pub(super) async fn run(remote: &Remote, args: &Args, yes: bool) -> Outcome {
     let from = folder(&args.folder);
     if from.starts_with(ROOT) || from == "/" {
-        return Err(Error::invalid(format!(
-            "folder {from}: overlaps the datasets in {ROOT}; name a folder beside them, like /photos"
-        ))
-        .into());
+        let fault = format!("folder {from}: overlaps the datasets in {ROOT}");
+        return Err(Error::invalid(fault + "; name a folder beside them, like /photos").into());
     }
     let own_name = from.rsplit('/').nth(1).unwrap_or_default();
     let to = format!("{ROOT}{}/", args.dataset.as_deref().unwrap_or(own_name));

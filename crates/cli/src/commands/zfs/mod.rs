@@ -103,13 +103,9 @@ fn volume(text: &str) -> Result<String, String> {
 
 /// The program's own refusal would suggest a clone, which is the remedy for a file in the snapshot.
 fn refuse_snapshot(path: &str) -> Outcome {
-    match volume(path) {
-        Ok(name) if name.contains('@') => Err(Error::invalid(format!(
-            "{name}: is a snapshot; `althing zfs destroy` removes a snapshot"
-        ))
-        .into()),
-        _ => Ok(()),
-    }
+    let Some(name) = volume(path).ok().filter(|name| name.contains('@')) else { return Ok(()) };
+    let text = format!("{name}: is a snapshot; `althing zfs destroy` removes a snapshot");
+    Err(Error::invalid(text).into())
 }
 
 pub(crate) async fn run(context: &Context, Args { command, yes }: Args) -> Outcome {

@@ -39,10 +39,8 @@ pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
     program.iter().try_for_each(check_is_shipped)?;
     check_semantics(remote).await?;
     check_root_is_free(remote).await?;
-    confirm(
-        yes,
-        &format!("Deploy the program {PROGRAM}, and let it keep the files below {ROOT}?"),
-    )?;
+    let question = format!("Deploy the program {PROGRAM}, and let it keep the files below {ROOT}?");
+    confirm(yes, &question)?;
     if !is_active {
         packages::install_if_missing(remote, PROGRAM).await?;
     }

@@ -43,11 +43,8 @@ fn cut_short(error: Error, Imported { added, .. }: Imported) -> Error {
     if added == 0 {
         return error;
     }
-    let message = format!(
-        "{}; {added} values are imported, and the same command adds the rest",
-        error.message
-    );
-    Error { message, ..error }
+    let rest = format!("; {added} values are imported, and the same command adds the rest");
+    Error { message: error.message + &rest, ..error }
 }
 
 /// Whole hours of `values`, as many as a request takes.

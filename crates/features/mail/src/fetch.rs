@@ -11,7 +11,7 @@ use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, mem::take, net::SocketAddr, sync::Arc, time::Duration};
 
 /// A server that announces mail without end gets no more passes than this allows.
 const PASS_PAUSE: Duration = Duration::from_millis(250);
@@ -36,6 +36,9 @@ pub(crate) struct Fetcher<'a> {
     source: &'a Source,
     pub(crate) session: Session,
     writer: MessageWriter,
+    /// The result of the current pass, and the messages at which it may still look.
+    fetched: Fetched,
+    left: usize,
 }
 
 impl<'a> Fetcher<'a> {
@@ -51,27 +54,28 @@ impl<'a> Fetcher<'a> {
         let Session { user, has_limit, .. } = &session;
         let writer =
             MessageWriter::open(&mail.capsules, context, account, source, user, *has_limit).await?;
-        Ok(Self { source, session, writer })
+        Ok(Self { source, session, writer, fetched: Fetched::default(), left: 0 })
     }
 
     /// Stores the new messages of all folders, and stops after it has looked at `limit` of them. The error of one
     /// folder waits until the other folders are done.
     pub(crate) async fn pass(&mut self, limit: usize) -> Result<Fetched> {
-        let (mut fetched, mut left, mut all) = (Fetched::default(), limit, Ok(()));
+        (self.fetched, self.left) = (Fetched::default(), limit);
+        let mut all = Ok(());
         // A failed message may end the connection again, so all new mail comes first.
         for retries in [false, true] {
             // The first folder comes last and stays open, so that the server announces its mail.
             for folder in self.source.folders.iter().rev() {
-                all = all.and(self.folder(folder, retries, &mut left, &mut fetched).await);
-                if fetched.more {
-                    return Ok(fetched);
+                all = all.and(self.folder(folder, retries).await);
+                if self.fetched.more {
+                    return Ok(take(&mut self.fetched));
                 }
             }
             if self.writer.progress.cursors.values().all(|cursor| cursor.failed.is_empty()) {
                 break;
             }
         }
-        all.map(|()| fetched)
+        all.map(|()| take(&mut self.fetched))
     }
 
     /// Returns when a pass may find something, and after about `most` at the latest.
@@ -80,19 +84,13 @@ impl<'a> Fetcher<'a> {
         self.session.wait(most.saturating_sub(PASS_PAUSE)).await
     }
 
-    async fn folder(
-        &mut self,
-        folder: &str,
-        retries: bool,
-        left: &mut usize,
-        fetched: &mut Fetched,
-    ) -> Result<()> {
+    async fn folder(&mut self, folder: &str, retries: bool) -> Result<()> {
         let open = self.session.select(folder, self.source.mark_read).await?;
         let mut cursor = self.writer.cursor(folder, open.validity);
-        for uid in cursor.failed.clone().into_iter().take(if retries { *left } else { 0 }) {
+        for uid in cursor.failed.clone().into_iter().take(if retries { self.left } else { 0 }) {
             let listed = self.session.list(uid, uid).await?;
             cursor.failed.remove(&uid);
-            *left -= self.batch(folder, &mut cursor, &listed, fetched).await?;
+            self.batch(folder, &mut cursor, &listed).await?;
         }
         let (mut uid, mut width) = (cursor.last, LISTED_MAX as u32);
         while uid < open.uid_last {
@@ -106,26 +104,19 @@ impl<'a> Fetcher<'a> {
             };
             let mut rest = &listed[..];
             while !rest.is_empty() {
-                if *left == 0 {
-                    fetched.more = true;
+                if self.left == 0 {
+                    self.fetched.more = true;
                     return Ok(());
                 }
                 let batch;
-                (batch, rest) = rest.split_at(batch_size(self.source, rest, *left));
-                *left -= self.batch(folder, &mut cursor, batch, fetched).await?;
+                (batch, rest) = rest.split_at(batch_size(self.source, rest, self.left));
+                self.batch(folder, &mut cursor, batch).await?;
             }
         }
         Ok(())
     }
 
-    /// Gives the number of the wanted messages among `listed`.
-    async fn batch(
-        &mut self,
-        folder: &str,
-        cursor: &mut Cursor,
-        listed: &[Listed],
-        fetched: &mut Fetched,
-    ) -> Result<usize> {
+    async fn batch(&mut self, folder: &str, cursor: &mut Cursor, listed: &[Listed]) -> Result<()> {
         let wanted = Vec::from_iter(listed.iter().filter(|one| is_wanted(self.source, one)));
         let small = wanted.iter().filter(|one| one.bytes <= MESSAGE_BYTES_MAX);
         let (uids, mut sent) = (Vec::from_iter(small.map(|one| one.uid)), BTreeMap::new());
@@ -141,14 +132,14 @@ impl<'a> Fetcher<'a> {
         let (whole, messages): (Vec<_>, Vec<_>) =
             sent.into_iter().filter_map(|(uid, bytes)| Some((uid, bytes?))).unzip();
         let stored = self.writer.put(folder, cursor, messages, too_large).await?;
-        fetched.known += (whole.len() - stored.len()) as u64;
-        fetched.too_large += too_large;
-        fetched.stored.extend(stored);
+        self.fetched.known += (whole.len() - stored.len()) as u64;
+        self.fetched.too_large += too_large;
+        self.fetched.stored.extend(stored);
         // The flag comes after the commit: a message that looks read is in the realm.
         if downloaded.is_ok() && self.source.mark_read {
             self.session.mark_read(&whole).await?;
         }
-        downloaded.map(|()| wanted.len())
+        downloaded.map(|()| self.left -= wanted.len())
     }
 }
 

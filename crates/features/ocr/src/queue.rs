@@ -11,6 +11,9 @@ const RETRY_AFTER_MS: u64 = 5_000;
 /// Room for one file, until this value is dropped.
 pub(crate) type Place = OwnedSemaphorePermit;
 
+/// The room that a file has in the queue, and its bytes.
+pub(crate) type Queued = (Place, bytes::Bytes);
+
 pub(crate) struct Queue(Arc<Semaphore>);
 
 impl Queue {

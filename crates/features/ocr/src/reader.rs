@@ -5,7 +5,7 @@ use crate::{
     limits::{CALL_PAGES_MAX, OUTPUT_BYTES_MAX},
     model::OCR,
     output::OcrOutput,
-    queue::Place,
+    queue::Queued,
     service::Question,
     worker::File,
 };
@@ -48,13 +48,8 @@ impl OcrPages {
 
 impl Ocr {
     /// Reads all pages of the `question`, or fails.
-    pub(crate) async fn read_here(
-        &self,
-        question: &Question,
-        place: Place,
-        bytes: Bytes,
-    ) -> Result<OcrOutput> {
-        let Question { name, pages, read } = question;
+    pub(crate) async fn read_here(&self, question: &Question, file: Queued) -> Result<OcrOutput> {
+        let (Question { name, pages, read }, (place, bytes)) = (question, file);
         let with_model = OCR.is_installed(&self.runner.capsules, *read).await?;
         let file = spawn_blocking(|| File { hash: Hash::of(&bytes), bytes, _place: place });
         let file = Arc::new(file.await.map_err(interrupted)?);

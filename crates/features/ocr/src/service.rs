@@ -7,7 +7,7 @@ use crate::{
     elsewhere::{Others, decode, encode},
     limits::{CACHE_BYTES_MAX, FILE_BYTES_MAX, PAGE_WAIT_MAX, SENT_BYTES_MAX},
     model::OCR,
-    queue::{Place, Queue},
+    queue::{Queue, Queued},
 };
 use althing_capsules::{WHOLE, collect};
 use althing_models_wire::Request;
@@ -61,32 +61,28 @@ impl Ocr {
     /// The errors of `query:ai.ocr.v1`.
     pub async fn first_page(&self, context: &Context, path: &str) -> Result<String> {
         context.allow(&need()).await?;
-        let (place, bytes) = self.load(context, path).await?;
+        let file = self.load(context, path).await?;
         let pages = OcrPages { first: None, last: Some(1) };
         let question = Question { name: path.to_owned(), pages, read: context.read };
-        Ok(self.read(&question, place, bytes.into()).await?.text)
+        Ok(self.read(&question, file).await?.text)
     }
 
-    pub(crate) async fn load(&self, context: &Context, path: &str) -> Result<(Place, Vec<u8>)> {
+    pub(crate) async fn load(&self, context: &Context, path: &str) -> Result<Queued> {
         let (capsules, queue) = (&self.runner.capsules, &self.queue);
         let found = capsules.open(context, path, false).await?;
         let place = queue.enter(path, found.size().unwrap_or(FILE_BYTES_MAX as u64))?;
         let body = capsules.read(context, &found, WHOLE).await?;
-        Ok((place, collect(path, body, FILE_BYTES_MAX).await?))
+        Ok((place, collect(path, body, FILE_BYTES_MAX).await?.into()))
     }
 
-    pub(crate) async fn read(
-        &self,
-        question: &Question,
-        place: Place,
-        bytes: Bytes,
-    ) -> Result<OcrOutput> {
+    pub(crate) async fn read(&self, question: &Question, file: Queued) -> Result<OcrOutput> {
         let realm = self.runner.capsules.realm();
         let member =
             self.runner.choose(&READERS).await.map_err(|error| error.at(&question.name))?;
         if member == realm.me() {
-            return self.read_here(question, place, bytes).await;
+            return self.read_here(question, file).await;
         }
+        let (_place, bytes) = file;
         if bytes.len() > SENT_BYTES_MAX {
             return Err(Error::invalid(format!(
                 "{}: has more than {} MiB, and this node runs no models; ask a node that runs them",
@@ -108,7 +104,7 @@ impl PeerService for Ocr {
             let (question, bytes): (Question, _) =
                 (decode(&message[..end])?, message.slice(end + 1..));
             let place = self.queue.enter(&question.name, bytes.len() as u64)?;
-            encode(&self.read_here(&question, place, bytes).await?)
+            encode(&self.read_here(&question, (place, bytes)).await?)
         })
     }
 }

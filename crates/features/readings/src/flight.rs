@@ -3,10 +3,10 @@
 use crate::newest::Newest;
 use crate::submit::submit;
 use crate::waiting::Waiting;
-use crate::{claim, list};
+use crate::{Recorder, claim, list};
 use althing_operations::{Freshness, task::spawn};
-use althing_protocol::{Result, SecretKey};
-use althing_realm::{Realm, View};
+use althing_protocol::Result;
+use althing_realm::View;
 use std::sync::Arc;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -22,15 +22,8 @@ pub(crate) type Landed = (String, Vec<(String, Newest)>);
 
 impl Flight {
     /// Sends `load` off. The first flight finds out which name `node` has.
-    pub(crate) fn start(
-        realm: &Arc<Realm>,
-        secret: &SecretKey,
-        wish: &str,
-        node: Option<String>,
-        load: Waiting,
-        now_us: u64,
-    ) -> Self {
-        let (realm, secret, wish) = (Arc::clone(realm), secret.clone(), wish.to_owned());
+    pub(crate) fn start(of: &Recorder, node: Option<String>, load: Waiting, now_us: u64) -> Self {
+        let (realm, secret, wish) = (Arc::clone(&of.realm), of.secret.clone(), of.wish.clone());
         let mut taken = load.clone();
         let task = spawn(async move {
             let (node, known) = match node {

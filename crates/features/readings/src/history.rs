@@ -18,7 +18,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
 const POINTS_DEFAULT: u64 = 600;
@@ -99,7 +99,7 @@ fn check_is_open(realm: &Realm, context: &Context, series: &Series) -> Result<()
 fn history(view: &View, input: &HistoryInput, now_us: u64) -> Result<HistoryOutput> {
     let series: Series = input.series.parse()?;
     let span = Span::of(input, now_us)?;
-    let stretches = Reader { view, series: &series, rows: 0 }.stretches(&span)?;
+    let stretches = Reader { view, series: &series, found: Vec::new(), rows: 0 }.read(&span)?;
     let chart = HistoryOutput::of(&stretches, span.step_us, span.to_us.min(now_us));
     Ok(HistoryOutput { series: series.to_string(), step_us: span.step_us, ..chart })
 }
@@ -142,33 +142,32 @@ impl Span {
 struct Reader<'a> {
     view: &'a View,
     series: &'a Series,
+    found: Vec<Stretch>,
     rows: usize,
 }
 
 impl Reader<'_> {
     /// All values of the span, in order of time, each from the finest level that still has them.
-    fn stretches(&mut self, span: &Span) -> Result<Vec<Stretch>> {
-        let mut stretches = Vec::new();
+    fn read(mut self, span: &Span) -> Result<Vec<Stretch>> {
         let mut from_us = span.from_us;
         // In the hours of cycles that are not moved yet, only the cycles know all.
         for (hour, newer) in self.open(span)? {
             let begin_us = hour * HOUR_US;
             if from_us < begin_us {
-                stretches.extend(self.level(span.level, from_us, begin_us)?);
+                self.level(span.level, from_us, begin_us)?;
             }
             let key = Level::Raw.key(self.series, begin_us);
             let older = match store::get(self.view, &key)? {
                 Some(stored) => run::decode(&stored.value).map_err(|Damaged| damaged(&key))?,
                 None => Vec::new(),
             };
-            let whole = run::merge(older, newer);
-            self.add(&mut stretches, Level::Raw, whole, from_us, span.to_us)?;
+            self.add(Level::Raw, run::merge(older, newer), from_us..span.to_us)?;
             from_us = begin_us + HOUR_US;
         }
         if from_us < span.to_us {
-            stretches.extend(self.level(span.level, from_us, span.to_us)?);
+            self.level(span.level, from_us, span.to_us)?;
         }
-        Ok(stretches)
+        Ok(self.found)
     }
 
     /// The points of cycles that are not moved yet, by hour.
@@ -191,49 +190,34 @@ impl Reader<'_> {
         Ok(hours)
     }
 
-    /// The values of `level`; where they are deleted by now, those of the next coarser one.
-    fn level(&mut self, level: Level, from_us: u64, to_us: u64) -> Result<Vec<Stretch>> {
+    /// Adds the values of `level`; where they are deleted by now, those of the next coarser one.
+    fn level(&mut self, level: Level, from_us: u64, to_us: u64) -> Result<()> {
         let prefix = level.prefix(self.series);
         let first = store::first(self.view, &prefix, &prefix)?;
         let begin_us = first.and_then(|key| Level::begin_us(&key)).unwrap_or(u64::MAX);
-        let mut stretches = match level.coarser() {
-            Some(coarser) if begin_us > from_us => {
-                self.level(coarser, from_us, to_us.min(begin_us))?
-            }
-            _ => Vec::new(),
-        };
+        if let Some(coarser) = level.coarser().filter(|_| begin_us > from_us) {
+            self.level(coarser, from_us, to_us.min(begin_us))?;
+        }
         let start = level.key(self.series, from_us.max(begin_us));
         store::each(self.view, &prefix, Some(&start), |key, stored| {
             if Level::begin_us(&key).is_none_or(|us| us >= to_us) {
                 return Ok(ControlFlow::Break(()));
             }
             let failed = |Damaged| damaged(&String::from_utf8_lossy(&key));
+            let (value, times) = (&stored.value, from_us..to_us);
             match level {
                 Level::Raw => {
-                    let runs = run::decode::<Point>(&stored.value).map_err(failed)?;
-                    self.add(&mut stretches, level, runs, from_us, to_us)?;
+                    self.add(level, run::decode::<Point>(value).map_err(failed)?, times)?
                 }
-                Level::Minute | Level::Hour => {
-                    let runs = run::decode::<Row>(&stored.value).map_err(failed)?;
-                    self.add(&mut stretches, level, runs, from_us, to_us)?;
-                }
+                _ => self.add(level, run::decode::<Row>(value).map_err(failed)?, times)?,
             }
             Ok(ControlFlow::Continue(()))
-        })?;
-        Ok(stretches)
+        })
     }
 
-    fn add<T: Item + Into<Row>>(
-        &mut self,
-        stretches: &mut Vec<Stretch>,
-        level: Level,
-        runs: Vec<Run<T>>,
-        from_us: u64,
-        to_us: u64,
-    ) -> Result<()> {
+    fn add(&mut self, level: Level, runs: Vec<Run<impl Item>>, times: Range<u64>) -> Result<()> {
         for Run { head, items } in runs {
-            let within =
-                items.into_iter().filter(|item| (from_us..to_us).contains(&item.time_us()));
+            let within = items.into_iter().filter(|item| times.contains(&item.time_us()));
             let rows: Vec<Row> = within.map(Into::into).collect();
             self.rows += rows.len();
             if self.rows > ROWS_MAX {
@@ -243,7 +227,7 @@ impl Reader<'_> {
                 )));
             }
             if !rows.is_empty() {
-                stretches.push(Stretch { head, width_us: level.row_us(), rows });
+                self.found.push(Stretch { head, width_us: level.row_us(), rows });
             }
         }
         Ok(())

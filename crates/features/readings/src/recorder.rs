@@ -27,9 +27,9 @@ pub(crate) const OPEN_BYTES_MAX: usize = 4 << 20;
 
 /// Writes what one node measures into the realm, and moves it to the history each hour.
 pub struct Recorder {
-    realm: Arc<Realm>,
-    secret: SecretKey,
-    wish: String,
+    pub(crate) realm: Arc<Realm>,
+    pub(crate) secret: SecretKey,
+    pub(crate) wish: String,
     state: Mutex<State>,
 }
 
@@ -106,11 +106,8 @@ impl Recorder {
     async fn write(&self, state: &mut State, now_us: u64) -> Result<()> {
         let until = Instant::now() + ANSWER_WAIT;
         while state.flight.is_some() || !state.waiting.is_empty() {
-            let node = state.node.clone();
-            let flight = state.flight.get_or_insert_with(|| {
-                let load = state.waiting.take();
-                Flight::start(&self.realm, &self.secret, &self.wish, node, load, now_us)
-            });
+            let start = || Flight::start(self, state.node.clone(), state.waiting.take(), now_us);
+            let flight = state.flight.get_or_insert_with(start);
             // It stays where it is while it is waited for: who calls may go away.
             let landed = match timeout_at(until, &mut flight.task).await {
                 Ok(Ok(landed)) => landed,

@@ -51,7 +51,7 @@ pub(crate) struct Row {
 }
 
 /// Something with a time that a run can hold.
-pub(crate) trait Item: Copy {
+pub(crate) trait Item: Copy + Into<Row> {
     fn time_us(&self) -> u64;
     /// Writes the columns of `items`.
     fn write(items: &[Self], head: &Head, out: &mut Vec<u8>);

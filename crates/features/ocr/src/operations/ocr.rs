@@ -42,22 +42,22 @@ async fn read(ocr: Arc<Ocr>, context: Context, input: OcrInput) -> Result<OcrOut
     let question = Question { name, pages: input.pages.unwrap_or_default(), read: context.read };
     let (ocr, question) = (&ocr, &question);
     let (capsules, queue, name) = (&ocr.runner.capsules, &ocr.queue, &question.name);
-    let (place, bytes) = match (input.path, input.data_base64, input.upload) {
+    let file = match (input.path, input.data_base64, input.upload) {
         (Some(path), None, None) => ocr.load(&context, &path).await?,
         (None, Some(data), None) => {
             let bytes = text::decode_base64("data", &data)?;
-            (queue.enter(name, bytes.len() as u64)?, bytes)
+            (queue.enter(name, bytes.len() as u64)?, bytes.into())
         }
         (None, None, Some(upload)) => {
             let place = queue.enter(name, upload.size)?;
             let read = |received| async move {
                 let bytes =
                     collect(name, capsules.received_bytes(&received), FILE_BYTES_MAX).await?;
-                ocr.read(question, place, bytes.into()).await
+                ocr.read(question, (place, bytes.into())).await
             };
             return capsules.with_upload(&context, SCRATCH, &upload, read).await;
         }
         _ => return Err(Error::invalid("input: give exactly one of path, data_base64 and upload")),
     };
-    ocr.read(question, place, bytes.into()).await
+    ocr.read(question, file).await
 }

@@ -44,9 +44,8 @@ pub async fn claim(realm: &Arc<Realm>, secret: &SecretKey, wish: &str) -> Result
         let Some(after) = claimed else { return Ok(name) };
         let writes = vec![write(&name, &node, after), Write::delete(spoke_key(&name))];
         match submit(realm, secret, writes).await {
-            Ok(()) => return Ok(name),
             Err(error) if error.kind == Kind::Conflict => {}
-            Err(error) => return Err(error),
+            submitted => return submitted.map(|()| name),
         }
     }
     Err(Error::unavailable(format!("name {wish:?} for readings: others take it all the time")))
@@ -145,19 +144,10 @@ fn free(wish: &str, is_taken: impl Fn(&str) -> bool) -> String {
 
 /// A name like `wish` that can be part of a key.
 pub fn plain(wish: &str) -> String {
-    let sign = |c: char| match c.to_ascii_lowercase() {
-        c if c.is_ascii_alphanumeric() || c == '_' => c,
-        _ => '-',
-    };
-    let mut name: String =
-        wish.trim().chars().take(NAME_BYTES_MAX - NUMBER_BYTES).map(sign).collect();
-    while name.contains("--") {
-        name = name.replace("--", "-");
-    }
-    match name.trim_matches('-') {
-        "" => "machine".into(),
-        name => name.into(),
-    }
+    let name = String::from_iter(wish.trim().chars().take(NAME_BYTES_MAX - NUMBER_BYTES));
+    let words = name.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+    let words = Vec::from_iter(words.filter(|word| !word.is_empty()));
+    if words.is_empty() { "machine".into() } else { words.join("-").to_ascii_lowercase() }
 }
 
 #[cfg(test)]

@@ -67,11 +67,9 @@ fn plan(view: &View, node: &str, before: &str) -> Result<Moved> {
     let (mut cycles, mut bytes, mut more) = (Vec::new(), 0, false);
     store::each(view, &cycle::prefix(node), None, |key, stored| {
         let key = String::from_utf8_lossy(&key).into_owned();
-        if key.as_str() >= before {
-            return Ok(ControlFlow::Break(()));
-        }
-        if bytes > CYCLES_BYTES_MAX {
-            more = true;
+        let is_over = key.as_str() < before;
+        if !is_over || bytes > CYCLES_BYTES_MAX {
+            more = is_over;
             return Ok(ControlFlow::Break(()));
         }
         bytes += stored.value.len();

@@ -24,18 +24,14 @@ pub(crate) fn put_times(out: &mut Vec<u8>, step: u64, times: impl IntoIterator<I
 
 /// Reads `count` times, which must rise.
 pub(crate) fn times(input: &mut Input<'_>, step: u64, count: usize) -> Result<Vec<u64>, Damaged> {
-    let mut times = Vec::with_capacity(count);
+    let mut times: Vec<u64> = Vec::with_capacity(count);
     let mut step = step as i64;
     for _ in 0..count {
         let time = match times.last() {
             None => input.number()?,
             Some(last) => {
                 step = step.wrapping_add(input.signed()?);
-                let time = u64::wrapping_add(*last, step as u64);
-                if time <= *last {
-                    return Err(Damaged);
-                }
-                time
+                Some(last.wrapping_add(step as u64)).filter(|time| time > last).ok_or(Damaged)?
             }
         };
         times.push(time);
@@ -48,12 +44,7 @@ pub(crate) fn times(input: &mut Input<'_>, step: u64, count: usize) -> Result<Ve
 pub(crate) fn decimal(values: &[f64]) -> Option<(u8, Vec<i64>)> {
     let mut decimals = 0;
     for value in values {
-        while scaled(*value, decimals).is_none() {
-            decimals += 1;
-            if decimals > DECIMALS_MAX {
-                return None;
-            }
-        }
+        decimals = (decimals..=DECIMALS_MAX).find(|more| scaled(*value, *more).is_some())?;
     }
     // With more decimals, a large value may have too many digits.
     let wholes = values.iter().map(|value| scaled(*value, decimals));

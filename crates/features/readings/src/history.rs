@@ -193,7 +193,7 @@ impl Reader<'_> {
     /// Adds the values of `level`; where they are deleted by now, those of the next coarser one.
     fn level(&mut self, level: Level, from_us: u64, to_us: u64) -> Result<()> {
         let prefix = level.prefix(self.series);
-        let first = store::first(self.view, &prefix, &prefix)?;
+        let first = store::first(self.view, &prefix, prefix.as_bytes())?;
         let begin_us = first.and_then(|key| Level::begin_us(&key)).unwrap_or(u64::MAX);
         if let Some(coarser) = level.coarser().filter(|_| begin_us > from_us) {
             self.level(coarser, from_us, to_us.min(begin_us))?;

@@ -27,7 +27,7 @@ pub(crate) fn take(
 ) -> Taken {
     let mut points: Vec<(String, Run<Point>)> = Vec::new();
     let (mut newest, mut last_us) = (BTreeMap::new(), BTreeMap::<String, u64>::new());
-    let (mut refusal, mut others, mut is_pruned) = (None, 0_usize, false);
+    let (mut refusal, mut others, mut is_pruned) = (None::<Error>, 0_usize, false);
     for measured in cycle {
         let name = format!("{}/{}", measured.plugin, measured.name);
         let checked = measured.check(now_us).and_then(|()| {
@@ -63,16 +63,8 @@ pub(crate) fn take(
         }
         last_us.insert(name, measured.time_us);
     }
-    Taken {
-        points,
-        newest,
-        refused: refusal.map_or(Ok(()), |error| Err(with_others(error, others))),
+    if let Some(error) = refusal.as_mut().filter(|_| others > 0) {
+        error.message += &format!("; {others} more are refused");
     }
-}
-
-fn with_others(error: Error, others: usize) -> Error {
-    match others {
-        0 => error,
-        _ => Error { message: format!("{}; {others} more are refused", error.message), ..error },
-    }
+    Taken { points, newest, refused: refusal.map_or(Ok(()), Err) }
 }

@@ -101,7 +101,7 @@ impl Keep {
                 let oldest_us = now_us.saturating_sub(u64::from(days) * DAY_US);
                 let prefix = level.prefix(&series);
                 let mut start = prefix.clone();
-                while let Some(key) = store::first(view, &prefix, &start)? {
+                while let Some(key) = store::first(view, &prefix, start.as_bytes())? {
                     let begin_us = Level::begin_us(&key).unwrap_or(u64::MAX);
                     let is_over = begin_us.saturating_add(level.key_us()) <= oldest_us;
                     if !is_over || writes.len() == DELETED_MAX {

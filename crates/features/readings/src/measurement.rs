@@ -46,6 +46,14 @@ pub enum Quality {
 }
 
 impl Measurement {
+    /// The good measurement that gave `point`.
+    pub(crate) fn of(plugin: &str, name: &str, head: &Head, point: Point) -> Self {
+        let Head { unit, interval_us, simulated } = head.clone();
+        let (plugin, name) = (plugin.into(), name.into());
+        let (value, time_us) = (Some(point.value), point.time_us);
+        Self { plugin, name, value, unit, quality: Quality::Good, time_us, interval_us, simulated }
+    }
+
     /// The value, if there is one.
     pub(crate) fn present(&self) -> Option<f64> {
         self.value.filter(|_| !matches!(self.quality, Quality::Bad(_)))

@@ -97,7 +97,10 @@ impl Recorder {
         let refused = self.add_at(cycle, now_us).await?;
         let mut state = self.state.lock().await;
         self.write(&mut state, now_us).await?;
-        state.report(now_us);
+        for (sensor, last_us) in state.sensors.fallen_silent(now_us) {
+            let silent_s = now_us.saturating_sub(last_us) / 1_000_000;
+            tracing::warn!(sensor, silent_s, "no reading for three intervals");
+        }
         self.close(&mut state, now_us).await;
         refused
     }
@@ -188,13 +191,6 @@ impl State {
         // The text stays the same while the reason does: who logs it says it once.
         let message = format!("{}; until then, readings wait in memory", error.message);
         Error { message, ..error }
-    }
-
-    fn report(&mut self, now_us: u64) {
-        for (sensor, last_us) in self.sensors.fallen_silent(now_us) {
-            let silent_s = now_us.saturating_sub(last_us) / 1_000_000;
-            tracing::warn!(sensor, silent_s, "no reading for three intervals");
-        }
     }
 }
 

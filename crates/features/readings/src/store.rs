@@ -1,12 +1,11 @@
 //! Reads keys of `sys` from a view, and packs writes into transactions.
 
-use althing_protocol::{Error, Result, SYS, limits, sys, v1};
+use althing_protocol::{Result, limits, sys, v1};
 use althing_state::View;
-use std::ops::Bound;
 
 pub(crate) use althing_realm::{
     blocking,
-    kv::{Stored, each, get},
+    kv::{Stored, each, first, get},
     now_us,
 };
 
@@ -15,17 +14,10 @@ const TXN_BYTES_MAX: usize = limits::INSTRUCTION_BYTES_MAX - (32 << 10);
 /// What a write takes beside its key and value, in bytes.
 const OP_BYTES: usize = 64;
 
-/// The first key that begins with `prefix` and is not before `start`.
-pub(crate) fn first(view: &View, prefix: &str, start: &str) -> Result<Option<Vec<u8>>> {
-    let page = view.scan(SYS, Bound::Included(start.as_bytes()), prefix.as_bytes(), 1, 0);
-    let mut page = page.map_err(|error| Error::internal(format!("reading the state: {error}")))?;
-    Ok(page.pairs.pop().map(|(key, _)| key))
-}
-
 /// The names that lie between `prefix` and the next slash. It looks at one key of each.
 pub(crate) fn folders(view: &View, prefix: &str) -> Result<Vec<String>> {
     let (mut names, mut start) = (Vec::new(), prefix.to_owned());
-    while let Some(key) = first(view, prefix, &start)? {
+    while let Some(key) = first(view, prefix, start.as_bytes())? {
         let key = String::from_utf8_lossy(&key);
         let name = key[prefix.len()..].split_once('/').map(|(name, _)| name);
         // The sign after a slash begins the first key of another name.
@@ -63,6 +55,18 @@ impl Write {
     }
 }
 
+/// The writes that change their key. Each depends on the value in `view`.
+pub(crate) fn changing(view: &View, writes: Vec<Write>) -> Result<Vec<Write>> {
+    let mut changing = Vec::new();
+    for write in writes {
+        let (value, modify) = get(view, &write.key)?.map(|it| (it.value, it.modify)).unzip();
+        if value != write.value {
+            changing.push(Write { after: Some(modify.unwrap_or(0)), ..write });
+        }
+    }
+    Ok(changing)
+}
+
 /// The writes as few transactions, in order. Each is done as a whole or not at all.
 pub(crate) fn transactions(writes: Vec<Write>) -> Vec<v1::Instruction> {
     let mut transactions = Vec::new();
@@ -74,16 +78,13 @@ pub(crate) fn transactions(writes: Vec<Write>) -> Vec<v1::Instruction> {
             bytes = 0;
         }
         bytes += write.bytes();
-        add(&mut txn, write);
+        let Write { key, value, after } = write;
+        txn.conditions.extend(after.map(|after| v1::Condition::unchanged(key.as_str(), after)));
+        txn.success.push(match value {
+            Some(value) => v1::Op::put(key, value),
+            None => v1::Op::delete(key),
+        });
     }
     transactions.push(txn);
     transactions.iter().filter(|txn| !txn.success.is_empty()).map(sys::txn).collect()
-}
-
-fn add(txn: &mut v1::Txn, Write { key, value, after }: Write) {
-    txn.conditions.extend(after.map(|after| v1::Condition::unchanged(key.as_str(), after)));
-    txn.success.push(match value {
-        Some(value) => v1::Op::put(key, value),
-        None => v1::Op::delete(key),
-    });
 }

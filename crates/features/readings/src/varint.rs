@@ -24,9 +24,7 @@ impl<'a> Input<'a> {
     }
 
     pub(crate) fn byte(&mut self) -> Result<u8, Damaged> {
-        let (first, rest) = self.0.split_first().ok_or(Damaged)?;
-        self.0 = rest;
-        Ok(*first)
+        self.0.split_off_first().copied().ok_or(Damaged)
     }
 
     pub(crate) fn number(&mut self) -> Result<u64, Damaged> {
@@ -48,9 +46,7 @@ impl<'a> Input<'a> {
     /// Bytes with their length before them.
     pub(crate) fn bytes(&mut self) -> Result<&'a [u8], Damaged> {
         let length = self.count()?;
-        let (taken, rest) = self.0.split_at(length);
-        self.0 = rest;
-        Ok(taken)
+        self.0.split_off(..length).ok_or(Damaged)
     }
 
     pub(crate) fn text(&mut self) -> Result<&'a str, Damaged> {

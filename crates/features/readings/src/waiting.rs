@@ -2,6 +2,7 @@
 
 use crate::cycle;
 use crate::newest::Newest;
+use crate::series::READINGS;
 use crate::store::Write;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -62,14 +63,10 @@ impl Waiting {
     }
 
     pub(crate) fn writes(&self, node: &str) -> Vec<Write> {
-        let cycles = self.cycles.iter();
-        let cycles =
-            cycles.map(|(number, value)| Write::put(cycle::key(node, *number), value.clone()));
-        let newest = self.newest.iter();
-        let newest = newest.map(|(name, newest)| {
-            Write::put(format!("{}{node}/{name}", crate::series::READINGS), newest.to_json())
-        });
-        cycles.chain(newest).collect()
+        let cycles = self.cycles.iter().map(|(at, value)| (cycle::key(node, *at), value.clone()));
+        let key = |name: &str| format!("{READINGS}{node}/{name}");
+        let newest = self.newest.iter().map(|(name, newest)| (key(name), newest.to_json()));
+        cycles.chain(newest).map(|(key, value)| Write::put(key, value)).collect()
     }
 }
 

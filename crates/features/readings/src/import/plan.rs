@@ -27,13 +27,9 @@ pub(super) fn plan(view: &View, values: &Values) -> Result<(Vec<Write>, Imported
             false => hour.add_points(&mut draft, values, rows)?,
         };
     }
-    let mut writes = Vec::new();
+    let mut writes = store::changing(view, draft.writes())?;
     // The finest values first. If the import is cut short, the next one makes the means of them.
-    for write in draft.writes().into_iter().rev() {
-        if store::get(view, &write.key)?.map(|stored| stored.value) != write.value {
-            writes.push(write);
-        }
-    }
+    writes.reverse();
     writes.extend(newest(view, values)?);
     Ok((writes, Imported { added: added as u64, known: (values.rows.len() - added) as u64 }))
 }
@@ -128,16 +124,9 @@ fn newest(view: &View, Values { series, head, rows, .. }: &Values) -> Result<Opt
     if stored.as_ref().is_some_and(|stored| !is_older_import(&stored.value)) {
         return Ok(None);
     }
-    let measured = Measurement {
-        plugin: series.plugin.clone(),
-        name: series.name.clone(),
-        value: Some(last.mean),
-        unit: head.unit.clone(),
-        quality: Quality::Uncertain(REASON.into()),
-        time_us: last.time_us,
-        interval_us: head.interval_us,
-        simulated: false,
-    };
+    let point = Point { time_us: last.time_us, value: last.mean };
+    let mut measured = Measurement::of(&series.plugin, &series.name, head, point);
+    measured.quality = Quality::Uncertain(REASON.into());
     let after = Some(stored.map_or(0, |stored| stored.modify));
     Ok(Some(Write { key, value: Some(Newest::from(&measured).to_json()), after }))
 }

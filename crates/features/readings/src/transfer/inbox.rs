@@ -165,20 +165,8 @@ fn plan(view: &View, node: &str, parcel: ReadingBatch, now_us: u64) -> Result<Ve
             writes.push(Write::put(format!("{READINGS}{node}/{name}"), reading.to_json()));
         }
     }
-    changing(view, writes)
-}
-
-/// The writes that change their key. Each depends on the value in `view`: another node may be a hub too.
-fn changing(view: &View, writes: Vec<Write>) -> Result<Vec<Write>> {
-    let mut changing = Vec::new();
-    for write in writes {
-        let stored = store::get(view, &write.key)?;
-        let after = Some(stored.as_ref().map_or(0, |stored| stored.modify));
-        if stored.map(|stored| stored.value) != write.value {
-            changing.push(Write { after, ..write });
-        }
-    }
-    Ok(changing)
+    // Another node may be a hub too.
+    store::changing(view, writes)
 }
 
 fn check_histories(view: &View, node: &str, mut names: BTreeSet<String>) -> Result<()> {

@@ -10,7 +10,7 @@
 
 use crate::cycle;
 use crate::draft::VALUE_BYTES_MAX;
-use crate::measurement::{Measurement, Quality};
+use crate::measurement::Measurement;
 use crate::newest::Newest;
 use crate::run::{self, Point, Run};
 use crate::series::{HOUR_US, MINUTE_US, shown};
@@ -140,17 +140,7 @@ impl ReadingBatch {
         // The times of a run rise, and its values are finite.
         let (Some(first), Some(last)) = (items.first(), items.last()) else { return Ok(()) };
         let (plugin, within) = split(name);
-        let measured = Measurement {
-            plugin: plugin.into(),
-            name: within.into(),
-            value: Some(last.value),
-            unit: head.unit.clone(),
-            quality: Quality::Good,
-            time_us: last.time_us,
-            interval_us: head.interval_us,
-            simulated: head.simulated,
-        };
-        check(&measured, latest_us)?;
+        check(&Measurement::of(plugin, within, head, *last), latest_us)?;
         if !times.contains(&first.time_us) || !times.contains(&last.time_us) {
             return Err(Error::invalid(format!(
                 "readings of {name}: lie outside the time of their key"

@@ -1,8 +1,12 @@
 //! The operations on extensions and events, with their inputs and outputs.
 
 pub use crate::operations::{
-    ActivateInput, EventLogged, EventPage, ExtensionList, GrantsInput, InstanceInput, ListInput,
-    NameInput, PublishInput, ReloadInput, RollbackInput, Signature, StageInput, SubscribeInput,
+    NameInput,
+    events::{EventLogged, EventPage, PublishInput, SubscribeInput},
+    grants::GrantsInput,
+    life::{ActivateInput, ReloadInput, RollbackInput},
+    look::{ExtensionList, InstanceInput, ListInput},
+    stage::{Signature, StageInput},
 };
 pub use crate::{Audit, Extension, Logs};
 

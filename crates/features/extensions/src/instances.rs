@@ -26,38 +26,29 @@ pub struct InstanceShown {
     pub lag: Option<Lag>,
 }
 
-/// All instances of an extension, and their sum.
-pub(crate) struct Instances {
-    pub(crate) state: State,
-    pub(crate) trouble: Option<String>,
-    pub(crate) instances: Vec<InstanceShown>,
-}
-
-impl Instances {
-    /// Blocks.
-    pub(crate) fn of(
-        node: &NodeContext,
-        view: &View,
-        members: &[v1::Member],
-        record: &Record,
-    ) -> Result<Self> {
-        let Some(manifest) = record.active.as_ref().map(|active| &active.manifest) else {
-            return Ok(Self { state: State::Waiting, trouble: None, instances: Vec::new() });
-        };
-        let suitable = Vec::from_iter(members.iter().filter(|it| suits(&manifest.placement, it)));
-        let words = words(view, manifest, &suitable)?.into_iter();
-        let instances =
-            Vec::from_iter(words.map(|(member, word)| InstanceShown::of(record, member, word)));
-        let trouble = instances.iter().find_map(|instance| instance.trouble.clone());
-        let trouble = trouble.or_else(|| obstacle(node, manifest, &suitable));
-        let (state, trouble) = match trouble {
-            _ if record.is_disabled => (State::Disabled, None),
-            Some(_) => (State::Failing, trouble),
-            None if instances.iter().any(|it| it.state == State::Running) => (State::Running, None),
-            None => (State::Starting, None),
-        };
-        Ok(Self { state, trouble, instances })
-    }
+/// The state and the trouble of an extension, which are the sum of its instances, and these instances. Blocks.
+pub(crate) fn of(
+    node: &NodeContext,
+    view: &View,
+    members: &[v1::Member],
+    record: &Record,
+) -> Result<(State, Option<String>, Vec<InstanceShown>)> {
+    let Some(manifest) = record.active.as_ref().map(|active| &active.manifest) else {
+        return Ok((State::Waiting, None, Vec::new()));
+    };
+    let suitable = Vec::from_iter(members.iter().filter(|it| suits(&manifest.placement, it)));
+    let words = words(view, manifest, &suitable)?.into_iter();
+    let instances =
+        Vec::from_iter(words.map(|(member, word)| InstanceShown::of(record, member, word)));
+    let trouble = instances.iter().find_map(|instance| instance.trouble.clone());
+    let trouble = trouble.or_else(|| obstacle(node, manifest, &suitable));
+    let state = match trouble {
+        _ if record.is_disabled => State::Disabled,
+        Some(_) => State::Failing,
+        None if instances.iter().any(|it| it.state == State::Running) => State::Running,
+        None => State::Starting,
+    };
+    Ok((state, trouble.filter(|_| state == State::Failing), instances))
 }
 
 /// The members that run the extension, each with its last progress. Blocks.

@@ -24,11 +24,9 @@ impl Acting {
             }
             new += u64::from(matches!(called, (SYS, jobs::REQUEST | jobs::RETRY)));
         }
-        if new == 0 { Ok(()) } else { self.check_room(new).await }
-    }
-
-    /// Refuses `new` jobs if the extension would have more open jobs than its manifest allows.
-    async fn check_room(&self, new: u64) -> Result<()> {
+        if new == 0 {
+            return Ok(());
+        }
         let manifest = &self.version.manifest;
         let (name, most) = (&manifest.name, u64::from(manifest.limits.jobs_max));
         if new > most {

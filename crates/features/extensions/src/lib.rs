@@ -44,12 +44,12 @@ mod signer;
 mod supervisor;
 mod topic;
 
+pub use api::{EventLogged, EventPage, ExtensionList};
 pub use extensions::Extensions;
 pub use instances::InstanceShown;
 pub use journal::{Audit, Called, LogLine, Logs};
 pub use letter::Published;
 pub use manifest::{Limits, Manifest, Placement, Request};
-pub use operations::{EventLogged, EventPage, ExtensionList};
 pub use permit::Permit;
 pub use queue::Lag;
 pub use record::FOLDER;

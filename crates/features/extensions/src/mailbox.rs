@@ -18,14 +18,10 @@ const BATCH_LETTERS_MAX: usize = 256;
 pub(crate) struct Mailbox {
     pub(crate) queue: Arc<Queue>,
     /// Kept while the grants stay the same, because deriving the keys takes longer than an event.
-    signer: Option<Signer>,
+    pub(crate) signer: Option<Signer>,
 }
 
 impl Mailbox {
-    pub(crate) fn new(queue: Arc<Queue>) -> Self {
-        Self { queue, signer: None }
-    }
-
     /// The oldest letters that are not done. They stay in the queue.
     ///
     /// If the owner has granted none of the paths and topics, the letters wait for a grant.

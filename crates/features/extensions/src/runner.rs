@@ -81,7 +81,7 @@ impl Runner {
             lease,
             code: None,
             instance: None,
-            mailbox: Mailbox::new(queue),
+            mailbox: Mailbox { queue, signer: None },
             done: Arc::default(),
             progress: Progress { member: extensions.realm().me(), ..saved.clone() },
             saved,

@@ -1,8 +1,7 @@
 //! An extension as people and clients see it. Each node makes this of its own state.
 
 use crate::{
-    Extensions, InstanceShown, Limits, Manifest, Permit, Placement,
-    instances::Instances,
+    Extensions, InstanceShown, Limits, Manifest, Permit, Placement, instances,
     permit::{Asked, words},
     record::{Record, Version},
     signer::{Grants, Signer, grants_of},
@@ -154,7 +153,7 @@ impl Extension {
     ) -> Result<Self> {
         let record = Record::require(view, &name)?;
         let signer = Signer::of(capsules, view, &name)?;
-        let Instances { state, trouble, instances } = Instances::of(node, view, members, &record)?;
+        let (state, trouble, instances) = instances::of(node, view, members, &record)?;
         let key = signer.key().public();
         let shown = |version| VersionShown::of(version, &signer);
         let granted = |grant| Granted { words: words([&grant]).concat(), grant };

@@ -57,7 +57,8 @@ pub(crate) async fn run(extensions: Arc<Extensions>) {
 impl Supervisor {
     /// Tells whether more is to be read at once.
     async fn step(&mut self) -> Result<bool> {
-        let (extensions, applied) = (Arc::clone(&self.extensions), self.applied());
+        let extensions = Arc::clone(&self.extensions);
+        let applied = *extensions.realm().applied().borrow();
         let leads = extensions.realm().leads();
         extensions.standing.send_if_modified(|now| replace(&mut now.leads, leads) != leads);
         if applied > self.position {
@@ -70,10 +71,6 @@ impl Supervisor {
         }
         self.read_labels().await?;
         Ok(extensions.catch_up(self.position).await? || applied > self.position)
-    }
-
-    fn applied(&self) -> u64 {
-        *self.extensions.realm().applied().borrow()
     }
 
     /// A node on which nobody listens does not pay with each entry. The leader is about to start a staged extension.

@@ -1,14 +1,14 @@
 //! Fetches mail, connects and disconnects accounts, and shows their states.
 
 use crate::{
-    AccountList, Fetched, Mail, api,
+    Fetched, Mail, api,
     once::Once,
     parse,
     source::{self, Followed, Source},
     status::{self, REPORTS},
 };
 use althing_capsules::{Change, Concluded, write_need};
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_outbound::{
     credentials,
     stored::{delete_need, encode},
@@ -62,7 +62,7 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
             api::MAIL_ACCOUNTS,
             "Lists the mail accounts, with their states and the time when mail was last seen.",
             Need::new(SYS, "list").at("/.althing/mail"),
-            with(mail, accounts),
+            with(mail, |mail, context, _| async move { status::read(&mail, context.read).await }),
         ),
     ];
     all.extend(parse::operations(&mail.capsules));
@@ -147,8 +147,4 @@ async fn disconnect(
     let change =
         Change::default().delete(&source::key(&account)?).delete(&format!("{REPORTS}{account}"));
     capsules.conclude(&context, change, sign).await
-}
-
-async fn accounts(mail: Arc<Mail>, context: Context, _: Nothing) -> Result<AccountList> {
-    status::read(&mail, context.read).await
 }

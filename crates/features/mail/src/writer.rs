@@ -166,11 +166,8 @@ impl MessageWriter {
         let Self { capsules, context, .. } = self;
         let attributes =
             Attributes { content_type: Some("message/rfc822".into()), ..Attributes::default() };
-        let announced = Announced {
-            size: Some(message.len() as u64),
-            attributes: attributes.clone(),
-            upload: None,
-        };
+        let size = Some(message.len() as u64);
+        let announced = Announced { size, attributes: attributes.clone(), upload: None };
         let received = capsules.receive(context, &path, false, announced, body_of(message)).await?;
         let capsule = capsules.seal(context, &received, attributes).await?;
         // Another account may bring the same message into this folder at the same moment.

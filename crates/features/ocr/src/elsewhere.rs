@@ -90,10 +90,8 @@ impl Others {
 /// # Errors
 /// `internal` for a value that JSON cannot hold.
 pub fn encode(value: &impl Serialize) -> Result<Bytes> {
-    let bytes = serde_json::to_vec(value);
-    bytes
-        .map(Bytes::from)
-        .map_err(|error| Error::internal(format!("message for a member: {error}")))
+    let failed = |error| Error::internal(format!("message for a member: {error}"));
+    serde_json::to_vec(value).map(Bytes::from).map_err(failed)
 }
 
 /// The value that another member has encoded.

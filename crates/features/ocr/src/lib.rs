@@ -28,9 +28,10 @@ mod runner;
 mod service;
 mod worker;
 
+pub use api::{ListedModel, Models};
 pub use cache::Cache;
 pub use fetch::Origin;
-pub use operations::{ListedModel, Models, operations};
+pub use operations::operations;
 pub use output::OcrOutput;
 pub use reader::OcrPages;
 pub use runner::Runner;

@@ -77,11 +77,8 @@ pub(crate) fn encryption(is_encrypted: bool) -> Option<dto::ServerSideEncryption
 pub(crate) fn drop_md5(metadata: &mut BTreeMap<String, String>) {
     metadata.remove("md5chksum");
     if let Some(fields) = metadata.get_mut("s3cmd-attrs") {
-        *fields = fields
-            .split('/')
-            .filter(|field| !field.starts_with("md5:"))
-            .collect::<Vec<_>>()
-            .join("/");
+        let kept = fields.split('/').filter(|field| !field.starts_with("md5:"));
+        *fields = Vec::from_iter(kept).join("/");
     }
 }
 

@@ -25,15 +25,12 @@ impl Conditions {
         Self::behind("", headers)
     }
 
-    pub(crate) fn of_source(headers: &HeaderMap) -> Self {
-        Self::behind("x-amz-copy-source-", headers)
-    }
-
     pub(crate) fn matching(etag: Option<String>) -> Self {
         Self { matches: etag, ..Self::default() }
     }
 
-    fn behind(prefix: &str, headers: &HeaderMap) -> Self {
+    /// The conditions in the headers whose names begin with `prefix`.
+    pub(crate) fn behind(prefix: &str, headers: &HeaderMap) -> Self {
         let text = |name: &str| {
             let value = headers.get(format!("{prefix}{name}"))?;
             Some(String::from_utf8_lossy(value.as_bytes()).into_owned())

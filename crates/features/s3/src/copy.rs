@@ -24,7 +24,7 @@ pub(crate) async fn source(call: &Call, source: &dto::CopySource) -> Answer<(Pla
     };
     let place = Place::new(bucket, key);
     let object = Object::open(call, &place, version_id.as_deref()).await?;
-    Conditions::of_source(&call.headers).check(&object)?;
+    Conditions::behind("x-amz-copy-source-", &call.headers).check(&object)?;
     Ok((place, object))
 }
 

@@ -27,25 +27,20 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'
 
 /// The form of keys in a response.
 #[derive(Clone, Copy)]
-pub(crate) enum Encoding {
-    Plain,
-    Url,
+pub(crate) struct Encoding {
+    is_url: bool,
 }
 
 impl Encoding {
     pub(crate) fn of(asked: Option<&EncodingType>) -> Answer<Self> {
         match asked.map(EncodingType::as_str) {
-            None => Ok(Self::Plain),
-            Some(EncodingType::URL) => Ok(Self::Url),
+            None | Some(EncodingType::URL) => Ok(Self { is_url: asked.is_some() }),
             Some(_) => Err(Refusal::argument("encoding-type: is unknown; use url")),
         }
     }
 
     pub(crate) fn apply(self, key: &str) -> String {
-        match self {
-            Self::Plain => key.to_owned(),
-            Self::Url => utf8_percent_encode(key, ESCAPED).to_string(),
-        }
+        if self.is_url { utf8_percent_encode(key, ESCAPED).to_string() } else { key.to_owned() }
     }
 }
 

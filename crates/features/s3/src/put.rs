@@ -9,7 +9,7 @@ use crate::{
     place::Place,
     refusal::{Answer, Refusal},
     screen::text,
-    tags, versions,
+    tags,
 };
 use althing_capsules::{Announced, Attributes, Body, Change};
 use hyper::HeaderMap;
@@ -71,7 +71,7 @@ impl Plan {
             e_tag: Some(dto::ETag::Strong(etag)),
             checksum_type: checksum.checksum_type,
             server_side_encryption: attributes::encryption(is_encrypted),
-            version_id: versions::written(change.version_id),
+            version_id: (!change.version_id.is_null()).then(|| change.version_id.to_string()),
             ..dto::PutObjectOutput::default()
         };
         write.commit(call, change).await.map(|_| with_checksum!(checksum => put))

@@ -187,9 +187,8 @@ fn check_signature(head: &Parts) -> Answer<()> {
     let in_header = in_header.filter_map(|rest| rest.split(',').next()).map(String::from);
     let in_url = parameters(&head.uri).filter(|(name, _)| name == "X-Amz-SignedHeaders");
     // A form signs only its fields.
-    for signed in
-        in_header.chain(in_url.map(|(_, names)| names)).chain(is_form(head).then(String::new))
-    {
+    let in_form = is_form(head).then(String::new);
+    for signed in in_header.chain(in_url.map(|(_, names)| names)).chain(in_form) {
         let names = head.headers.keys().map(header::HeaderName::as_str);
         let mut names =
             names.filter(|name| name.starts_with(AMZ) && *name != "x-amz-content-sha256");

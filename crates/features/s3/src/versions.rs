@@ -66,8 +66,3 @@ pub(crate) async fn id_of(call: &Call, place: &Place, found: &Found) -> Answer<O
     let is_named = !found.version_id().is_null() || state(call, &place.path).await?.is_some();
     Ok(is_named.then(|| found.version_id().to_string()))
 }
-
-/// The `x-amz-version-id` of a write, from its `Change::version_id`.
-pub(crate) fn written(id: VersionId) -> Option<String> {
-    (!id.is_null()).then(|| id.to_string())
-}

@@ -1,16 +1,10 @@
 //! The operations on extensions and events. Only an owner of the realm changes an extension.
 
-mod events;
-mod grants;
-mod life;
-mod look;
-mod stage;
-
-pub use events::{EventLogged, EventPage, PublishInput, SubscribeInput};
-pub use grants::GrantsInput;
-pub use life::{ActivateInput, ReloadInput, RollbackInput};
-pub use look::{ExtensionList, InstanceInput, ListInput};
-pub use stage::{Signature, StageInput};
+pub(crate) mod events;
+pub(crate) mod grants;
+pub(crate) mod life;
+pub(crate) mod look;
+pub(crate) mod stage;
 
 use crate::{Extension, Extensions, record::Record};
 use althing_capsules::{path::RESERVED, write_need};

@@ -3,8 +3,6 @@
 pub(crate) mod models;
 pub(crate) mod ocr;
 
-pub use models::{ListedModel, Models};
-
 use crate::Ocr;
 use althing_operations::Operation;
 use std::sync::Arc;

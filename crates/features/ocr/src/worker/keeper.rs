@@ -76,9 +76,8 @@ impl Turn {
             if with_model {
                 kept.load(&runner.capsules, model).await?;
             }
-            let sheet = kept.worker.ask(request, &[]).await;
-            sheet
-                .map_err(|error| if error.kind == Kind::Conflict { model.missing() } else { error })
+            let named = |it: Error| if it.kind == Kind::Conflict { model.missing() } else { it };
+            kept.worker.ask(request, &[]).await.map_err(named)
         })
         .await
     }

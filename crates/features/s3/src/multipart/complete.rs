@@ -110,14 +110,9 @@ fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[dto::CompletedPart]) -> Answ
     }
     let find = |named: &dto::CompletedPart| {
         let number = named.part_number.unwrap_or_default();
-        kept.get(&number).filter(|part| is_named(part, named)).cloned().ok_or_else(|| {
-            Refusal::new(
-                Code::InvalidPart,
-                format!(
-                    "part {number}: is missing, or has another ETag or checksum; send it again"
-                ),
-            )
-        })
+        let part = kept.get(&number).filter(|part| is_named(part, named)).cloned();
+        let reason = "is missing, or has another ETag or checksum; send it again";
+        part.ok_or_else(|| Refusal::new(Code::InvalidPart, format!("part {number}: {reason}")))
     };
     named.iter().map(find).collect()
 }

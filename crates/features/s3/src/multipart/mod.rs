@@ -148,9 +148,7 @@ async fn store(
 
 pub(crate) async fn abort(call: Call, input: AbortMultipartUploadInput) -> Answer<()> {
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    call.uploads.read(&name, |_| ())?;
-    call.uploads.forget(&name);
-    Ok(())
+    call.uploads.read(&name, |_| ()).map(|()| call.uploads.forget(&name))
 }
 
 #[cfg(test)]

@@ -80,9 +80,8 @@ fn read_pdf<'a>(
     };
     let drawing = pdf::draw(page)?;
     decoded();
-    let to_picture = Affine::scale(drawing.scale);
     if let Some(layer) = layer
-        && !engine.refutes(&drawing.picture, &layer, to_picture)?
+        && !engine.refutes(&drawing.picture, &layer, drawing.scale)?
     {
         return Ok((OcrSource::Text, layer));
     }
@@ -91,7 +90,7 @@ fn read_pdf<'a>(
     }
     let mut pieces = engine.read(&drawing.picture)?;
     for piece in &mut pieces {
-        piece.strip = piece.strip.mapped(to_picture.inverse());
+        piece.strip = piece.strip.mapped(Affine::scale(drawing.scale).inverse());
     }
     Ok((OcrSource::Pixels, pieces))
 }

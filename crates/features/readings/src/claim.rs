@@ -57,12 +57,7 @@ struct Choice {
     claimed: Option<u64>,
 }
 
-async fn choose(
-    realm: &Arc<Realm>,
-    node: &PublicKey,
-    wish: &str,
-    read: Freshness,
-) -> Result<Choice> {
+async fn choose(realm: &Realm, node: &PublicKey, wish: &str, read: Freshness) -> Result<Choice> {
     let (claims, own) = (claims(&realm.view(read).await?)?, node.to_string());
     if let Some((name, _)) = claims.iter().find(|(_, claim)| claim.machine == own) {
         return Ok(Choice { name: name.clone(), claimed: None });

@@ -31,6 +31,7 @@ struct Map {
     width: usize,
     height: usize,
     values: Vec<f32>,
+    to_page: Affine,
 }
 
 impl Detector {
@@ -41,10 +42,10 @@ impl Detector {
             .map(|side| ((side * scale) as usize).max(1).next_multiple_of(GRID));
         let area = Strip { size: Size::new(width as f64, height as f64) / scale, ..area };
         let to_page = area.to_page() * Affine::scale(1.0 / scale);
-        let mut map = Map { width, height, values: vec![0.0; width * height] };
+        let mut map = Map { width, height, values: vec![0.0; width * height], to_page };
         for ys in tiles(height) {
             for xs in tiles(width) {
-                self.fill(&mut map, picture, to_page, xs, ys.clone())?;
+                self.fill(&mut map, picture, [xs, ys.clone()])?;
             }
         }
         let cores = map.cores();
@@ -62,17 +63,10 @@ impl Detector {
     }
 
     /// Runs the model on one tile of `map`.
-    fn fill(
-        &self,
-        map: &mut Map,
-        picture: &Picture,
-        to_page: Affine,
-        xs: Range<usize>,
-        ys: Range<usize>,
-    ) -> Result<()> {
+    fn fill(&self, map: &mut Map, picture: &Picture, [xs, ys]: [Range<usize>; 2]) -> Result<()> {
         let rect = Rect::new(xs.start as f64, ys.start as f64, xs.end as f64, ys.end as f64);
         let tile = Strip { center: rect.center(), size: rect.size(), angle: 0.0 };
-        let input = picture.cut(tile.mapped(to_page), xs.len(), ys.len());
+        let input = picture.cut(tile.mapped(map.to_page), xs.len(), ys.len());
         let output = self.0.run_one(input.into(), None).map_err(failed)?;
         let output: NdTensor<f32, 4> = output.try_into().map_err(failed)?;
         // The tile before has filled the near rim, and the next tile overwrites the far rim.

@@ -65,13 +65,8 @@ impl Engine {
 
     /// Whether the pixels clearly show other words than most samples of a text layer claim.
     /// A scanner's guess needs no samples: it stands only if the model lacks its script.
-    /// `to_picture` maps the places of the layer to pixels.
-    pub(crate) fn refutes(
-        &self,
-        picture: &Picture,
-        layer: &[Piece],
-        to_picture: Affine,
-    ) -> Result<bool> {
+    /// `scale` is the number of pixels for each point of the layer.
+    pub(crate) fn refutes(&self, picture: &Picture, layer: &[Piece], scale: f64) -> Result<bool> {
         let known = |piece: &&Piece| piece.text.chars().all(|c| self.recogniser.knows(c));
         let mut fit: Vec<_> = layer.iter().filter(known).collect();
         if layer.iter().all(|piece| piece.confidence == 0.0) {
@@ -80,7 +75,7 @@ impl Engine {
         fit.sort_by_key(|piece| piece.text.len().abs_diff(12));
         let mut votes = 0;
         for claimed in fit.into_iter().filter(|piece| piece.text.len() >= 4).take(SAMPLES) {
-            let seen = self.recogniser.read(picture, claimed.strip.mapped(to_picture))?;
+            let seen = self.recogniser.read(picture, claimed.strip.mapped(Affine::scale(scale)))?;
             let is_same = strsim::normalized_levenshtein(&seen.text, &claimed.text) >= 0.5;
             votes += if is_same { -1 } else { i32::from(seen.confidence > 0.8) };
         }

@@ -117,7 +117,8 @@ impl Plan {
             {
                 let before = bytes.len();
                 // A key that the hub refuses would hold up all later keys.
-                match ReadingBatch::default().add(kind, name, &stored.value, latest_us) {
+                let mut batch = ReadingBatch { latest_us, ..ReadingBatch::default() };
+                match batch.add(kind, name, &stored.value) {
                     Ok(()) => parcel::put(&mut bytes, kind, name, &stored.value),
                     Err(error) => {
                         tracing::warn!(key, reason = error.message, "the hub does not get this key")

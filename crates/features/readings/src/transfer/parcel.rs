@@ -54,6 +54,8 @@ pub struct ReadingBatch {
     pub(super) hours: Vec<(String, Vec<Run<Point>>)>,
     /// The series that have points in cycles or hours.
     pub(super) measured: BTreeSet<String>,
+    /// No time of an item may be later.
+    pub(super) latest_us: u64,
 }
 
 impl ReadingBatch {
@@ -69,25 +71,18 @@ impl ReadingBatch {
         if bytes.len() > PARCEL_BYTES_MAX || input.byte() != Ok(VERSION) {
             return Err(damaged(Damaged));
         }
-        let mut parcel = Self::default();
+        let mut parcel = Self { latest_us: now_us.saturating_add(AHEAD_US_MAX), ..Self::default() };
         for _ in 0..=ITEMS_MAX {
             if input.is_empty() {
                 return Ok(parcel);
             }
             let (kind, name, value) = item(&mut input).map_err(damaged)?;
-            parcel.add(kind, name, value, now_us.saturating_add(AHEAD_US_MAX))?;
+            parcel.add(kind, name, value)?;
         }
         Err(Error::invalid(format!("readings: more than {ITEMS_MAX} keys; send fewer")))
     }
 
-    /// Adds one item, none of whose times may be later than `latest_us`.
-    pub(super) fn add(
-        &mut self,
-        kind: Kind,
-        name: &str,
-        value: &[u8],
-        latest_us: u64,
-    ) -> Result<()> {
+    pub(super) fn add(&mut self, kind: Kind, name: &str, value: &[u8]) -> Result<()> {
         let damaged = |Damaged| Error::invalid(format!("readings of {}: are damaged", shown(name)));
         if value.len() > VALUE_BYTES_MAX {
             return Err(Error::invalid(format!(
@@ -100,16 +95,16 @@ impl ReadingBatch {
                 let (plugin, within) = split(name);
                 let newest = Newest::parse(value).ok_or(Damaged).map_err(damaged)?;
                 let measured = newest.measurement(plugin, within);
-                check(&measured, latest_us)?;
+                check(&measured, self.latest_us)?;
                 self.newest.insert(name.to_owned(), Newest::from(&measured));
             }
             Kind::Cycle => {
                 let number: u64 = name.parse().map_err(|_| damaged(Damaged))?;
                 let earliest_us = number.saturating_sub(BEFORE_CYCLE_US_MAX);
-                let mut checked = check_time(name, number, latest_us);
+                let mut checked = check_time(name, number, self.latest_us);
                 let read = cycle::decode(value, None, |name, run| {
                     if checked.is_ok() {
-                        checked = self.note(name, &run, earliest_us..u64::MAX, latest_us);
+                        checked = self.note(name, &run, earliest_us..u64::MAX);
                     }
                 });
                 read.map_err(damaged).and(checked)?;
@@ -120,7 +115,7 @@ impl ReadingBatch {
                 let first = runs.first().and_then(|run| run.items.first());
                 let begin_us = first.map_or(0, |point| point.time_us / HOUR_US * HOUR_US);
                 let hour = begin_us..begin_us.saturating_add(HOUR_US);
-                runs.iter().try_for_each(|run| self.note(name, run, hour.clone(), latest_us))?;
+                runs.iter().try_for_each(|run| self.note(name, run, hour.clone()))?;
                 if !runs.is_empty() {
                     self.hours.push((name.to_owned(), runs));
                 }
@@ -130,17 +125,13 @@ impl ReadingBatch {
     }
 
     /// Checks the points of `run`. Points outside `times` would spread one item over any number of keys.
-    fn note(
-        &mut self,
-        name: &str,
-        Run { head, items }: &Run<Point>,
-        times: std::ops::Range<u64>,
-        latest_us: u64,
-    ) -> Result<()> {
+    fn note(&mut self, name: &str, run: &Run<Point>, times: std::ops::Range<u64>) -> Result<()> {
         // The times of a run rise, and its values are finite.
-        let (Some(first), Some(last)) = (items.first(), items.last()) else { return Ok(()) };
+        let (Some(first), Some(last)) = (run.items.first(), run.items.last()) else {
+            return Ok(());
+        };
         let (plugin, within) = split(name);
-        check(&Measurement::of(plugin, within, head, *last), latest_us)?;
+        check(&Measurement::of(plugin, within, &run.head, *last), self.latest_us)?;
         if !times.contains(&first.time_us) || !times.contains(&last.time_us) {
             return Err(Error::invalid(format!(
                 "readings of {name}: lie outside the time of their key"

@@ -63,9 +63,8 @@ async fn choose(realm: &Realm, node: &PublicKey, wish: &str, read: Freshness) ->
         return Ok(Choice { name: name.clone(), claimed: None });
     }
     let members = realm.members()?;
-    let name = free(wish, |name| {
-        claims.get(name).is_some_and(|claim| claim.holder(realm, &members, name).is_some())
-    });
+    let holder = |name: &str| claims.get(name)?.holder(realm, &members);
+    let name = free(wish, |name| holder(name).is_some());
     let claimed = Some(claims.get(&name).map_or(0, |claim| claim.modify));
     Ok(Choice { name, claimed })
 }
@@ -87,6 +86,7 @@ pub fn spoke_need(name: &str) -> Need {
 }
 
 pub(crate) struct Claim {
+    name: String,
     /// The public key, in hexadecimal.
     pub(crate) machine: String,
     pub(crate) modify: u64,
@@ -101,19 +101,14 @@ impl Claim {
         };
         let machine = String::from_utf8_lossy(&stored.value).into_owned();
         let note = store::get(view, &spoke_key(name))?.map(|note| note.value);
-        Ok(Some(Self { machine, modify: stored.modify, note }))
+        Ok(Some(Self { name: name.into(), machine, modify: stored.modify, note }))
     }
 
-    /// The machine that has `name`, unless the machine is gone for good.
-    pub(crate) fn holder(
-        &self,
-        realm: &Realm,
-        members: &[v1::Member],
-        name: &str,
-    ) -> Option<PublicKey> {
+    /// The machine that has the name, unless the machine is gone for good.
+    pub(crate) fn holder(&self, realm: &Realm, members: &[v1::Member]) -> Option<PublicKey> {
         let key: PublicKey = self.machine.parse().ok()?;
         let holds = match self.note {
-            Some(_) => realm.allow(&key, &spoke_need(name)).is_ok(),
+            Some(_) => realm.allow(&key, &spoke_need(&self.name)).is_ok(),
             None => members.iter().any(|member| member.key == key.0),
         };
         holds.then_some(key)

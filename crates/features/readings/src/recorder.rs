@@ -11,7 +11,7 @@ use crate::store;
 use crate::waiting::Waiting;
 use althing_operations::{Freshness, task::spawn};
 use althing_protocol::{Error, Kind, Result, SecretKey};
-use althing_realm::{CLOCK_US_MIN, Lead, Realm};
+use althing_realm::{CLOCK_US_MIN, Lead, Realm, View};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -87,10 +87,7 @@ impl Recorder {
         let view = self.realm.view(Freshness::Local).await?;
         let us = view.applied().timestamp_us.saturating_sub(now_us);
         check_clock(now_us, Lead { us, ..self.realm.clock_lead()? })?;
-        let mut state = self.state.lock().await;
-        Ok(state.take(cycle, now_us, |series| {
-            store::get(&view, &series.newest_key()).is_ok_and(|found| found.is_some())
-        }))
+        Ok(self.state.lock().await.take(cycle, now_us, &view))
     }
 
     async fn record_at(&self, cycle: Vec<Measurement>, now_us: u64) -> Result<()> {
@@ -151,21 +148,17 @@ impl Recorder {
 }
 
 impl State {
-    /// Takes the measurements in. `exists` tells whether the realm has a series.
-    fn take(
-        &mut self,
-        cycle: Vec<Measurement>,
-        now_us: u64,
-        exists: impl Fn(&Series) -> bool,
-    ) -> Result<()> {
+    /// Takes the measurements in. `view` tells whether the realm has a series.
+    fn take(&mut self, cycle: Vec<Measurement>, now_us: u64, view: &View) -> Result<()> {
         // The clock was ahead, and is set back. Cycles with numbers of the future would stay open until then.
         if self.last > now_us.saturating_add(HOUR_US) {
             (self.last, self.closed) = (0, 0);
         }
         let node = self.node.as_deref();
+        let exists = |it: Series| store::get(view, &it.newest_key()).is_ok_and(|it| it.is_some());
         let taken = intake::take(&mut self.sensors, cycle, now_us, |name| {
             // Without a name, nothing is in the realm yet, and nothing was deleted.
-            node.is_none_or(|node| format!("{node}/{name}").parse().is_ok_and(|it| exists(&it)))
+            node.is_none_or(|node| format!("{node}/{name}").parse().is_ok_and(exists))
         });
         let cycle = (!taken.points.is_empty()).then(|| {
             self.last = now_us.max(self.last + 1);

@@ -38,7 +38,7 @@ pub struct Holder {
 pub fn holders(realm: &Realm, view: &View) -> Result<Vec<Holder>> {
     let members = realm.members()?;
     let holders = names::claims(view)?.into_iter().filter_map(|(name, claim)| {
-        Some(Holder { key: claim.holder(realm, &members, &name)?, name, note: claim.note })
+        Some(Holder { key: claim.holder(realm, &members)?, name, note: claim.note })
     });
     Ok(holders.collect())
 }

@@ -59,8 +59,7 @@ impl Inbox {
         if let Some(own) = claim.as_ref().filter(|claim| claim.machine == spoke.to_string()) {
             return Ok(own.note.clone());
         }
-        let holder =
-            claim.and_then(|claim| Some((claim.holder(realm, &members, node)?, claim.note)));
+        let holder = claim.and_then(|claim| Some((claim.holder(realm, &members)?, claim.note)));
         let remedy = "give this machine another cluster.node_id";
         if node == claim::MQTT_IN {
             return Err(Error::conflict(format!("name {node}: is for topics of MQTT; {remedy}")));

@@ -80,9 +80,9 @@ fn is_composite(algorithm: Option<Algorithm>, asked: Option<&str>) -> Answer<boo
 }
 
 pub(crate) async fn put_part(call: Call, input: UploadPartInput) -> Answer<UploadPartOutput> {
-    let (payload, body) = Payload::of(&call, input.body)?;
+    let sent = Payload::of(&call, input.body)?;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    let part = store(&call, &name, input.part_number, payload, body).await?;
+    let part = store(&call, &name, input.part_number, sent).await?;
     let e_tag = Some(ETag::Strong(part.digests.etag()));
     let server_side_encryption = part.encryption.clone();
     let output = UploadPartOutput { e_tag, server_side_encryption, ..Default::default() };
@@ -110,7 +110,7 @@ pub(crate) async fn copy_part(
     call.uploads.read(&name, |_| ())?;
     copy::guard_result(&call, &source, &name.place()).await?;
     let body = call.capsules.read(&call.context, &source.found, range).await?;
-    let part = store(&call, &name, input.part_number, Payload::default(), body).await?;
+    let part = store(&call, &name, input.part_number, (Payload::default(), body)).await?;
     let (e_tag, last_modified) = (Some(ETag::Strong(part.digests.etag())), Some(part.time.into()));
     let result = CopyPartResult { e_tag, last_modified, ..Default::default() };
     Ok(UploadPartCopyOutput {
@@ -121,13 +121,8 @@ pub(crate) async fn copy_part(
     })
 }
 
-async fn store(
-    call: &Call,
-    name: &Name,
-    number: i32,
-    payload: Payload,
-    body: Body,
-) -> Answer<Arc<Part>> {
+async fn store(call: &Call, name: &Name, number: i32, sent: (Payload, Body)) -> Answer<Arc<Part>> {
+    let (payload, body) = sent;
     if !(1..=PART_NUMBER_MAX).contains(&number) {
         let message = format!("part {number}: wants a number from 1 to {PART_NUMBER_MAX}");
         return Err(Refusal::argument(message));

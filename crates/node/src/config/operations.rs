@@ -64,7 +64,7 @@ impl Config {
         let text = with_setting(&read(&path, overrides.file.is_some())?, &key, value.as_deref())?;
         // The check must see the value even behind a flag: a later start may lack the flag.
         overrides.flags.extend(value.map(|value| (key.clone(), value)));
-        overrides.apply(&path, &text)?.check()?;
+        overrides.apply(&path, &text).map_err(|error| error.at("nothing is written"))?.check()?;
         data_dir::rewrite(&path, &text)?;
         self.get(ConfigGetInput { key })
     }

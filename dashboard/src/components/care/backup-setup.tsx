@@ -1,5 +1,4 @@
-import { useState } from "preact/hooks";
-import { useAsked } from "../../answer.ts";
+import { useEffect, useState } from "preact/hooks";
 import { call } from "../../api.ts";
 import type { Setting } from "../../care.ts";
 import { useSender } from "../../send.ts";
@@ -9,20 +8,18 @@ import { Problem } from "../problem.tsx";
 
 const GET = "query:config.get.v1";
 const SET = "action:config.set.v1";
-const ASK_EVERY_MS = 60_000;
 
 /** Sets place and hour of this machine's schedule. */
 export function BackupSetup({ done }: { done: () => void }) {
-  const ask = () =>
-    Promise.all([
-      call<Setting>(GET, { key: "backup.to" }),
-      call<Setting>(GET, { key: "backup.at" }),
-    ]);
-  const { value, error } = useAsked(`${GET} backup`, ask, { everyMs: ASK_EVERY_MS });
-  if (value === null) return <Problem error={error} />;
-  const [to, at] = value;
-  // The first answer may be that of an earlier visit.
-  return <Form key={`${to.value} ${at.value}`} to={to} at={at} done={done} />;
+  const [first, setFirst] = useState<[to: Setting, at: Setting] | null>(null);
+  const [error, setError] = useState<Error | null>(null);
+  // Asked once: the form sends several changes, and must not begin anew between two of them.
+  useEffect(() => {
+    const get = (key: string) => call<Setting>(GET, { key });
+    Promise.all([get("backup.to"), get("backup.at")]).then(setFirst, setError);
+  }, []);
+  if (first === null) return <Problem error={error} />;
+  return <Form to={first[0]} at={first[1]} done={done} />;
 }
 
 function Form({ to, at, done }: { to: Setting; at: Setting; done: () => void }) {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { complaints, launch, visitor } from "./support/browser.ts";
-import { press } from "./support/capsules.ts";
+import { goTo, press } from "./support/capsules.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { Machine } from "./support/node.ts";
 import { HOSTILE, openIn } from "./support/world.ts";
@@ -85,6 +85,41 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await press(page, "Remove…");
   await press(page, "Remove it");
   await page.getByText("There is none yet.").waitFor();
+  await context.close();
+});
+
+test("a time of day, a need and a change each send a notice", async () => {
+  await measure(4);
+  const page = await openIn(await visitor(browser, "phone"), node);
+  const field = (label: string) => page.getByLabel(label, { exact: true });
+  const begin = async (subject: string) => {
+    await goTo(page, "#/new-automation/");
+    await field("When").selectOption(subject);
+    await field("Then").selectOption("send a notice");
+    await field("Text").fill(HOSTILE);
+    await field("By MQTT").check();
+  };
+  const save = async (name: string) => {
+    await check(page);
+    await press(page, "Save");
+    await page.getByRole("heading", { name }).waitFor();
+    await page.locator(".lead", { hasText: "<img src=x" }).waitFor();
+  };
+
+  await begin("the time of day");
+  await field("Time").fill("07:30");
+  await press(page, "Try on the past week");
+  await page.getByText("It would have come on 7 times.").waitFor();
+  await save("at-07-30");
+  await begin("the house needs somebody");
+  await save("needs");
+  await begin(SERIES);
+  await field("Condition").selectOption("changes");
+  await save("probe-temperature");
+  await page.context().close();
+});
+
+test("no page asked anybody but its node, or broke its policy", () => {
   // The page may ask for the automation once more while it goes.
   assert.deepEqual(
     complaints.filter((complaint) => !complaint.includes("status of 404")),

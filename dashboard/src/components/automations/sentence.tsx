@@ -220,6 +220,17 @@ export function RareParts({ draft, change, offers }: Props) {
           </span>
         </p>
       )}
+      {draft.subject === "need" && (
+        <p class="clause">
+          Only needs whose id begins with
+          <Text
+            label="Beginning of the need's id"
+            placeholder="backup"
+            value={draft.need}
+            set={(need) => change({ need })}
+          />
+        </p>
+      )}
       {hasLimit(draft) && (
         <p class="clause">
           If the sensor is silent,

@@ -12,7 +12,7 @@ import { goTo, press, Shelf } from "./support/capsules.ts";
 import { checkPage, shows } from "./support/office.ts";
 
 const INSTALL = "action:package.install.v1";
-const SAMPLES = ["--samples", "--set", "ai.run_models=false"];
+const SAMPLES = ["--samples", "--board", "simulated", "--set", "ai.run_models=false"];
 
 class Empty extends Shelf {
   protected override async furnish(): Promise<void> {}
@@ -37,6 +37,17 @@ async function keys(prefix: string): Promise<string[]> {
   return (page as { items: { key: string }[] }).items.map(({ key }) => key);
 }
 
+function measure(series: string): Promise<unknown> {
+  const times = { time_us: Date.now() * 1_000, interval_us: 3_600_000_000 };
+  const reading = { value: 50, unit: "%", quality: "good", ...times };
+  return node.put(`/readings/${series}`, JSON.stringify(reading));
+}
+
+async function rules(): Promise<string[]> {
+  const lists = [await node.printed("alarm", "list"), await node.printed("automation", "list")];
+  return lists.join().match(/^sample-\w+/gm) ?? [];
+}
+
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
   const end = Date.now() + 120_000;
   while (!(await holds())) {
@@ -52,9 +63,7 @@ test("only an owner installs, and only a shipped thing", async () => {
 });
 
 test("the first alarm installs its program", async (t) => {
-  const times = { time_us: Date.now() * 1_000, interval_us: 3_600_000_000 };
-  const reading = { value: 50, unit: "%", quality: "good", ...times };
-  await node.put("/readings/cellar/air/humidity", JSON.stringify(reading));
+  await measure("cellar/air/humidity");
   const page = await house.open(t, "#/alarms", "phone");
   await page.getByRole("link", { name: "Set an alarm" }).click();
   await page.getByLabel("Name", { exact: true }).fill("damp");
@@ -100,7 +109,10 @@ test("a mailbox is connected, and a taken name is refused", async (t) => {
 test("samples get thumbnails by buttons, go by one button, and do not come again", async (t) => {
   await node.kill();
   await node.up(...SAMPLES);
-  await until("the marks", async () => (await keys("/page/samples/")).length === 2);
+  // The small bundle has no plugins.
+  await measure("kitchen/dht22/humidity");
+  await until("the marks", async () => (await keys("/page/samples/")).length === 3);
+  assert.deepEqual(await rules(), ["sample-damp", "sample-fan"]);
   const page = await house.open(t, "#/jobs", "phone");
   page.setDefaultTimeout(120_000);
   await press(page, "Install photos");
@@ -116,6 +128,7 @@ test("samples get thumbnails by buttons, go by one button, and do not come again
   await press(page, "Remove the samples");
   await page.getByLabel("Samples").waitFor({ state: "detached" });
   assert.deepEqual(await keys("/receipts/"), own);
+  await until("the end of the rules", async () => (await rules()).length === 0);
   assert.deepEqual([...(await keys("/photos/")), ...(await keys("/processed_photos/"))], []);
   await page.context().close();
 
@@ -123,7 +136,7 @@ test("samples get thumbnails by buttons, go by one button, and do not come again
   await node.call("action:kv.delete.v1", { key: "/page/samples/receipts" });
   await node.kill();
   await node.up(...SAMPLES);
-  await until("the mark", async () => (await keys("/page/samples/")).length === 2);
+  await until("the mark", async () => (await keys("/page/samples/")).length === 3);
   assert.deepEqual([await keys("/photos/"), await keys("/receipts/")], [[], own]);
 });
 

@@ -3,6 +3,7 @@ import { type Draft, inputOf, lacksProgram, nameOf, useAlarms } from "../../alar
 import { useAnswer } from "../../answer.ts";
 import { useInstallation } from "../../install.ts";
 import { useReadings } from "../../readings.ts";
+import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
 import { plain, spanWords } from "../../words.ts";
 import { Failure } from "../failure.tsx";
@@ -157,7 +158,7 @@ function Receivers({ draft, change }: Part) {
       ))}
       <Check label="MQTT" isOn={draft.mqtt} set={(mqtt) => change({ mqtt })} />
       <small>
-        <code>althing credentials store NAME</code> adds a webhook.
+        You add a webhook under <a href={to.accounts}>Accounts</a>.
       </small>
     </fieldset>
   );

@@ -2,7 +2,7 @@ import type { Worker } from "../../jobs/types.ts";
 import { to } from "../../route.ts";
 import { count, number, plain } from "../../words.ts";
 import { Command } from "../command.tsx";
-import { PhotoWorker } from "../photo-setup.tsx";
+import { PhotoWorker } from "../photo-worker.tsx";
 import { Some } from "../some.tsx";
 import { Ago } from "../time.tsx";
 import { JobProgress } from "./progress.tsx";

@@ -1,18 +1,9 @@
 import { useAnswer } from "../answer.ts";
 import type { Overview } from "../jobs/types.ts";
-import { ShippedExtension, useExtensions } from "./extensions/shipped.tsx";
+import { useExtensions } from "./extensions/shipped.tsx";
 import { Install } from "./install.tsx";
 
-/** The next step to thumbnails: the extension with its task, its grants, a worker. */
-export function PhotoSetup() {
-  return (
-    <>
-      <ShippedExtension name="photos" />
-      <MissingPhotoWorker />
-    </>
-  );
-}
-
+/** While the extension photos has no worker: the offer of one. */
 export function MissingPhotoWorker() {
   const runs = useExtensions()?.some(({ name, active }) => name === "photos" && active !== null);
   return runs ? <UnlessWorker /> : null;

@@ -9,24 +9,28 @@ import { Problem } from "../problem.tsx";
 const GET = "query:config.get.v1";
 const SET = "action:config.set.v1";
 
+type Stored = [to: Setting, at: Setting, zone: Setting];
+
 /** Sets place and hour of this machine's schedule. */
 export function BackupSetup({ done }: { done: () => void }) {
-  const [first, setFirst] = useState<[to: Setting, at: Setting] | null>(null);
+  const [first, setFirst] = useState<Stored | null>(null);
   const [error, setError] = useState<Error | null>(null);
   // Asked once: the form sends several changes, and must not begin anew between two of them.
   useEffect(() => {
     const get = (key: string) => call<Setting>(GET, { key });
-    Promise.all([get("backup.to"), get("backup.at")]).then(setFirst, setError);
+    Promise.all([get("backup.to"), get("backup.at"), get("backup.zone")]).then(setFirst, setError);
   }, []);
   if (first === null) return <Problem error={error} />;
-  return <Form to={first[0]} at={first[1]} done={done} />;
+  return <Form stored={first} done={done} />;
 }
 
-function Form({ to, at, done }: { to: Setting; at: Setting; done: () => void }) {
+function Form({ stored: [to, at, storedZone], done }: { stored: Stored; done: () => void }) {
   const [place, setPlace] = useState(to.value);
   const [hour, setHour] = useState(to.value === "" ? at.value || "03:00" : at.value);
   const { sending, send } = useSender();
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  // A stored hour keeps its zone until the person types another hour.
+  const shownZone = hour === at.value ? storedZone.value || "on the machine’s clock" : zone;
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     // Without the slash, "Back up now" would take a folder that is not there yet for a file.
@@ -58,7 +62,7 @@ function Form({ to, at, done }: { to: Setting; at: Setting; done: () => void }) 
         <small>Choose another disk. The node makes the folder, but not the folders above it.</small>
       </label>
       <label class="field">
-        <span>Time of day ({plain(zone)})</span>
+        <span>Time of day ({plain(shownZone)})</span>
         <input type="time" value={hour} onInput={(event) => setHour(event.currentTarget.value)} />
       </label>
       {[to, at].map(

@@ -62,7 +62,7 @@ async fn a_sensor_at_the_broker_still_switches_after_the_node_that_received_it_i
     let series = format!("{}/cellar/humidity", althing_mqtt::NODE);
     let is_recorded = async || {
         broker.publish("cellar", &["-m", "60"]).await;
-        user.says(&["readings"]).contains(&series)
+        user.says(&["readings", "list"]).contains(&series)
     };
     until("a reading", is_recorded).await;
     let on = format!("mqtt {PLUG} ON");

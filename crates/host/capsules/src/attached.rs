@@ -41,6 +41,13 @@ pub fn removal(view: &View, path: &str) -> Result<Change> {
     Ok(names.iter().fold(Change::default(), |change, name| change.delete(&key(path, name))))
 }
 
+/// Whether the `head` of an entry has nothing but the result of indexing, which the nodes make for each file.
+fn is_only_indexed(head: impl AsRef<[u8]>) -> bool {
+    let head: serde_json::Value = serde_json::from_slice(head.as_ref()).unwrap_or_default();
+    let is_bare = head["name"].is_null() && head["entry_type"].is_null();
+    is_bare && head["metadata"] == serde_json::json!({}) && head["embedding"]["source"].is_string()
+}
+
 impl Capsules {
     /// The change that replaces the attached keys of `to` by those of `from`. Blocks.
     ///
@@ -55,6 +62,13 @@ impl Capsules {
         };
         let names = names(view, from, owner.create)?;
         if !names.is_empty() && mount::is_mounted(view, to)? {
+            let sealed = kv::get(view, &head)?.map(|it| it.value).unwrap_or_default();
+            // Beside its head, each entry has a key with its id.
+            if names.len() == 2
+                && keys.unseal(head.as_bytes(), &sealed)?.is_some_and(is_only_indexed)
+            {
+                return Ok(change);
+            }
             return Err(Error::conflict(format!(
                 "capsule {from}: has an entry with metadata or sidecars, which {to} cannot have; \
                  `althing capsule cp` copies only the file"

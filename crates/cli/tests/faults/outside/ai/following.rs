@@ -37,6 +37,14 @@ async fn old_new_and_changed_files_are_indexed_also_by_the_next_leader() {
     cluster.hand_over(other).await;
     let user = &cluster.machines[0].user;
     until_found(user, "gardening", "/a/missed.txt").await;
+
+    // An embedding alone does not keep a file out of a dataset, as a person's metadata would.
+    put(user, "/b/boat.txt", "The sailors hoisted the sails and left the harbour.");
+    until_found(user, "a ship", "/b/boat.txt").await;
+    user.deploy("zfs");
+    user.says(&["zfs", "adopt", "/b", "--yes"]);
+    assert!(user.says(&["capsule", "get", "/zfs/b/boat.txt"]).contains("sailors"));
+
     user.says(&["models", "remove", "embeddings"]);
     assert_eq!(indexing_grants(user), [""; 0]);
 }

@@ -80,7 +80,10 @@ export function receipts(office: Office): void {
     await shows(page, "Totals", "9,999,999,999,999,900.00 IDR");
     assert.ok((await page.locator("main li").count()) < 100);
     await office.put("/receipts/late.pdf", bill("Late Shop", "2025-06-20", "5.00 EUR"));
-    await page.getByLabel("Files", { exact: true }).getByRole("link", { name: "Late Shop" }).click();
+    await page
+      .getByLabel("Files", { exact: true })
+      .getByRole("link", { name: "Late Shop" })
+      .click();
     await node.call("action:capsule.remove.v1", { path: "/receipts/late.pdf" });
     await page.getByText("No receipt has this path.").waitFor();
     await page.goBack();

@@ -33,9 +33,12 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     // Only a running node knows its flags. But it may read another file than the one of --config.
     let asks_node = url.is_some() || token_file.is_some() || (config.is_none() && runs());
     let file = || Config::load(context.data()?, &super::up::overrides(context));
-    let set = async |input: ConfigSetInput| match asks_node {
-        true => context.remote().await?.send(CONFIG_SET, &input).await,
-        false => file()?.set(input),
+    let set = async |input: ConfigSetInput| {
+        // With --url, the file of this machine is not meant. The node then says why it refuses.
+        match asks_node && (url.is_some() || !input.names_program()) {
+            true => context.remote().await?.send(CONFIG_SET, &input).await,
+            false => file()?.set(input),
+        }
     };
     let setting = match command {
         Command::Get { key } if asks_node => {

@@ -42,6 +42,13 @@ pub struct Setting {
     pub overridden_by: Option<String>,
 }
 
+impl ConfigSetInput {
+    /// Whether the node would run the value. A token must not be enough for that, so the operation refuses it.
+    pub fn names_program(&self) -> bool {
+        self.key == "ai.program"
+    }
+}
+
 impl Config {
     /// The setting `key` as the file has it now. `self` is the configuration in force.
     pub fn get(&self, ConfigGetInput { key }: ConfigGetInput) -> Result<Setting> {
@@ -103,7 +110,7 @@ impl Live {
         ]
     }
 
-    /// Settings name programs and folders of the machine, so no grant opens them.
+    /// Settings name folders and ports of the machine, so no grant opens them.
     fn open(&self, context: &Context) -> Result<MutexGuard<'_, Config>> {
         let refusal = "settings: only the caller local may see or change them; on the node's machine, run \
                        `althing config`, or open the address that `althing page` prints";
@@ -112,6 +119,10 @@ impl Live {
 
     fn set(&self, context: &Context, input: ConfigSetInput) -> Result<Setting> {
         let mut running = self.open(context)?;
+        if input.names_program() {
+            let remedy = "run `althing config set` as a user who may write the node's file";
+            return Err(Error::denied(format!("setting {}: names a program; {remedy}", input.key)));
+        }
         let key = running.set(input)?.key;
         let next = Config::load(&running.dir, &running.overrides)?.settings;
         let backup = Backup { heartbeat: running.settings.backup.heartbeat.clone(), ..next.backup };

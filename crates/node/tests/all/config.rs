@@ -54,5 +54,7 @@ async fn only_local_reaches_the_settings_and_nobody_sees_a_secret() {
         let reply = test.call_as(made["token"].as_str().unwrap(), operation, input).await;
         assert!(reply.status == 403 && reply.body.contains("caller local"), "{}", reply.body);
     }
+    let refused = test.call(SET, json!({"key": "ai.program", "value": "/bin/true"})).await;
+    assert!(refused.status == 403 && refused.body.contains("names a program"), "{}", refused.body);
     assert_eq!(file(), before);
 }

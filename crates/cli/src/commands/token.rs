@@ -159,8 +159,8 @@ pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> O
     if issued.token.nodes().is_empty() {
         issue::end(remote, &issued.key).await?;
         return Err(Error::conflict(
-            "observer: no member listens for other machines, so nobody could read along; set http.listen to \
-             0.0.0.0:3000 in the config/host.toml of a voter and start it again",
+            "observer: no member listens for other machines, so nobody could read along; on a voter, run \
+             `althing config set http.listen 0.0.0.0:3000`, and start it again",
         )
         .into());
     }

@@ -49,8 +49,8 @@ pub(super) async fn issue(remote: &Remote, args: &New, names: Names) -> Result<I
     let page = endpoint.as_ref().map(page::address).transpose()?;
     if args.qr && page.is_none() {
         return Err(Error::conflict(
-            "--qr: no node listens for other machines, so no phone reaches the page; set http.listen to \
-             0.0.0.0:3000 in a node's config/host.toml and start the node again",
+            "--qr: no node listens for other machines, so no phone reaches the page; run \
+             `althing config set http.listen 0.0.0.0:3000`, and start the node again",
         ));
     }
     let name = RoleInput { role: TokenRole::Name(&args.name).role(), key: key.clone() };

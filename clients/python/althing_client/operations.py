@@ -97,6 +97,18 @@ class Queries:
         """Lists the instructions of the log, each with its author, its time and the grants that allowed it. Needs the grant sys/log_read."""
         return self._call("query:audit.list.v1", input, read)
 
+    def automation_list(self, input: types.QueryAutomationListV1Input | None = None, read: Read = "linearizable") -> types.QueryAutomationListV1Output:
+        """Lists automations. Needs the grant sys/status."""
+        return self._call("query:automation.list.v1", input, read)
+
+    def automation_show(self, input: types.QueryAutomationShowV1Input, read: Read = "linearizable") -> types.QueryAutomationShowV1Output:
+        """Shows an automation. Needs the grant sys/status."""
+        return self._call("query:automation.show.v1", input, read)
+
+    def automation_try(self, input: types.QueryAutomationTryV1Input, read: Read = "linearizable") -> types.QueryAutomationTryV1Output:
+        """Tells when a rule would have switched in the past days. Switches nothing. Needs the grant sys/status."""
+        return self._call("query:automation.try.v1", input, read)
+
     def backup_status(self, input: types.QueryBackupStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryBackupStatusV1Output:
         """Shows the last good backup of the realm, and the state of the schedule. Needs the grant sys/status."""
         return self._call("query:backup.status.v1", input, read)
@@ -140,6 +152,10 @@ class Queries:
     def command_show(self, input: types.QueryCommandShowV1Input, read: Read = "linearizable") -> types.QueryCommandShowV1Output:
         """Tells the result of a command, to each caller that may send such a command. Needs the grant sys/put."""
         return self._call("query:command.show.v1", input, read)
+
+    def config_get(self, input: types.QueryConfigGetV1Input, read: Read = "linearizable") -> types.QueryConfigGetV1Output:
+        """Shows a setting of this node. Only for the caller local. Needs no grant."""
+        return self._call("query:config.get.v1", input, read)
 
     def credentials_get(self, input: types.QueryCredentialsGetV1Input, read: Read = "linearizable") -> types.QueryCredentialsGetV1Output:
         """Gives the secret of a credential. An access token near its end is refreshed first. Needs the grant node/credential_get at NAME."""
@@ -300,6 +316,10 @@ class Queries:
     def operation_list(self, input: types.QueryOperationListV1Input | None = None, read: Read = "linearizable") -> types.QueryOperationListV1Output:
         """Lists all operations of this node: schemas of input and output, and the grant each needs. Needs the grant node/operation_list."""
         return self._call("query:operation.list.v1", input, read)
+
+    def package_status(self, input: types.QueryPackageStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryPackageStatusV1Output:
+        """Says how the installations of shipped things on this node stand. Needs the grant sys/put at /.althing."""
+        return self._call("query:package.status.v1", input, read)
 
     def placement_test(self, input: types.QueryPlacementTestV1Input, read: Read = "linearizable") -> types.QueryPlacementTestV1Output:
         """Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too. Needs the grant sys/stage."""
@@ -464,6 +484,10 @@ class Actions:
         """Ends a subscription of an actor. Needs the grant actor/unsubscribe at the path in actor."""
         return self._call("action:actor.unsubscribe.v1", input)
 
+    def alarm_notify(self, input: types.ActionAlarmNotifyV1Input) -> types.ActionAlarmNotifyV1Output:
+        """Sends a notice. Needs the grant sys/alarm at notice."""
+        return self._call("action:alarm.notify.v1", input)
+
     def alarm_remove(self, input: types.ActionAlarmRemoveV1Input) -> types.ActionAlarmRemoveV1Output:
         """Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path in name."""
         return self._call("action:alarm.remove.v1", input)
@@ -475,6 +499,18 @@ class Actions:
     def alarm_try(self, input: types.ActionAlarmTryV1Input) -> types.ActionAlarmTryV1Output:
         """Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path in name."""
         return self._call("action:alarm.try.v1", input)
+
+    def automation_pause(self, input: types.ActionAutomationPauseV1Input) -> types.ActionAutomationPauseV1Output:
+        """Pauses or resumes an automation. Its device stays as it is. Needs the grant sys/automation at the path in name."""
+        return self._call("action:automation.pause.v1", input)
+
+    def automation_remove(self, input: types.ActionAutomationRemoveV1Input) -> types.ActionAutomationRemoveV1Output:
+        """Removes an automation, and revokes the grants of its key. Its device stays as it is. Needs the grant sys/automation at the path in name."""
+        return self._call("action:automation.remove.v1", input)
+
+    def automation_set(self, input: types.ActionAutomationSetV1Input) -> types.ActionAutomationSetV1Output:
+        """Sets an automation. Also needs the grants to see its series and to run its actions. Needs the grant sys/automation at the path in name."""
+        return self._call("action:automation.set.v1", input)
 
     def backup_take(self, input: types.ActionBackupTakeV1Input | None = None) -> types.ActionBackupTakeV1Output:
         """Writes a backup of the realm to a file or folder of this node's machine, or to a bucket. Needs the grant sys/snapshot."""
@@ -539,6 +575,10 @@ class Actions:
     def command_led(self, input: types.ActionCommandLedV1Input) -> types.ActionCommandLedV1Output:
         """Sets one LED of a machine. Needs the grant sys/put."""
         return self._call("action:command.led.v1", input)
+
+    def config_set(self, input: types.ActionConfigSetV1Input) -> types.ActionConfigSetV1Output:
+        """Checks a setting, and writes it into this node's file. Only for the caller local. Needs no grant."""
+        return self._call("action:config.set.v1", input)
 
     def credentials_connect(self, input: types.ActionCredentialsConnectV1Input) -> types.ActionCredentialsConnectV1Output:
         """Exchanges an authorization code of OAuth 2 for tokens, and keeps the tokens as a credential. Needs the grant node/credential_connect at NAME, and sys/put at /.althing/credentials/NAME."""
@@ -728,6 +768,10 @@ class Actions:
         """Picks the tools that the realm offers to assistants. Replaces the earlier picks. Needs the grant sys/put at /.althing/mcp/picks."""
         return self._call("action:mcp.pick.v1", input)
 
+    def member_draft_token(self, input: types.ActionMemberDraftTokenV1Input | None = None) -> types.ActionMemberDraftTokenV1Output:
+        """Makes a join token. It counts once action:member.invite.v1 has its key. Needs the grant sys/members."""
+        return self._call("action:member.draft_token.v1", input)
+
     def member_invite(self, input: types.ActionMemberInviteV1Input) -> types.ActionMemberInviteV1Output:
         """Lets one machine join the realm: the machine that has the secret half of a key. Needs the grant sys/member_invite."""
         return self._call("action:member.invite.v1", input)
@@ -779,6 +823,10 @@ class Actions:
     def node_leave(self, input: types.ActionNodeLeaveV1Input | None = None) -> types.ActionNodeLeaveV1Output:
         """Ends this node's membership, and its realm here with it. Needs the grant node/leave."""
         return self._call("action:node.leave.v1", input)
+
+    def package_install(self, input: types.ActionPackageInstallV1Input) -> types.ActionPackageInstallV1Output:
+        """Begins to install a thing that the node's binary ships. An extension is only staged. Needs the grant sys/put at /.althing."""
+        return self._call("action:package.install.v1", input)
 
     def plugin_page(self, input: types.ActionPluginPageV1Input) -> types.ActionPluginPageV1Output:
         """Renders the page of a plugin, and gives the address at which a browser's frame shows it, once. Needs the grant sys/status."""
@@ -860,8 +908,12 @@ class Actions:
         """Makes a token that this node alone takes, and a key that the node keeps and signs with for it. Needs the grant node/token_create at the path in name."""
         return self._call("action:token.create.v1", input)
 
+    def token_issue(self, input: types.ActionTokenIssueV1Input) -> types.ActionTokenIssueV1Output:
+        """Makes a token that every node takes. It needs sys/role_add and sys/grant too. Needs the grant sys/grants."""
+        return self._call("action:token.issue.v1", input)
+
     def token_revoke(self, input: types.ActionTokenRevokeV1Input) -> types.ActionTokenRevokeV1Output:
-        """Forgets a caller, its token and its key. Needs the grant node/token_revoke at the path in name."""
+        """Forgets a token of this node, or else ends one of every node, with its grants and roles. Needs the grant node/token_revoke at the path in name."""
         return self._call("action:token.revoke.v1", input)
 
     def token_seal(self, input: types.ActionTokenSealV1Input) -> types.ActionTokenSealV1Output:

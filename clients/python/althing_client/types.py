@@ -24,6 +24,24 @@ class AcquireInput(TypedDict):
     """The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s."""
 
 
+class Action(TypedDict):
+    """A call of an operation."""
+
+    input: dict[str, Any]
+    """The input of the operation."""
+    operation: str
+    """Like `action:mqtt.publish.v1`."""
+
+
+class ActionInput(TypedDict):
+    """A call of an operation."""
+
+    input: dict[str, Any]
+    """The input of the operation."""
+    operation: str
+    """Like `action:mqtt.publish.v1`."""
+
+
 class ActionVdfsIndexEntriesV1Unread(TypedDict):
     """An entry whose content was not read. If the caller may write the entry, its name and metadata are indexed."""
 
@@ -177,10 +195,10 @@ class AfterTopicInput(TypedDict):
 
 
 class AlarmNameInput(TypedDict):
-    """Names an alarm."""
+    """Names an alarm or an automation."""
 
     name: str
-    """The alarm's name."""
+    """Its name."""
 
 
 class AlarmRemoved(TypedDict):
@@ -226,7 +244,7 @@ class Attachment(TypedDict):
     content_id: NotRequired[str | None]
     """The name by which HTML refers to the file, after `cid:`."""
     content_type: str
-    """The media type. For PDF, JPEG, PNG and WebP, the bytes decide."""
+    """The media type. For PDF, JPEG, PNG, WebP, HEIC and TIFF, the bytes decide."""
     data_base64: NotRequired[str | None]
     """With `piece`: the bytes, in base64."""
     inline: bool
@@ -317,6 +335,33 @@ class AuditRecord(TypedDict):
     """Its effect, in a few words: `put /notes/first`."""
     timestamp_us: int
     """When the entry was proposed, in microseconds since the Unix epoch."""
+
+
+class AutomationEvent(TypedDict):
+    """A step in the history of an automation."""
+
+    kind: str
+    """`on`, `off`, `held`, `failed` or `note`."""
+    text: str
+    """One sentence."""
+    time_ms: int
+    """In milliseconds since the Unix epoch."""
+
+
+class AutomationNameInput(TypedDict):
+    """Names an alarm or an automation."""
+
+    name: str
+    """Its name."""
+
+
+class AutomationTrial(TypedDict):
+    """The switchings that a rule would have made."""
+
+    events: list[AutomationEvent]
+    """Oldest first."""
+    truncated: bool
+    """Whether there were more than 500."""
 
 
 class BackupFlaw(TypedDict):
@@ -545,7 +590,7 @@ class CapsulePutInput(TypedDict):
     """An upload that is complete, and the attributes of its capsule."""
 
     content_type: NotRequired[str | None]
-    """The media type. Default: by the ending of the path."""
+    """The media type. Default: by the first bytes, or else by the ending of the path."""
     if_revision: NotRequired[int | None]
     """Write only while the path has this revision. 0 stands for a free path."""
     metadata: NotRequired[dict[str, str]]
@@ -792,6 +837,22 @@ class ConditionInput(TypedDict):
     """The value, as text. An absent key has no value, so only not-equal holds."""
     value_base64: NotRequired[str | None]
     """The value, in base64."""
+
+
+class ConfigGetInput(TypedDict):
+    """Names a setting."""
+
+    key: str
+    """A key like `backup.to`."""
+
+
+class ConfigSetInput(TypedDict):
+    """A new value for a setting."""
+
+    key: str
+    """A key like `backup.to`."""
+    value: NotRequired[str | None]
+    """A TOML value, or a text without quotes. Null gives the key its default."""
 
 
 class ConfigureInput(TypedDict):
@@ -1691,6 +1752,17 @@ class InstallModelInput(TypedDict):
     """An upload for each of the `paths` that `query:models.list.v1` gives, in the same order."""
 
 
+class Installations(TypedDict):
+    """The installations since the node has started."""
+
+    bundled: bool
+    """Whether the binary holds its packages in built form. If not, a first build takes minutes."""
+    failures: dict[str, str]
+    """The reason for each name whose last installation has failed."""
+    open: list[str]
+    """The names that are under way. The first one is being installed, and the others wait."""
+
+
 class InstanceInput(TypedDict):
     """An instance of an extension."""
 
@@ -1724,6 +1796,19 @@ class InviteShown(TypedDict):
     """Its public key, in hexadecimal: what takes it back."""
     role: str
     """What the machine becomes: `voter` or `learner`."""
+
+
+class IssueInput(TypedDict):
+    """A token for every node."""
+
+    name: str
+    """The caller's name."""
+    prefix: NotRequired[str | None]
+    """Only at this path and below it. A star is a part of the name."""
+    role: str
+    """Its role. A `guest` reads the present of `prefix`, which the giver must be able to read."""
+    ttl_seconds: NotRequired[int | None]
+    """The token ends after this time."""
 
 
 class Item(TypedDict):
@@ -1946,6 +2031,15 @@ class JobsWaiting(TypedDict):
     """The type of the jobs."""
     waits: JobWait
     """Why the first of these jobs waits."""
+
+
+class JoinDraft(TypedDict):
+    """A join token that lets no machine in yet."""
+
+    invite: str
+    """The public key for action:member.invite.v1."""
+    token: str
+    """The secret for `althing join`. No node keeps it."""
 
 
 class Keep(TypedDict):
@@ -2724,6 +2818,19 @@ class NothingInput(TypedDict):
     pass
 
 
+class NotifyInput(TypedDict):
+    """A notice. It needs at least one receiver."""
+
+    idempotency_key: NotRequired[str | None]
+    """The id by which a receiver knows a repeated notice."""
+    mqtt: NotRequired[bool]
+    """Whether to publish the notice at the realm's MQTT broker."""
+    text: str
+    """One line. It is cut after 2,000 characters."""
+    webhook: NotRequired[str | None]
+    """The name of a credential with the address of a webhook."""
+
+
 class OauthClient(TypedDict):
     """The program that a person has registered with a provider."""
 
@@ -2827,6 +2934,13 @@ OverlapInput: TypeAlias = Literal['skip', 'queue', 'allow']
 """The fate of a firing while the previous job of the schedule is open."""
 
 
+class PackageInput(TypedDict):
+    """A thing that the node's binary ships."""
+
+    name: str
+    """A sample program, an extension, a task, a model, or `photo-worker`."""
+
+
 class PageInput(TypedDict):
     """A page plugin of this machine."""
 
@@ -2893,6 +3007,15 @@ class PathRight(TypedDict):
     """The methods, each as `PROGRAM/METHOD`."""
     subject: str
     """`key:HEX` or `program:ID`."""
+
+
+class PauseInput(TypedDict):
+    """Pauses or resumes an automation."""
+
+    name: str
+    """The automation's name."""
+    paused: bool
+    """False resumes the automation, and also ends a stop."""
 
 
 class Permit(TypedDict):
@@ -3303,6 +3426,28 @@ class Providers(TypedDict):
     """The node that was asked."""
     prompts: PromptProvider
     """The endpoint that would get the text now."""
+
+
+class Proviso(TypedDict):
+    """A condition on another series. A series without a value fails it."""
+
+    above: float | None
+    """The value must be greater."""
+    below: float | None
+    """The value must be smaller."""
+    series: str
+    """`NODE/PLUGIN/NAME`."""
+
+
+class ProvisoInput(TypedDict):
+    """A condition on another series. A series without a value fails it."""
+
+    above: NotRequired[float | None]
+    """The value must be greater."""
+    below: NotRequired[float | None]
+    """The value must be smaller."""
+    series: str
+    """`NODE/PLUGIN/NAME`."""
 
 
 class PublishInput(TypedDict):
@@ -3925,6 +4070,19 @@ class SessionListInput(TypedDict):
     """Public key of the author, in hexadecimal. Default: the caller's key."""
 
 
+class Setting(TypedDict):
+    """A setting of one node, as its next start finds it."""
+
+    key: str
+    """Its section, a dot, and its name."""
+    needs_restart: bool
+    """Whether the node has another value until it starts again."""
+    overridden_by: str | None
+    """The flag or the variable that gives the value in place of the file."""
+    value: str
+    """A text without quotes, or a TOML value. A secret is `(hidden)`."""
+
+
 class ShownActor(TypedDict):
     """An actor."""
 
@@ -4290,6 +4448,14 @@ class Sidecars(TypedDict):
 
     sidecars: list[Sidecar]
     """The sidecars, by writer and name."""
+
+
+Silent: TypeAlias = Literal['keep', 'on', 'off']
+"""The state of an automation whose sensor is silent."""
+
+
+SilentInput: TypeAlias = Literal['keep', 'on', 'off']
+"""The state of an automation whose sensor is silent."""
 
 
 class SnapshotSchedule(TypedDict):
@@ -4887,6 +5053,24 @@ WebhookFormatInput: TypeAlias = Literal['ntfy', 'gotify', 'discord', 'slack']
 """A service that wants a notice in a form of its own."""
 
 
+Window = TypedDict(
+    'Window',
+    {
+        'from': str,
+        'to': str,
+    },
+)
+
+
+WindowInput = TypedDict(
+    'WindowInput',
+    {
+        'from': str,
+        'to': str,
+    },
+)
+
+
 class WriteInput(TypedDict):
     """A sidecar with its bytes."""
 
@@ -5142,6 +5326,70 @@ class VerifyRangeCheckpoint(TypedDict):
     """From the oldest kept checkpoint on, at this index. Earlier entries are compacted away."""
 
     checkpoint: int
+
+
+class WhenLimit(TypedDict):
+    """On while `series` is `above` or `below` a limit. With `release`, off only beyond that value."""
+
+    above: float | None
+    below: float | None
+    kind: Literal['limit']
+    release: float | None
+    series: str
+
+
+class WhenChange(TypedDict):
+    """Runs `on` at each new value of `series`."""
+
+    kind: Literal['change']
+    series: str
+
+
+class WhenTime(TypedDict):
+    """Runs `on` each day `at` a time, and `off` at `until`."""
+
+    at: str
+    kind: Literal['time']
+    until: str | None
+
+
+class WhenNeed(TypedDict):
+    """On while the house has a need whose id begins with `id`."""
+
+    id: str | None
+    kind: Literal['need']
+
+
+class WhenInputLimit(TypedDict):
+    """On while `series` is `above` or `below` a limit. With `release`, off only beyond that value."""
+
+    above: NotRequired[float | None]
+    below: NotRequired[float | None]
+    kind: Literal['limit']
+    release: NotRequired[float | None]
+    series: str
+
+
+class WhenInputChange(TypedDict):
+    """Runs `on` at each new value of `series`."""
+
+    kind: Literal['change']
+    series: str
+
+
+class WhenInputTime(TypedDict):
+    """Runs `on` each day `at` a time, and `off` at `until`."""
+
+    at: str
+    kind: Literal['time']
+    until: NotRequired[str | None]
+
+
+class WhenInputNeed(TypedDict):
+    """On while the house has a need whose id begins with `id`."""
+
+    id: NotRequired[str | None]
+    kind: Literal['need']
 
 
 class ActorPage(TypedDict):
@@ -6091,7 +6339,7 @@ class MqttStatus(TypedDict):
 
 
 class OcrInput(TypedDict):
-    """A JPEG, PNG, WebP or PDF. Give one of `path`, `data_base64` and `upload`."""
+    """A JPEG, PNG, WebP, HEIC, TIFF or PDF. Give one of `path`, `data_base64` and `upload`."""
 
     data_base64: NotRequired[str | None]
     """The bytes, in base64."""
@@ -6393,6 +6641,14 @@ class VersionShown(TypedDict):
     """The version in the manifest."""
 
 
+When: TypeAlias = WhenLimit | WhenChange | WhenTime | WhenNeed
+"""A trigger. Times of day are like `18:30`, and numbers have the present unit of their series."""
+
+
+WhenInput: TypeAlias = WhenInputLimit | WhenInputChange | WhenInputTime | WhenInputNeed
+"""A trigger. Times of day are like `18:30`, and numbers have the present unit of their series."""
+
+
 class AlarmDetails(TypedDict):
     """An alarm with its history."""
 
@@ -6413,6 +6669,56 @@ class AlarmList(TypedDict):
     """Present while no alarm on a series can be set or can fire."""
     stalled: int
     """The number of alarms that the hindrance stops."""
+
+
+class AutomationRule(TypedDict):
+    """The rule of an automation. It replaces the whole rule of an automation of this name."""
+
+    for_seconds: int
+    """The trigger must hold for so long before the automation switches on."""
+    gap_seconds: int
+    """The least time between two actions."""
+    name: str
+    """1 to 64 of `a-z 0-9 - _`."""
+    off: Action | None
+    """Runs when the automation switches off."""
+    on: Action
+    """Runs when the automation switches on."""
+    only_between: Window | None
+    """Outside of this time of day, the automation is off."""
+    only_if: Proviso | None
+    """Unless this holds, the automation is off."""
+    silent: Silent | None
+    """The state while the series of a limit has no value. Default: `off` with an action `off`, else `keep`."""
+    when: When
+    """The trigger."""
+    zone: str | None
+    """The zone of the times of day, like `Europe/Berlin`. Default: UTC."""
+
+
+class AutomationRuleInput(TypedDict):
+    """The rule of an automation. It replaces the whole rule of an automation of this name."""
+
+    for_seconds: NotRequired[int]
+    """The trigger must hold for so long before the automation switches on."""
+    gap_seconds: NotRequired[int]
+    """The least time between two actions."""
+    name: str
+    """1 to 64 of `a-z 0-9 - _`."""
+    off: NotRequired[ActionInput | None]
+    """Runs when the automation switches off."""
+    on: ActionInput
+    """Runs when the automation switches on."""
+    only_between: NotRequired[WindowInput | None]
+    """Outside of this time of day, the automation is off."""
+    only_if: NotRequired[ProvisoInput | None]
+    """Unless this holds, the automation is off."""
+    silent: NotRequired[SilentInput | None]
+    """The state while the series of a limit has no value. Default: `off` with an action `off`, else `keep`."""
+    when: WhenInput
+    """The trigger."""
+    zone: NotRequired[str | None]
+    """The zone of the times of day, like `Europe/Berlin`. Default: UTC."""
 
 
 class CapsuleHealth(TypedDict):
@@ -6769,6 +7075,15 @@ class Trial(TypedDict):
     """Reads of the first ten of them."""
 
 
+class TryInput(TypedDict):
+    """A rule to try."""
+
+    days: NotRequired[int | None]
+    """The number of past days, 1 to 31. Default: 7."""
+    rule: AutomationRuleInput
+    """The rule. Its name and its actions are not checked."""
+
+
 Verified = TypedDict(
     'Verified',
     {
@@ -6820,6 +7135,34 @@ class Again(TypedDict):
     """Otherwise, the reason."""
     is_same: bool | None
     """Whether the image gave the recorded answer. Null if the image could not run."""
+
+
+class Automation(TypedDict):
+    """An automation, and how it is."""
+
+    by: str
+    """The name of its author."""
+    failure: str | None
+    """The reason, if its actions keep failing."""
+    history: list[AutomationEvent]
+    """Oldest first. Empty in a list."""
+    owes: bool
+    """Whether the action of the last switching is still to be done."""
+    rule: AutomationRule
+    """Its rule."""
+    sentence: str
+    """The rule in words."""
+    state: str
+    """`off`, `on`, `paused`, or `stopped` after a loop."""
+    why: str
+    """One sentence on the present state."""
+
+
+class AutomationList(TypedDict):
+    """The automations that the caller may see."""
+
+    automations: list[Automation]
+    """By name."""
 
 
 class Explanation(TypedDict):
@@ -6962,12 +7305,20 @@ ActionActorSubscribeV1Input = TopicInput
 ActionActorSubscribeV1Output = Done
 ActionActorUnsubscribeV1Input = TopicInput
 ActionActorUnsubscribeV1Output = Done
+ActionAlarmNotifyV1Input = NotifyInput
+ActionAlarmNotifyV1Output = Nothing
 ActionAlarmRemoveV1Input = AlarmNameInput
 ActionAlarmRemoveV1Output = AlarmRemoved
 ActionAlarmSetV1Input = AlarmSetInput
 ActionAlarmSetV1Output = AlarmShown
 ActionAlarmTryV1Input = AlarmNameInput
 ActionAlarmTryV1Output = AlarmTrial
+ActionAutomationPauseV1Input = PauseInput
+ActionAutomationPauseV1Output = Automation
+ActionAutomationRemoveV1Input = AlarmNameInput
+ActionAutomationRemoveV1Output = AutomationNameInput
+ActionAutomationSetV1Input = AutomationRuleInput
+ActionAutomationSetV1Output = Automation
 ActionBackupTakeV1Input = BackupTakeInput
 ActionBackupTakeV1Output = Taken
 ActionBlobPutV1Input = BlobPutInput
@@ -7000,6 +7351,8 @@ ActionCommandFanV1Input = FanInput
 ActionCommandFanV1Output = Sent
 ActionCommandLedV1Input = LedInput
 ActionCommandLedV1Output = Sent
+ActionConfigSetV1Input = ConfigSetInput
+ActionConfigSetV1Output = Setting
 ActionCredentialsConnectV1Input = CredentialsConnectInput
 ActionCredentialsConnectV1Output = Concluded
 ActionCredentialsDeleteV1Input = CredentialsDeleteInput
@@ -7094,6 +7447,8 @@ ActionMailFetchV1Input = FetchInput
 ActionMailFetchV1Output = MailFetched
 ActionMcpPickV1Input = PickInput
 ActionMcpPickV1Output = Concluded
+ActionMemberDraftTokenV1Input = NothingInput
+ActionMemberDraftTokenV1Output = JoinDraft
 ActionMemberInviteV1Input = InviteInput
 ActionMemberInviteV1Output = Done
 ActionMemberRemoveV1Input = MemberRemoveInput
@@ -7120,6 +7475,8 @@ ActionNodeAcceptClockV1Input = NothingInput
 ActionNodeAcceptClockV1Output = ClockAccepted
 ActionNodeLeaveV1Input = NothingInput
 ActionNodeLeaveV1Output = Left
+ActionPackageInstallV1Input = PackageInput
+ActionPackageInstallV1Output = Nothing
 ActionPluginPageV1Input = PageInput
 ActionPluginPageV1Output = PageOutput
 ActionPolicyRemoveV1Input = PolicyRemoveInput
@@ -7160,6 +7517,8 @@ ActionSnapshotSaveV1Input = SaveInput
 ActionSnapshotSaveV1Output = Saved
 ActionTokenCreateV1Input = TokenInput
 ActionTokenCreateV1Output = TokenShown
+ActionTokenIssueV1Input = IssueInput
+ActionTokenIssueV1Output = TokenShown
 ActionTokenRevokeV1Input = TokenInput
 ActionTokenRevokeV1Output = Revoked
 ActionTokenSealV1Input = SealInput
@@ -7227,6 +7586,12 @@ QueryAlarmShowV1Input = AlarmNameInput
 QueryAlarmShowV1Output = AlarmDetails
 QueryAuditListV1Input = AuditInput
 QueryAuditListV1Output = AuditPage
+QueryAutomationListV1Input = NothingInput
+QueryAutomationListV1Output = AutomationList
+QueryAutomationShowV1Input = AlarmNameInput
+QueryAutomationShowV1Output = Automation
+QueryAutomationTryV1Input = TryInput
+QueryAutomationTryV1Output = AutomationTrial
 QueryBackupStatusV1Input = NothingInput
 QueryBackupStatusV1Output = BackupStatus
 QueryBlobStatV1Input = BlobStatInput
@@ -7249,6 +7614,8 @@ QueryCommandListV1Input = CommandListInput
 QueryCommandListV1Output = Commands
 QueryCommandShowV1Input = CommandShowInput
 QueryCommandShowV1Output = CommandShown
+QueryConfigGetV1Input = ConfigGetInput
+QueryConfigGetV1Output = Setting
 QueryCredentialsGetV1Input = CredentialsGetInput
 QueryCredentialsGetV1Output = CredentialSecret
 QueryCredentialsListV1Input = CredentialsListInput
@@ -7329,6 +7696,8 @@ QueryNodePingV1Input = PingInput
 QueryNodePingV1Output = Pong
 QueryOperationListV1Input = NothingInput
 QueryOperationListV1Output = Descriptors
+QueryPackageStatusV1Input = NothingInput
+QueryPackageStatusV1Output = Installations
 QueryPlacementTestV1Input = TestInput
 QueryPlacementTestV1Output = Forecasts
 QueryPolicyGetV1Input = PolicyGetInput

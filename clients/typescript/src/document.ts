@@ -62,6 +62,11 @@ export interface Operations {
     input: components["schemas"]["ActionActorUnsubscribeV1Input"];
     output: components["schemas"]["ActionActorUnsubscribeV1Output"];
   };
+  /** Sends a notice. Needs the grant sys/alarm at notice. */
+  "action:alarm.notify.v1": {
+    input: components["schemas"]["ActionAlarmNotifyV1Input"];
+    output: components["schemas"]["ActionAlarmNotifyV1Output"];
+  };
   /** Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path in name. */
   "action:alarm.remove.v1": {
     input: components["schemas"]["ActionAlarmRemoveV1Input"];
@@ -76,6 +81,21 @@ export interface Operations {
   "action:alarm.try.v1": {
     input: components["schemas"]["ActionAlarmTryV1Input"];
     output: components["schemas"]["ActionAlarmTryV1Output"];
+  };
+  /** Pauses or resumes an automation. Its device stays as it is. Needs the grant sys/automation at the path in name. */
+  "action:automation.pause.v1": {
+    input: components["schemas"]["ActionAutomationPauseV1Input"];
+    output: components["schemas"]["ActionAutomationPauseV1Output"];
+  };
+  /** Removes an automation, and revokes the grants of its key. Its device stays as it is. Needs the grant sys/automation at the path in name. */
+  "action:automation.remove.v1": {
+    input: components["schemas"]["ActionAutomationRemoveV1Input"];
+    output: components["schemas"]["ActionAutomationRemoveV1Output"];
+  };
+  /** Sets an automation. Also needs the grants to see its series and to run its actions. Needs the grant sys/automation at the path in name. */
+  "action:automation.set.v1": {
+    input: components["schemas"]["ActionAutomationSetV1Input"];
+    output: components["schemas"]["ActionAutomationSetV1Output"];
   };
   /** Writes a backup of the realm to a file or folder of this node's machine, or to a bucket. Needs the grant sys/snapshot. */
   "action:backup.take.v1": {
@@ -156,6 +176,11 @@ export interface Operations {
   "action:command.led.v1": {
     input: components["schemas"]["ActionCommandLedV1Input"];
     output: components["schemas"]["ActionCommandLedV1Output"];
+  };
+  /** Checks a setting, and writes it into this node's file. Only for the caller local. Needs no grant. */
+  "action:config.set.v1": {
+    input: components["schemas"]["ActionConfigSetV1Input"];
+    output: components["schemas"]["ActionConfigSetV1Output"];
   };
   /** Exchanges an authorization code of OAuth 2 for tokens, and keeps the tokens as a credential. Needs the grant node/credential_connect at NAME, and sys/put at /.althing/credentials/NAME. */
   "action:credentials.connect.v1": {
@@ -392,6 +417,11 @@ export interface Operations {
     input: components["schemas"]["ActionMcpPickV1Input"];
     output: components["schemas"]["ActionMcpPickV1Output"];
   };
+  /** Makes a join token. It counts once action:member.invite.v1 has its key. Needs the grant sys/members. */
+  "action:member.draft_token.v1": {
+    input: components["schemas"]["ActionMemberDraftTokenV1Input"];
+    output: components["schemas"]["ActionMemberDraftTokenV1Output"];
+  };
   /** Lets one machine join the realm: the machine that has the secret half of a key. Needs the grant sys/member_invite. */
   "action:member.invite.v1": {
     input: components["schemas"]["ActionMemberInviteV1Input"];
@@ -456,6 +486,11 @@ export interface Operations {
   "action:node.leave.v1": {
     input: components["schemas"]["ActionNodeLeaveV1Input"];
     output: components["schemas"]["ActionNodeLeaveV1Output"];
+  };
+  /** Begins to install a thing that the node's binary ships. An extension is only staged. Needs the grant sys/put at /.althing. */
+  "action:package.install.v1": {
+    input: components["schemas"]["ActionPackageInstallV1Input"];
+    output: components["schemas"]["ActionPackageInstallV1Output"];
   };
   /** Renders the page of a plugin, and gives the address at which a browser's frame shows it, once. Needs the grant sys/status. */
   "action:plugin.page.v1": {
@@ -557,7 +592,12 @@ export interface Operations {
     input: components["schemas"]["ActionTokenCreateV1Input"];
     output: components["schemas"]["ActionTokenCreateV1Output"];
   };
-  /** Forgets a caller, its token and its key. Needs the grant node/token_revoke at the path in name. */
+  /** Makes a token that every node takes. It needs sys/role_add and sys/grant too. Needs the grant sys/grants. */
+  "action:token.issue.v1": {
+    input: components["schemas"]["ActionTokenIssueV1Input"];
+    output: components["schemas"]["ActionTokenIssueV1Output"];
+  };
+  /** Forgets a token of this node, or else ends one of every node, with its grants and roles. Needs the grant node/token_revoke at the path in name. */
   "action:token.revoke.v1": {
     input: components["schemas"]["ActionTokenRevokeV1Input"];
     output: components["schemas"]["ActionTokenRevokeV1Output"];
@@ -717,6 +757,21 @@ export interface Operations {
     input: components["schemas"]["QueryAuditListV1Input"];
     output: components["schemas"]["QueryAuditListV1Output"];
   };
+  /** Lists automations. Needs the grant sys/status. */
+  "query:automation.list.v1": {
+    input: components["schemas"]["QueryAutomationListV1Input"];
+    output: components["schemas"]["QueryAutomationListV1Output"];
+  };
+  /** Shows an automation. Needs the grant sys/status. */
+  "query:automation.show.v1": {
+    input: components["schemas"]["QueryAutomationShowV1Input"];
+    output: components["schemas"]["QueryAutomationShowV1Output"];
+  };
+  /** Tells when a rule would have switched in the past days. Switches nothing. Needs the grant sys/status. */
+  "query:automation.try.v1": {
+    input: components["schemas"]["QueryAutomationTryV1Input"];
+    output: components["schemas"]["QueryAutomationTryV1Output"];
+  };
   /** Shows the last good backup of the realm, and the state of the schedule. Needs the grant sys/status. */
   "query:backup.status.v1": {
     input: components["schemas"]["QueryBackupStatusV1Input"];
@@ -771,6 +826,11 @@ export interface Operations {
   "query:command.show.v1": {
     input: components["schemas"]["QueryCommandShowV1Input"];
     output: components["schemas"]["QueryCommandShowV1Output"];
+  };
+  /** Shows a setting of this node. Only for the caller local. Needs no grant. */
+  "query:config.get.v1": {
+    input: components["schemas"]["QueryConfigGetV1Input"];
+    output: components["schemas"]["QueryConfigGetV1Output"];
   };
   /** Gives the secret of a credential. An access token near its end is refreshed first. Needs the grant node/credential_get at NAME. */
   "query:credentials.get.v1": {
@@ -972,6 +1032,11 @@ export interface Operations {
     input: components["schemas"]["QueryOperationListV1Input"];
     output: components["schemas"]["QueryOperationListV1Output"];
   };
+  /** Says how the installations of shipped things on this node stand. Needs the grant sys/put at /.althing. */
+  "query:package.status.v1": {
+    input: components["schemas"]["QueryPackageStatusV1Input"];
+    output: components["schemas"]["QueryPackageStatusV1Output"];
+  };
   /** Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too. Needs the grant sys/stage. */
   "query:placement.test.v1": {
     input: components["schemas"]["QueryPlacementTestV1Input"];
@@ -1135,6 +1200,15 @@ export interface components {
             /** @description The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s. */
             ttl_us?: number | null;
         };
+        /** @description A call of an operation. */
+        Action: {
+            /** @description The input of the operation. */
+            input: {
+                [key: string]: unknown;
+            };
+            /** @description Like `action:mqtt.publish.v1`. */
+            operation: string;
+        };
         ActionActorCancelV1Input: components["schemas"]["CancelInput"];
         ActionActorCancelV1Output: components["schemas"]["Done"];
         ActionActorRemoveV1Input: components["schemas"]["ActorInput"];
@@ -1159,12 +1233,20 @@ export interface components {
         ActionActorSubscribeV1Output: components["schemas"]["Done"];
         ActionActorUnsubscribeV1Input: components["schemas"]["TopicInput"];
         ActionActorUnsubscribeV1Output: components["schemas"]["Done"];
+        ActionAlarmNotifyV1Input: components["schemas"]["NotifyInput"];
+        ActionAlarmNotifyV1Output: components["schemas"]["Nothing"];
         ActionAlarmRemoveV1Input: components["schemas"]["AlarmNameInput"];
         ActionAlarmRemoveV1Output: components["schemas"]["AlarmRemoved"];
         ActionAlarmSetV1Input: components["schemas"]["AlarmSetInput"];
         ActionAlarmSetV1Output: components["schemas"]["AlarmShown"];
         ActionAlarmTryV1Input: components["schemas"]["AlarmNameInput"];
         ActionAlarmTryV1Output: components["schemas"]["AlarmTrial"];
+        ActionAutomationPauseV1Input: components["schemas"]["PauseInput"];
+        ActionAutomationPauseV1Output: components["schemas"]["Automation"];
+        ActionAutomationRemoveV1Input: components["schemas"]["AlarmNameInput"];
+        ActionAutomationRemoveV1Output: components["schemas"]["AutomationNameInput"];
+        ActionAutomationSetV1Input: components["schemas"]["AutomationRuleInput"];
+        ActionAutomationSetV1Output: components["schemas"]["Automation"];
         ActionBackupTakeV1Input: components["schemas"]["BackupTakeInput"];
         ActionBackupTakeV1Output: components["schemas"]["Taken"];
         ActionBlobPutV1Input: components["schemas"]["BlobPutInput"];
@@ -1197,6 +1279,8 @@ export interface components {
         ActionCommandFanV1Output: components["schemas"]["Sent"];
         ActionCommandLedV1Input: components["schemas"]["LedInput"];
         ActionCommandLedV1Output: components["schemas"]["Sent"];
+        ActionConfigSetV1Input: components["schemas"]["ConfigSetInput"];
+        ActionConfigSetV1Output: components["schemas"]["Setting"];
         ActionCredentialsConnectV1Input: components["schemas"]["CredentialsConnectInput"];
         ActionCredentialsConnectV1Output: components["schemas"]["Concluded"];
         ActionCredentialsDeleteV1Input: components["schemas"]["CredentialsDeleteInput"];
@@ -1241,6 +1325,15 @@ export interface components {
         ActionHttpRequestV1Output: components["schemas"]["HttpAnswer"];
         ActionImagePrepareV1Input: components["schemas"]["ImageInput"];
         ActionImagePrepareV1Output: components["schemas"]["ImageStatus"];
+        /** @description A call of an operation. */
+        ActionInput: {
+            /** @description The input of the operation. */
+            input: {
+                [key: string]: unknown;
+            };
+            /** @description Like `action:mqtt.publish.v1`. */
+            operation: string;
+        };
         ActionInstructionSubmitV1Input: components["schemas"]["SubmitInput"];
         ActionInstructionSubmitV1Output: components["schemas"]["SubmitOutput"];
         ActionJobsCancelManyV1Input: components["schemas"]["IdsInput"];
@@ -1291,6 +1384,8 @@ export interface components {
         ActionMailFetchV1Output: components["schemas"]["MailFetched"];
         ActionMcpPickV1Input: components["schemas"]["PickInput"];
         ActionMcpPickV1Output: components["schemas"]["Concluded"];
+        ActionMemberDraftTokenV1Input: components["schemas"]["NothingInput"];
+        ActionMemberDraftTokenV1Output: components["schemas"]["JoinDraft"];
         ActionMemberInviteV1Input: components["schemas"]["InviteInput"];
         ActionMemberInviteV1Output: components["schemas"]["Done"];
         ActionMemberRemoveV1Input: components["schemas"]["MemberRemoveInput"];
@@ -1317,6 +1412,8 @@ export interface components {
         ActionNodeAcceptClockV1Output: components["schemas"]["ClockAccepted"];
         ActionNodeLeaveV1Input: components["schemas"]["NothingInput"];
         ActionNodeLeaveV1Output: components["schemas"]["Left"];
+        ActionPackageInstallV1Input: components["schemas"]["PackageInput"];
+        ActionPackageInstallV1Output: components["schemas"]["Nothing"];
         ActionPluginPageV1Input: components["schemas"]["PageInput"];
         ActionPluginPageV1Output: components["schemas"]["PageOutput"];
         ActionPolicyRemoveV1Input: components["schemas"]["PolicyRemoveInput"];
@@ -1357,6 +1454,8 @@ export interface components {
         ActionSnapshotSaveV1Output: components["schemas"]["Saved"];
         ActionTokenCreateV1Input: components["schemas"]["TokenInput"];
         ActionTokenCreateV1Output: components["schemas"]["TokenShown"];
+        ActionTokenIssueV1Input: components["schemas"]["IssueInput"];
+        ActionTokenIssueV1Output: components["schemas"]["TokenShown"];
         ActionTokenRevokeV1Input: components["schemas"]["TokenInput"];
         ActionTokenRevokeV1Output: components["schemas"]["Revoked"];
         ActionTokenSealV1Input: components["schemas"]["SealInput"];
@@ -1561,9 +1660,9 @@ export interface components {
             /** @description The number of alarms that the hindrance stops. */
             stalled: number;
         };
-        /** @description Names an alarm. */
+        /** @description Names an alarm or an automation. */
         AlarmNameInput: {
-            /** @description The alarm's name. */
+            /** @description Its name. */
             name: string;
         };
         /** @description The beginning or the end of a firing. */
@@ -1696,7 +1795,7 @@ export interface components {
         Attachment: {
             /** @description The name by which HTML refers to the file, after `cid:`. */
             content_id?: string | null;
-            /** @description The media type. For PDF, JPEG, PNG and WebP, the bytes decide. */
+            /** @description The media type. For PDF, JPEG, PNG, WebP, HEIC and TIFF, the bytes decide. */
             content_type: string;
             /** @description With `piece`: the bytes, in base64. */
             data_base64?: string | null;
@@ -1803,6 +1902,109 @@ export interface components {
             summary: string;
             /** @description When the entry was proposed, in microseconds since the Unix epoch. */
             timestamp_us: number;
+        };
+        /** @description An automation, and how it is. */
+        Automation: {
+            /** @description The name of its author. */
+            by: string;
+            /** @description The reason, if its actions keep failing. */
+            failure: string | null;
+            /** @description Oldest first. Empty in a list. */
+            history: components["schemas"]["AutomationEvent"][];
+            /** @description Whether the action of the last switching is still to be done. */
+            owes: boolean;
+            /** @description Its rule. */
+            rule: components["schemas"]["AutomationRule"];
+            /** @description The rule in words. */
+            sentence: string;
+            /** @description `off`, `on`, `paused`, or `stopped` after a loop. */
+            state: string;
+            /** @description One sentence on the present state. */
+            why: string;
+        };
+        /** @description A step in the history of an automation. */
+        AutomationEvent: {
+            /** @description `on`, `off`, `held`, `failed` or `note`. */
+            kind: string;
+            /** @description One sentence. */
+            text: string;
+            /** @description In milliseconds since the Unix epoch. */
+            time_ms: number;
+        };
+        /** @description The automations that the caller may see. */
+        AutomationList: {
+            /** @description By name. */
+            automations: components["schemas"]["Automation"][];
+        };
+        /** @description Names an alarm or an automation. */
+        AutomationNameInput: {
+            /** @description Its name. */
+            name: string;
+        };
+        /** @description The rule of an automation. It replaces the whole rule of an automation of this name. */
+        AutomationRule: {
+            /**
+             * @description The trigger must hold for so long before the automation switches on.
+             * @default 0
+             */
+            for_seconds: number;
+            /**
+             * @description The least time between two actions.
+             * @default 0
+             */
+            gap_seconds: number;
+            /** @description 1 to 64 of `a-z 0-9 - _`. */
+            name: string;
+            /** @description Runs when the automation switches off. */
+            off: components["schemas"]["Action"] | null;
+            /** @description Runs when the automation switches on. */
+            on: components["schemas"]["Action"];
+            /** @description Outside of this time of day, the automation is off. */
+            only_between: components["schemas"]["Window"] | null;
+            /** @description Unless this holds, the automation is off. */
+            only_if: components["schemas"]["Proviso"] | null;
+            /** @description The state while the series of a limit has no value. Default: `off` with an action `off`, else `keep`. */
+            silent: components["schemas"]["Silent"] | null;
+            /** @description The trigger. */
+            when: components["schemas"]["When"];
+            /** @description The zone of the times of day, like `Europe/Berlin`. Default: UTC. */
+            zone: string | null;
+        };
+        /** @description The rule of an automation. It replaces the whole rule of an automation of this name. */
+        AutomationRuleInput: {
+            /**
+             * @description The trigger must hold for so long before the automation switches on.
+             * @default 0
+             */
+            for_seconds?: number;
+            /**
+             * @description The least time between two actions.
+             * @default 0
+             */
+            gap_seconds?: number;
+            /** @description 1 to 64 of `a-z 0-9 - _`. */
+            name: string;
+            /** @description Runs when the automation switches off. */
+            off?: components["schemas"]["ActionInput"] | null;
+            /** @description Runs when the automation switches on. */
+            on: components["schemas"]["ActionInput"];
+            /** @description Outside of this time of day, the automation is off. */
+            only_between?: components["schemas"]["WindowInput"] | null;
+            /** @description Unless this holds, the automation is off. */
+            only_if?: components["schemas"]["ProvisoInput"] | null;
+            /** @description The state while the series of a limit has no value. Default: `off` with an action `off`, else `keep`. */
+            silent?: components["schemas"]["SilentInput"] | null;
+            /** @description The trigger. */
+            when: components["schemas"]["WhenInput"];
+            /** @description The zone of the times of day, like `Europe/Berlin`. Default: UTC. */
+            zone?: string | null;
+        };
+        /** @description The switchings that a rule would have made. */
+        AutomationTrial: {
+            /** @description Oldest first. */
+            events: components["schemas"]["AutomationEvent"][];
+            /** @description Whether there were more than 500. */
+            truncated: boolean;
         };
         /** @description A backup that was written to its end. */
         Backup: {
@@ -2147,7 +2349,7 @@ export interface components {
         };
         /** @description An upload that is complete, and the attributes of its capsule. */
         CapsulePutInput: {
-            /** @description The media type. Default: by the ending of the path. */
+            /** @description The media type. Default: by the first bytes, or else by the ending of the path. */
             content_type?: string | null;
             /** @description Write only while the path has this revision. 0 stands for a free path. */
             if_revision?: number | null;
@@ -2412,6 +2614,18 @@ export interface components {
             value?: string | null;
             /** @description The value, in base64. */
             value_base64?: string | null;
+        };
+        /** @description Names a setting. */
+        ConfigGetInput: {
+            /** @description A key like `backup.to`. */
+            key: string;
+        };
+        /** @description A new value for a setting. */
+        ConfigSetInput: {
+            /** @description A key like `backup.to`. */
+            key: string;
+            /** @description A TOML value, or a text without quotes. Null gives the key its default. */
+            value?: string | null;
         };
         /**
          * @description A change of the queue's rules. A selector is `*` for all jobs, `type=NAME` for the jobs of a type,
@@ -3734,6 +3948,17 @@ export interface components {
             /** @description An upload for each of the `paths` that `query:models.list.v1` gives, in the same order. */
             uploads: components["schemas"]["ExtensionUploadInput"][];
         };
+        /** @description The installations since the node has started. */
+        Installations: {
+            /** @description Whether the binary holds its packages in built form. If not, a first build takes minutes. */
+            bundled: boolean;
+            /** @description The reason for each name whose last installation has failed. */
+            failures: {
+                [key: string]: string;
+            };
+            /** @description The names that are under way. The first one is being installed, and the others wait. */
+            open: string[];
+        };
         /** @description An instance of an extension. */
         InstanceInput: {
             /** @description The id of the member to ask. Default: a member that runs the extension, this node first. */
@@ -3821,6 +4046,17 @@ export interface components {
             invite: string;
             /** @description What the machine becomes: `voter` or `learner`. */
             role: string;
+        };
+        /** @description A token for every node. */
+        IssueInput: {
+            /** @description The caller's name. */
+            name: string;
+            /** @description Only at this path and below it. A star is a part of the name. */
+            prefix?: string | null;
+            /** @description Its role. A `guest` reads the present of `prefix`, which the giver must be able to read. */
+            role: string;
+            /** @description The token ends after this time. */
+            ttl_seconds?: number | null;
         };
         /** @description A key with its value. */
         Item: {
@@ -4114,6 +4350,13 @@ export interface components {
             type: string;
             /** @description Why the first of these jobs waits. */
             waits: components["schemas"]["JobWait"];
+        };
+        /** @description A join token that lets no machine in yet. */
+        JoinDraft: {
+            /** @description The public key for action:member.invite.v1. */
+            invite: string;
+            /** @description The secret for `althing join`. No node keeps it. */
+            token: string;
         };
         /**
          * @description How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
@@ -5112,6 +5355,20 @@ export interface components {
         };
         Nothing: Record<string, never>;
         NothingInput: Record<string, never>;
+        /** @description A notice. It needs at least one receiver. */
+        NotifyInput: {
+            /** @description The id by which a receiver knows a repeated notice. */
+            idempotency_key?: string | null;
+            /**
+             * @description Whether to publish the notice at the realm's MQTT broker.
+             * @default false
+             */
+            mqtt?: boolean;
+            /** @description One line. It is cut after 2,000 characters. */
+            text: string;
+            /** @description The name of a credential with the address of a webhook. */
+            webhook?: string | null;
+        };
         /** @description The program that a person has registered with a provider. */
         OauthClient: {
             /** @description The provider's authorization endpoint, which the browser opens. */
@@ -5162,7 +5419,7 @@ export interface components {
             /** @description The distance from the top edge of the page. */
             y: number;
         };
-        /** @description A JPEG, PNG, WebP or PDF. Give one of `path`, `data_base64` and `upload`. */
+        /** @description A JPEG, PNG, WebP, HEIC, TIFF or PDF. Give one of `path`, `data_base64` and `upload`. */
         OcrInput: {
             /** @description The bytes, in base64. */
             data_base64?: string | null;
@@ -5258,6 +5515,11 @@ export interface components {
         Overlap: "skip" | "queue" | "allow";
         /** @description The fate of a firing while the previous job of the schedule is open. */
         OverlapInput: "skip" | "queue" | "allow";
+        /** @description A thing that the node's binary ships. */
+        PackageInput: {
+            /** @description A sample program, an extension, a task, a model, or `photo-worker`. */
+            name: string;
+        };
         /** @description A page plugin of this machine. */
         PageInput: {
             /** @description Name of the plugin. */
@@ -5346,6 +5608,13 @@ export interface components {
             methods: string[];
             /** @description `key:HEX` or `program:ID`. */
             subject: string;
+        };
+        /** @description Pauses or resumes an automation. */
+        PauseInput: {
+            /** @description The automation's name. */
+            name: string;
+            /** @description False resumes the automation, and also ends a stop. */
+            paused: boolean;
         };
         /** @description A grant without its subject. */
         Permit: {
@@ -5863,6 +6132,24 @@ export interface components {
             /** @description The endpoint that would get the text now. */
             prompts: components["schemas"]["PromptProvider"];
         };
+        /** @description A condition on another series. A series without a value fails it. */
+        Proviso: {
+            /** @description The value must be greater. */
+            above: number | null;
+            /** @description The value must be smaller. */
+            below: number | null;
+            /** @description `NODE/PLUGIN/NAME`. */
+            series: string;
+        };
+        /** @description A condition on another series. A series without a value fails it. */
+        ProvisoInput: {
+            /** @description The value must be greater. */
+            above?: number | null;
+            /** @description The value must be smaller. */
+            below?: number | null;
+            /** @description `NODE/PLUGIN/NAME`. */
+            series: string;
+        };
         /** @description An event. */
         PublishInput: {
             /**
@@ -5951,6 +6238,12 @@ export interface components {
         QueryAlarmShowV1Output: components["schemas"]["AlarmDetails"];
         QueryAuditListV1Input: components["schemas"]["AuditInput"];
         QueryAuditListV1Output: components["schemas"]["AuditPage"];
+        QueryAutomationListV1Input: components["schemas"]["NothingInput"];
+        QueryAutomationListV1Output: components["schemas"]["AutomationList"];
+        QueryAutomationShowV1Input: components["schemas"]["AlarmNameInput"];
+        QueryAutomationShowV1Output: components["schemas"]["Automation"];
+        QueryAutomationTryV1Input: components["schemas"]["TryInput"];
+        QueryAutomationTryV1Output: components["schemas"]["AutomationTrial"];
         QueryBackupStatusV1Input: components["schemas"]["NothingInput"];
         QueryBackupStatusV1Output: components["schemas"]["BackupStatus"];
         QueryBlobStatV1Input: components["schemas"]["BlobStatInput"];
@@ -5973,6 +6266,8 @@ export interface components {
         QueryCommandListV1Output: components["schemas"]["Commands"];
         QueryCommandShowV1Input: components["schemas"]["CommandShowInput"];
         QueryCommandShowV1Output: components["schemas"]["CommandShown"];
+        QueryConfigGetV1Input: components["schemas"]["ConfigGetInput"];
+        QueryConfigGetV1Output: components["schemas"]["Setting"];
         QueryCredentialsGetV1Input: components["schemas"]["CredentialsGetInput"];
         QueryCredentialsGetV1Output: components["schemas"]["CredentialSecret"];
         QueryCredentialsListV1Input: components["schemas"]["CredentialsListInput"];
@@ -6064,6 +6359,8 @@ export interface components {
         QueryNodePingV1Output: components["schemas"]["Pong"];
         QueryOperationListV1Input: components["schemas"]["NothingInput"];
         QueryOperationListV1Output: components["schemas"]["Descriptors"];
+        QueryPackageStatusV1Input: components["schemas"]["NothingInput"];
+        QueryPackageStatusV1Output: components["schemas"]["Installations"];
         QueryPlacementTestV1Input: components["schemas"]["TestInput"];
         QueryPlacementTestV1Output: components["schemas"]["Forecasts"];
         QueryPolicyGetV1Input: components["schemas"]["PolicyGetInput"];
@@ -6716,6 +7013,17 @@ export interface components {
             /** @description Public key of the author, in hexadecimal. Default: the caller's key. */
             author?: string | null;
         };
+        /** @description A setting of one node, as its next start finds it. */
+        Setting: {
+            /** @description Its section, a dot, and its name. */
+            key: string;
+            /** @description Whether the node has another value until it starts again. */
+            needs_restart: boolean;
+            /** @description The flag or the variable that gives the value in place of the file. */
+            overridden_by: string | null;
+            /** @description A text without quotes, or a TOML value. A secret is `(hidden)`. */
+            value: string;
+        };
         /** @description An actor. */
         ShownActor: {
             /** @description The actor's id. */
@@ -7266,6 +7574,10 @@ export interface components {
             /** @description The sidecars, by writer and name. */
             sidecars: components["schemas"]["Sidecar"][];
         };
+        /** @description The state of an automation whose sensor is silent. */
+        Silent: "keep" | "on" | "off";
+        /** @description The state of an automation whose sensor is silent. */
+        SilentInput: "keep" | "on" | "off";
         /** @description The entries that are nearest in meaning. */
         Similar: {
             /** @description Entries that would be among the results, but whose content changed after they got their embeddings. */
@@ -7831,6 +8143,13 @@ export interface components {
             /** @description The publishers, in the order of their keys. */
             publishers: components["schemas"]["Publisher"][];
         };
+        /** @description A rule to try. */
+        TryInput: {
+            /** @description The number of past days, 1 to 31. Default: 7. */
+            days?: number | null;
+            /** @description The rule. Its name and its actions are not checked. */
+            rule: components["schemas"]["AutomationRuleInput"];
+        };
         /** @description Conditions, and the operations to run. */
         TxnInput: {
             /** @description Whether the keys that the transaction puts disappear with the lease. Default: false. */
@@ -8100,6 +8419,64 @@ export interface components {
          * @enum {string}
          */
         WebhookFormatInput: "ntfy" | "gotify" | "discord" | "slack";
+        /** @description A trigger. Times of day are like `18:30`, and numbers have the present unit of their series. */
+        When: {
+            above: number | null;
+            below: number | null;
+            /** @constant */
+            kind: "limit";
+            release: number | null;
+            series: string;
+        } | {
+            /** @constant */
+            kind: "change";
+            series: string;
+        } | {
+            at: string;
+            /** @constant */
+            kind: "time";
+            until: string | null;
+        } | {
+            id: string | null;
+            /** @constant */
+            kind: "need";
+        };
+        /** @description A trigger. Times of day are like `18:30`, and numbers have the present unit of their series. */
+        WhenInput: {
+            above?: number | null;
+            below?: number | null;
+            /** @constant */
+            kind: "limit";
+            release?: number | null;
+            series: string;
+        } | {
+            /** @constant */
+            kind: "change";
+            series: string;
+        } | {
+            at: string;
+            /** @constant */
+            kind: "time";
+            until?: string | null;
+        } | {
+            id?: string | null;
+            /** @constant */
+            kind: "need";
+        };
+        /** @description A part of each day. */
+        Window: {
+            /** @description Like `22:00`. */
+            from: string;
+            /** @description Like `06:00`. */
+            to: string;
+        };
+        /** @description A part of each day. */
+        WindowInput: {
+            /** @description Like `22:00`. */
+            from: string;
+            /** @description Like `06:00`. */
+            to: string;
+        };
         /** @description A sidecar with its bytes. */
         WriteInput: {
             /** @description The bytes, as text. */

@@ -385,7 +385,7 @@ pub struct Uploaded {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PutCapsule {
-    /// The media type. Default: by the ending of the path.
+    /// The media type. Default: by the first bytes, or else by the ending of the path.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_type: Option<String>,
     /// Write only while the path has this revision. 0 stands for a free path.
@@ -1382,7 +1382,7 @@ pub struct MailAttachment {
     /// The name by which HTML refers to the file, after `cid:`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_id: Option<String>,
-    /// The media type. For PDF, JPEG, PNG and WebP, the bytes decide.
+    /// The media type. For PDF, JPEG, PNG, WebP, HEIC and TIFF, the bytes decide.
     pub content_type: String,
     /// With `piece`: the bytes, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -6689,7 +6689,7 @@ class AutomationRule(TypedDict):
     only_if: Proviso | None
     """Unless this holds, the automation is off."""
     silent: Silent | None
-    """The state while the series of a limit has no value. Default: `off` with an action `off`, else `keep`."""
+    """The state while the series of a limit has no value. Default: `off` if the action `off` is no notice, else `keep`."""
     when: When
     """The trigger."""
     zone: str | None
@@ -6714,7 +6714,7 @@ class AutomationRuleInput(TypedDict):
     only_if: NotRequired[ProvisoInput | None]
     """Unless this holds, the automation is off."""
     silent: NotRequired[SilentInput | None]
-    """The state while the series of a limit has no value. Default: `off` with an action `off`, else `keep`."""
+    """The state while the series of a limit has no value. Default: `off` if the action `off` is no notice, else `keep`."""
     when: WhenInput
     """The trigger."""
     zone: NotRequired[str | None]

@@ -1963,7 +1963,7 @@ export interface components {
             only_between: components["schemas"]["Window"] | null;
             /** @description Unless this holds, the automation is off. */
             only_if: components["schemas"]["Proviso"] | null;
-            /** @description The state while the series of a limit has no value. Default: `off` with an action `off`, else `keep`. */
+            /** @description The state while the series of a limit has no value. Default: `off` if the action `off` is no notice, else `keep`. */
             silent: components["schemas"]["Silent"] | null;
             /** @description The trigger. */
             when: components["schemas"]["When"];
@@ -1992,7 +1992,7 @@ export interface components {
             only_between?: components["schemas"]["WindowInput"] | null;
             /** @description Unless this holds, the automation is off. */
             only_if?: components["schemas"]["ProvisoInput"] | null;
-            /** @description The state while the series of a limit has no value. Default: `off` with an action `off`, else `keep`. */
+            /** @description The state while the series of a limit has no value. Default: `off` if the action `off` is no notice, else `keep`. */
             silent?: components["schemas"]["SilentInput"] | null;
             /** @description The trigger. */
             when: components["schemas"]["WhenInput"];

@@ -100,7 +100,7 @@ pub(crate) struct Rule {
     /// The action for switching off
     #[arg(long, value_name = "ACTION", value_parser = action)]
     off: Option<Action>,
-    /// The state while the series has no value [default: off with --off, else keep]
+    /// The state while the series has no value [default: off if --off is no notice, else keep]
     #[arg(long, value_parser = one_of::<Silent>(["keep", "on", "off"]))]
     silent: Option<Silent>,
     /// The least time between two actions

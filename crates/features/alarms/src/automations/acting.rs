@@ -80,6 +80,9 @@ pub(super) async fn check(alarms: &Arc<Alarms>, record: &Record) -> Result<Vec<N
         for need in direct.iter().chain(&needs) {
             context.allow(need).await?;
         }
+        if let Some(credential) = action.webhook() {
+            alarms.receivers.check(&crate::receivers::webhook(credential)).await?;
+        }
         signed.extend(needs);
     }
     Ok(signed)

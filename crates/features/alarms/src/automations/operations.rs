@@ -116,12 +116,10 @@ async fn set(alarms: Arc<Alarms>, context: Context, rule: AutomationRule) -> Res
     if had_grants || !needs.is_empty() {
         acting::grant(&alarms, &context, &name, needs).await?;
     }
+    let now_ms = alarms.actors.now_ms()?;
     let mut plan = |old: Option<Record>| {
         let is_paused = old.as_ref().is_some_and(|old| old.is_paused);
-        // The old state tells of one device, and its history of one series.
-        let is_alike =
-            |old: &Record| old.rule.on == new.rule.on && old.rule.series() == new.rule.series();
-        let state = old.filter(is_alike).map(|old| old.state).unwrap_or_default();
+        let state = old.map(|old| old.state_for(&new.rule, now_ms)).unwrap_or_default();
         let mut record = Record { is_paused, state, ..new.clone() };
         record.restart();
         Some(record)

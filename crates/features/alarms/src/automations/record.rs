@@ -85,6 +85,21 @@ impl Record {
         !self.is_paused && !self.state.is_stopped
     }
 
+    /// The state with which `rule` begins in place of this one. A state tells of one device and of one series.
+    pub(super) fn state_for(self, rule: &AutomationRule, now_ms: u64) -> State {
+        let has_device =
+            self.rule.on == rule.on || (rule.off.is_some() && self.rule.off == rule.off);
+        if has_device && self.rule.series() == rule.series() {
+            return self.state;
+        }
+        let mut state = State::default();
+        if self.state.is_on && self.rule.off.is_some() {
+            let text = "The earlier rule was on, and its device stays so. Switch it off yourself.";
+            state.note("note", text.into(), now_ms);
+        }
+        state
+    }
+
     /// Keeps the state of the device and the history, and forgets all that the judging has seen.
     pub(super) fn restart(&mut self) {
         let State { is_on, newest, is_owed, history, .. } = std::mem::take(&mut self.state);
@@ -169,8 +184,7 @@ impl Record {
                 either(is_met, format!("{series} has changed"), format!("{series} is unchanged"))
             }
             (When::Limit { series, .. }, Seen::Silent) => {
-                let usual = if self.rule.off.is_some() { Silent::Off } else { Silent::Keep };
-                let silent = self.rule.silent.unwrap_or(usual);
+                let silent = self.rule.silent();
                 let is_met = silent == Silent::On || (silent == Silent::Keep && is_on);
                 (is_met, format!("{series} is silent"))
             }

@@ -1,6 +1,6 @@
 //! The rule of an automation: its fields, all that can be wrong with them, and its words.
 
-use crate::{input::SECONDS_MAX, words::amount};
+use crate::{api::ALARM_NOTIFY, input::SECONDS_MAX, words::amount};
 use althing_machine::Calendar;
 use althing_operations::text::on_one_line;
 use althing_outbound::stored::{self, quoted};
@@ -34,7 +34,7 @@ pub struct AutomationRule {
     pub on: Action,
     /// Runs when the automation switches off.
     pub off: Option<Action>,
-    /// The state while the series of a limit has no value. Default: `off` with an action `off`, else `keep`.
+    /// The state while the series of a limit has no value. Default: `off` if the action `off` is no notice, else `keep`.
     pub silent: Option<Silent>,
     /// The least time between two actions.
     #[serde(default)]
@@ -119,6 +119,12 @@ impl AutomationRule {
         if is_on { Some(&self.on) } else { self.off.as_ref() }
     }
 
+    /// A device is safer off. But a notice would give a false all-clear.
+    pub(super) fn silent(&self) -> Silent {
+        let switches = self.off.as_ref().is_some_and(|off| !off.is_notice());
+        self.silent.unwrap_or(if switches { Silent::Off } else { Silent::Keep })
+    }
+
     pub(super) fn times_of_day(&self) -> Vec<&String> {
         let mut times = Vec::from_iter(self.only_between.iter().flat_map(|it| [&it.from, &it.to]));
         if let When::Time { at, until } = &self.when {
@@ -136,7 +142,7 @@ impl AutomationRule {
             When::Limit { above, below, release: Some(release), .. }
                 if above.is_some_and(|it| release > it) || below.is_some_and(|it| release < it) =>
             {
-                "its release lies beyond its limit; swap the two"
+                "the value for switching off lies beyond the limit for switching on; swap the two"
             }
             _ if self.is_momentary() && (self.off.is_some() || self.for_seconds > 0) => {
                 "a change, or a time without until, is a moment; leave out the wait and off"
@@ -180,17 +186,34 @@ impl AutomationRule {
             _ => "afterwards".to_owned(),
         };
         let off = self.off.as_ref().map(|off| format!("; {end}, {}", off.words()));
-        format!("{text}, {}{}.", self.on.words(), off.unwrap_or_default())
+        let silence = match (&self.when, self.silent()) {
+            (When::Limit { .. }, Silent::On) => " If the sensor is silent, switch on.",
+            (When::Limit { .. }, Silent::Off) => " If the sensor is silent, switch off.",
+            _ => "",
+        };
+        format!("{text}, {}{}.{silence}", self.on.words(), off.unwrap_or_default())
     }
 }
 
 impl Action {
+    fn is_notice(&self) -> bool {
+        self.operation == ALARM_NOTIFY.name()
+    }
+
+    /// The credential of the webhook that gets this notice.
+    pub(super) fn webhook(&self) -> Option<&str> {
+        self.input.get("webhook")?.as_str().filter(|_| self.is_notice())
+    }
+
     fn words(&self) -> String {
         let input = json!(self.input);
         let field = |name: &str| quoted(input[name].as_str().unwrap_or_default());
         match self.operation.as_str() {
             "action:mqtt.publish.v1" => format!("send {} to {}", field("payload"), field("topic")),
-            "action:alarm.notify.v1" => format!("send the notice {}", field("text")),
+            _ if self.is_notice() => {
+                let to = self.webhook().map_or_else(|| "the broker".into(), quoted);
+                format!("send the notice {} to {to}", field("text"))
+            }
             "action:jobs.dispatch.v1" => format!("ask for the job {}", field("type")),
             other => on_one_line(&format!("run {other} with {input}"), 160),
         }

@@ -173,7 +173,7 @@ fn the_history_is_bounded_and_waits_push_out_no_switching() {
 fn a_rule_reads_as_a_sentence() {
     let send = |payload| json!({"operation": "action:mqtt.publish.v1", "input": {"topic": "p", "payload": payload}});
     let record = dry(json!({"for_seconds": 300, "on": send("ON"), "off": send("O\nFF")}));
-    let sentence = "When a/b/c is above 65 % for 5m, send \"ON\" to \"p\"; below 55 %, send \"O\u{fffd}FF\" to \"p\".";
+    let sentence = "When a/b/c is above 65 % for 5m, send \"ON\" to \"p\"; below 55 %, send \"O\u{fffd}FF\" to \"p\". If the sensor is silent, switch off.";
     assert_eq!(record.shown().sentence, sentence);
 }
 
@@ -216,4 +216,12 @@ fn a_trial_judges_between_two_values_too() {
     let trial = super::trial::replay(record, &[past, BTreeMap::new()], 0, 3_600_000);
     let events = Vec::from_iter(trial.events.iter().map(|it| (it.time_ms, it.kind.as_str())));
     assert_eq!(events, [(360_000, "on"), (900_000, "off")]);
+}
+
+#[test]
+fn a_silent_sensor_gives_no_all_clear() {
+    let notice =
+        json!({"operation": "action:alarm.notify.v1", "input": {"text": "dry", "mqtt": true}});
+    let steps = [(1, Value(70.0), ON), (2, Silent, None), (3, Value(50.0), OFF)];
+    plays(&mut dry(json!({"off": notice})), &steps);
 }

@@ -197,3 +197,30 @@ async fn a_notice_needs_no_right_to_grant_and_names_its_switching() {
     let body = &world.inbox.of("phone")[0];
     assert!(body["text"] == "warm\u{fffd}" && body["id"].as_str().unwrap().starts_with("cool-"));
 }
+
+#[tokio::test]
+async fn a_changed_rule_still_switches_its_device_off_or_says_that_it_cannot() {
+    let (world, plug) = house().await;
+    world.call(SET, cool(json!({}))).await.unwrap();
+    world.measure(-9.0).await;
+    has(&plug, &["on"]).await;
+    until("the record", async || world.automation_as(FOUNDER).await.unwrap()["owes"] == false)
+        .await;
+    world.call(SET, cool(json!({"on": send("1")}))).await.unwrap();
+    world.measure(-20.0).await;
+    has(&plug, &["on", "off"]).await;
+
+    world.measure(-9.0).await;
+    has(&plug, &["on", "off", "1"]).await;
+    let other = world.call(SET, cool(json!({"on": send("a"), "off": send("b")}))).await.unwrap();
+    assert!(other["history"][0]["text"].as_str().unwrap().contains("Switch it off yourself"));
+}
+
+#[tokio::test]
+async fn a_notice_to_an_unknown_webhook_is_refused_at_once() {
+    let (world, _) = house().await;
+    world.measure(-20.0).await;
+    let input = json!({"text": "warm", "webhook": "nowhere"});
+    let rule = cool(json!({"on": {"operation": "action:alarm.notify.v1", "input": input}}));
+    assert_eq!(world.call(SET, rule).await.unwrap_err().message, "credential nowhere");
+}

@@ -57,7 +57,7 @@ export async function request(path: string, options: RequestInit): Promise<Respo
   }
   if (response.status === 401) {
     signOut(
-      "This node does not know the token. It may have been revoked, or its time is over.",
+      "This node does not know the token. It may have been revoked, or its time is over. If somebody sent you this link, ask for a new one.",
       used,
     );
     throw refusalIn(await bodyOf(response), response.status);

@@ -104,6 +104,19 @@ test("the dehumidifier's automation switches the plug on and off", STEP, async (
   await check();
 });
 
+test("a sensor that does not announce itself is recorded by its topic", STEP, async () => {
+  await goTo(page, "#/devices");
+  await page.getByText("Record another topic").click();
+  await field("Topic of the sensor").fill("zigbee2mqtt/cellar");
+  await page.getByLabel("Field with the value").fill("humidity");
+  await field("Place and quantity").fill("shed/damp");
+  await check();
+  await press(page, "Add the sensor");
+  await page.getByText("The series begins").waitFor();
+  await goTo(page, "#/sensors/mqtt-in/shed/damp");
+  await measure(47, page.getByText("47", { exact: true }).first().waitFor());
+});
+
 function photo(name: string, hour: number): [string, Buffer] {
   const jpeg = readFileSync(join(PICTURES, "progressive.jpg"));
   return [name, takenAt(jpeg, `2024:07:01 0${hour}:00:00`)];

@@ -37,6 +37,8 @@ export interface Automation {
   by: string;
   state: "off" | "on" | "paused" | "stopped";
   why: string;
+  /** Whether the action of the last switching is still to be done. */
+  owes: boolean;
   failure?: string | null;
   /** The oldest first. */
   history: AutomationEvent[];

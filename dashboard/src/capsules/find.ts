@@ -24,8 +24,30 @@ function isFile(entry: Entry): entry is Found {
   return entry.content_type !== undefined && !/^\/processed_photos\/|\/$/.test(entry.path);
 }
 
-/** The node looks at a bounded number of keys for a page, so an empty page is not the end. */
+/** Files with `text` in their path or metadata, and then files whose path has its words in another order. */
 export async function* byName(
+  folders: string[],
+  text: string,
+  signal: AbortSignal,
+): AsyncGenerator<Found, void> {
+  // A Mac stores ü as a u and two dots.
+  const forms = (it: string) => [it.normalize("NFC"), it.normalize("NFD")];
+  const folded = (it: string) => it.normalize("NFC").toLowerCase();
+  const words = folded(text).split(/\s+/);
+  const longest = words.reduce((one, other) => (other.length > one.length ? other : one));
+  const [whole, seen] = [forms(text), new Set<string>()];
+  for (const asked of new Set([...whole, ...(words.length > 1 ? forms(longest) : [])])) {
+    for await (const file of withText(folders, asked, signal)) {
+      const fits = whole.includes(asked) || words.every((it) => folded(file.path).includes(it));
+      if (!fits || seen.has(file.path)) continue;
+      seen.add(file.path);
+      yield file;
+    }
+  }
+}
+
+/** The node looks at a bounded number of keys for a page, so an empty page is not the end. */
+async function* withText(
   folders: string[],
   text: string,
   signal: AbortSignal,

@@ -7,6 +7,7 @@ import { plain } from "../words.ts";
 import { Command } from "./command.tsx";
 import { Announced } from "./mqtt/announced.tsx";
 import { BrokerForm } from "./mqtt/broker-form.tsx";
+import { TopicForm } from "./mqtt/topic-form.tsx";
 import { Problem } from "./problem.tsx";
 import { Time } from "./time.tsx";
 
@@ -69,6 +70,7 @@ function Connection({ value }: { value: Mqtt }) {
       </button>
       {isChanging && broker && <BrokerForm broker={broker} done={() => setChanging(false)} />}
       {state === "connected" && <Announced mqtt={value} />}
+      <TopicForm taken={Object.keys(inputs)} />
     </>
   );
 }

@@ -57,13 +57,14 @@ export function AutomationPage({ name }: { name: string }) {
 }
 
 function Facts({ automation }: { automation: Automation }) {
-  const { rule, sentence, by, state, why, failure } = automation;
+  const { rule, sentence, by, state, why, owes, failure } = automation;
   return (
     <>
       <p class="lead">{capital(plain(sentence))}</p>
       <div class="card present">
         <AutomationState state={state} />
         <p>{capital(plain(why))}</p>
+        {owes && <p class="attention">Its action is not done yet, so the device may differ.</p>}
         {failure && <p class="attention">{capital(plain(failure))}</p>}
       </div>
       <dl class="facts">

@@ -237,7 +237,7 @@ export function RareParts({ draft, change, offers }: Props) {
           <Choice
             wide
             label="If the sensor is silent"
-            value={draft.silent || (hasOff ? "off" : "keep")}
+            value={draft.silent || (hasOff && draft.off.kind !== "notice" ? "off" : "keep")}
             options={[
               ["keep", "leave all as it is"],
               ["on", "do the first action"],

@@ -109,6 +109,15 @@ export function gallery(shelf: Shelf): void {
     await tile(page, "new.heic").getByText("cannot be shown").waitFor();
   });
 
+  test("a search finds a Mac's umlaut, and words in another order", async (t) => {
+    for (const name of ["Oma Mu\u0308ller", "Opa Mu\u0308ller"])
+      await shelf.put(`/kin/${name}`, "a");
+    const page = await shelf.open(t, "#/capsules/kin/");
+    await find(page, "Müller oma");
+    await page.locator(".results").getByText("Oma M").waitFor();
+    assert.equal(await page.locator(".results li").count(), 1);
+  });
+
   test("a search goes on behind an empty page, and adds the files that are near in meaning", async (t) => {
     const page = await shelf.open(t, "#/");
     const file = (path: string) => ({ path, size: 1, revision: 1, content_type: "text/plain" });

@@ -769,7 +769,7 @@ class Actions:
         return self._call("action:mcp.pick.v1", input)
 
     def member_draft_token(self, input: types.ActionMemberDraftTokenV1Input | None = None) -> types.ActionMemberDraftTokenV1Output:
-        """Makes a join token. It counts once action:member.invite.v1 has its key. Needs the grant sys/members."""
+        """Makes a join token. It counts once action:member.invite.v1 has its key. Needs the grant sys/member_invite."""
         return self._call("action:member.draft_token.v1", input)
 
     def member_invite(self, input: types.ActionMemberInviteV1Input) -> types.ActionMemberInviteV1Output:
@@ -909,7 +909,7 @@ class Actions:
         return self._call("action:token.create.v1", input)
 
     def token_issue(self, input: types.ActionTokenIssueV1Input) -> types.ActionTokenIssueV1Output:
-        """Makes a token that every node takes. It needs sys/role_add and sys/grant too. Needs the grant sys/grants."""
+        """Makes a token that every node takes. It needs sys/grants and sys/grant too. Needs the grant sys/role_add."""
         return self._call("action:token.issue.v1", input)
 
     def token_revoke(self, input: types.ActionTokenRevokeV1Input) -> types.ActionTokenRevokeV1Output:

@@ -417,7 +417,7 @@ export interface Operations {
     input: components["schemas"]["ActionMcpPickV1Input"];
     output: components["schemas"]["ActionMcpPickV1Output"];
   };
-  /** Makes a join token. It counts once action:member.invite.v1 has its key. Needs the grant sys/members. */
+  /** Makes a join token. It counts once action:member.invite.v1 has its key. Needs the grant sys/member_invite. */
   "action:member.draft_token.v1": {
     input: components["schemas"]["ActionMemberDraftTokenV1Input"];
     output: components["schemas"]["ActionMemberDraftTokenV1Output"];
@@ -592,7 +592,7 @@ export interface Operations {
     input: components["schemas"]["ActionTokenCreateV1Input"];
     output: components["schemas"]["ActionTokenCreateV1Output"];
   };
-  /** Makes a token that every node takes. It needs sys/role_add and sys/grant too. Needs the grant sys/grants. */
+  /** Makes a token that every node takes. It needs sys/grants and sys/grant too. Needs the grant sys/role_add. */
   "action:token.issue.v1": {
     input: components["schemas"]["ActionTokenIssueV1Input"];
     output: components["schemas"]["ActionTokenIssueV1Output"];

@@ -30,7 +30,12 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let drafts = "Makes a join token. It counts once action:member.invite.v1 has its key.";
     vec![
         Operation::needing(api::NODE_LEAVE, ends, Need::new(PROGRAM, "leave"), with(realm, leave)),
-        Operation::needing(api::JOIN_DRAFT, drafts, Need::new(SYS, "members"), with(realm, draft)),
+        Operation::needing(
+            api::JOIN_DRAFT,
+            drafts,
+            Need::new(SYS, "member_invite"),
+            with(realm, draft),
+        ),
     ]
 }
 

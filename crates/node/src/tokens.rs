@@ -115,8 +115,8 @@ pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Oper
         ),
         Operation::needing(
             api::TOKEN_ISSUE,
-            "Makes a token that every node takes. It needs sys/role_add and sys/grant too.",
-            Need::new(SYS, "grants"),
+            "Makes a token that every node takes. It needs sys/grants and sys/grant too.",
+            Need::new(SYS, "role_add"),
             with(&tokens, issue),
         ).example(json!({"name": "gran", "role": GUEST, "prefix": "/photos", "ttl_seconds": 3600})),
     ]
@@ -130,6 +130,7 @@ async fn create(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<
 
 async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueInput) -> Result<Shown> {
     let (IssueInput { name, role, prefix, ttl_seconds }, realm) = (input, &tokens.realm);
+    context.allow(&Need::new(SYS, "grants")).await?;
     let view = realm.view(Freshness::Linearizable).await?;
     if listed(&tokens)?.iter().any(|token| token.name == name) {
         return Err(presets::name_is_taken(&name));

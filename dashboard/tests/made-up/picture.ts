@@ -15,11 +15,17 @@ export function picture(): Buffer {
   header.writeUInt32BE(WIDTH, 0);
   header.writeUInt32BE(HEIGHT, 4);
   header.writeUInt8(1, 8);
-  // Unpacked, because `resize` keeps the pixels of a file that it cannot make smaller.
-  const lines = Buffer.concat(Array.from({ length: HEIGHT }, (_, y) => line(y)));
-  const dots = deflateSync(lines, { level: 0 });
+  const dots = deflateSync(Buffer.concat(Array.from({ length: HEIGHT }, (_, y) => line(y))));
+  // `resize` keeps the pixels of a file that it cannot make smaller. Decoders pass over this part.
+  const padding = part("paDd", Buffer.alloc(800));
   const signature = Buffer.from("\x89PNG\r\n\x1a\n", "latin1");
-  return Buffer.concat([signature, part("IHDR", header), part("IDAT", dots), part("IEND")]);
+  return Buffer.concat([
+    signature,
+    part("IHDR", header),
+    part("IDAT", dots),
+    padding,
+    part("IEND"),
+  ]);
 }
 
 function part(kind: string, data: Buffer = Buffer.alloc(0)): Buffer {

@@ -85,7 +85,8 @@ fn buses_of_any_package_run_under_the_same_permissions() {
     let mut permissions = String::new();
     for (name, component, line) in &plugins {
         machine.write(&format!("{name}.wasm"), component);
-        fails(&machine, name, line);
+        fails(&machine, name, &format!("althing plugins allow {name}"));
+        assert_eq!(machine.plugin(name)["denials"][0]["line"], *line);
         permissions += &format!("[plugins.{name}]\n{line}\n");
     }
     machine.write("permission.toml", permissions);

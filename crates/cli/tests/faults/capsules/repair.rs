@@ -149,6 +149,8 @@ async fn shards_outlive_a_lost_disk_a_gone_member_and_a_member_that_leaves() {
     // The old disk has a shard of a capsule that is gone meanwhile.
     http.remove(&files[15].0);
     cluster.machines[2].start().await;
+    // The health waits for no member that is gone.
+    until_health(&http, "the member is back", |it| it["members"][2]["state"] == "answers").await;
     wait(&cluster.machines[0]);
     assert!(census(&cluster)["2+1"] == 15 && parts(&cluster.machines[2]).len() > 1);
     http.gc();

@@ -24,9 +24,15 @@ pub(crate) struct Decide {
 impl Decide {
     pub(crate) fn facts(&self) -> Facts {
         let Self { path, size, nodes, absent, args, .. } = self.clone();
-        let node = |id| Node { id, is_absent: absent.contains(&id), ..Node::default() };
+        let node = |id| Node { id, labels: vec![], free_bytes: 0, is_absent: absent.contains(&id) };
         Facts {
-            capsule: Capsule { path, size, ..Capsule::default() },
+            capsule: Capsule {
+                path,
+                size,
+                content_type: String::new(),
+                labels: vec![],
+                reads_a_day: 0,
+            },
             nodes: (1..=nodes).map(node).collect(),
             args: args.into_iter().map(|(name, value)| Label { name, value }).collect(),
         }
@@ -43,7 +49,7 @@ pub(crate) fn shown(decision: &Decision) -> String {
     words.extend(require.iter().map(|Label { name, value }| format!("on {name}={value}")));
     words.extend(avoid.iter().map(|Label { name, value }| format!("not on {name}={value}")));
     words.extend(spread_by.iter().map(|name| format!("by {name}")));
-    words.extend(compression.map(|compression| format!("compression {compression:?}")));
-    words.extend(encryption.map(|encryption| format!("encryption {encryption:?}")));
+    words.extend(compression.map(|it| format!("{it:?}").replace("Compression::", "compression ")));
+    words.extend(encryption.map(|it| format!("{it:?}").replace("Encryption::", "encryption ")));
     words.join(", ")
 }

@@ -1,6 +1,6 @@
 //! The context of a call: caller, author, index, time, seed and program.
 
-use super::{Function, offer_plain};
+use super::{Function, offer_plain, world::althing::contract::context::Subject};
 use crate::{
     fuel,
     host::{CallContext, Caller},
@@ -8,7 +8,7 @@ use crate::{
 };
 use wasmtime::{
     Result,
-    component::{ComponentType, LinkerInstance, Lower},
+    component::{LinkerInstance, Lower},
 };
 
 pub(super) const NAME: &str = "althing:contract/context@0.1.0";
@@ -22,20 +22,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("program", "func() -> string"),
 ];
 
-/// `subject` of the world.
-#[derive(ComponentType, Lower)]
-#[component(variant)]
-enum WitSubject {
-    #[component(name = "key")]
-    Key(Vec<u8>),
-    #[component(name = "program")]
-    Program(String),
-}
-
 pub(super) fn define(context: &mut LinkerInstance<'_, State>) -> Result<()> {
     offer_field(context, "context.caller", |call| match &call.caller {
-        Caller::Key(key) => WitSubject::Key(key.to_vec()),
-        Caller::Program(program) => WitSubject::Program(program.clone()),
+        Caller::Key(key) => Subject::Key(key.to_vec()),
+        Caller::Program(program) => Subject::Program(program.clone()),
     })?;
     offer_field(context, "context.author", |call| call.author.to_vec())?;
     offer_field(context, "context.index", |call| call.index)?;

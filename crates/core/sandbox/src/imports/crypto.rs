@@ -1,13 +1,13 @@
 //! Hashes and signature checks in native code.
 
-use super::{Bytes, Entered, Function, entered::Shown, offer_plain};
+use super::{
+    Bytes, Entered, Function, entered::Shown, offer_plain,
+    world::althing::contract::crypto::Algorithm,
+};
 use crate::{fuel, state::State};
 use ed25519_zebra::{Signature, VerificationKey};
 use sha2::{Digest, Sha256};
-use wasmtime::{
-    Result,
-    component::{ComponentType, Lift, LinkerInstance},
-};
+use wasmtime::{Result, component::LinkerInstance};
 
 pub(super) const NAME: &str = "althing:contract/crypto@0.1.0";
 
@@ -15,18 +15,6 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("hash", "func(enum { blake3, sha256 }, list<u8>) -> list<u8>"),
     ("verify-signature", "func(list<u8>, list<u8>, list<u8>) -> bool"),
 ];
-
-/// `algorithm` of the world.
-#[derive(Clone, Copy, ComponentType, Lift)]
-#[component(enum)]
-#[repr(u8)]
-#[expect(dead_code, reason = "lifted, never made here")]
-enum Algorithm {
-    #[component(name = "blake3")]
-    Blake3,
-    #[component(name = "sha256")]
-    Sha256,
-}
 
 /// A key, a message and its signature.
 type Signed = (Bytes, Bytes, Bytes);

@@ -4,6 +4,7 @@ use super::{
     Bytes, Entered, Function,
     entered::{Shown, offer},
     error::Tried,
+    world::althing::contract::db::Deleted,
 };
 use crate::{
     fuel,
@@ -14,7 +15,7 @@ use althing_protocol::limits;
 use std::sync::Arc;
 use wasmtime::{
     Result,
-    component::{ComponentType, Lift, LinkerInstance, Lower},
+    component::{ComponentType, Lift, LinkerInstance},
 };
 
 pub(super) const NAME: &str = "althing:contract/db@0.1.0";
@@ -32,7 +33,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("delete-prefix", "func(list<u8>, u32) -> result<record { keys: u32, more: bool }, error>"),
 ];
 
-/// `range` of the world.
+/// `range` of the world, with its lists still in the guest's memory.
 #[derive(ComponentType, Lift)]
 #[component(record)]
 struct WitRange {
@@ -41,21 +42,13 @@ struct WitRange {
     before: Option<Bytes>,
 }
 
-/// `deleted` of the world.
-#[derive(ComponentType, Lower)]
-#[component(record)]
-struct WitDeleted {
-    keys: u32,
-    more: bool,
-}
-
 pub(super) fn define(db: &mut LinkerInstance<'_, State>) -> Result<()> {
     let value = |value: &Option<Arc<[u8]>>| match value {
         Some(value) => Shown(value).to_string(),
         None => "none".to_owned(),
     };
     let pairs = |page: &Page| format!("{} pairs{}", page.pairs.len(), and_more(page.more));
-    let keys = |deleted: &WitDeleted| format!("{} keys{}", deleted.keys, and_more(deleted.more));
+    let keys = |deleted: &Deleted| format!("{} keys{}", deleted.keys, and_more(deleted.more));
     offer(db, "db.get", fuel::DB_READ, value, get)?;
     offer(db, "db.put", fuel::DB_WRITE, |()| String::new(), put)?;
     offer(db, "db.delete", fuel::DB_WRITE, bool::to_string, delete)?;
@@ -112,7 +105,7 @@ fn end(on: &mut Entered<'_>, what: &'static str, end: Option<&Bytes>) -> Tried<O
 }
 
 /// Deletes in batches and charges after each, so that at most one batch goes unpaid.
-fn delete_prefix(on: &mut Entered<'_>, (prefix, limit): (Bytes, u32)) -> Tried<WitDeleted> {
+fn delete_prefix(on: &mut Entered<'_>, (prefix, limit): (Bytes, u32)) -> Tried<Deleted> {
     on.writes()?;
     let prefix = end(on, "prefix", Some(&prefix))?.unwrap_or_default();
     on.tell("limit", limit);
@@ -127,7 +120,7 @@ fn delete_prefix(on: &mut Entered<'_>, (prefix, limit): (Bytes, u32)) -> Tried<W
         keys += deleted.keys;
         // Stops after an empty batch too, or the loop might never end.
         if !deleted.more || keys == limit || deleted.keys == 0 {
-            return Ok(WitDeleted { keys: keys as u32, more: deleted.more });
+            return Ok(Deleted { keys: keys as u32, more: deleted.more });
         }
     }
 }

@@ -2,7 +2,8 @@
 
 use super::{
     Bytes,
-    error::{Failed, Tried, WitError},
+    error::{Failed, Tried},
+    world::althing::contract::types,
 };
 use crate::{
     fault::Broken,
@@ -37,7 +38,7 @@ pub(super) fn offer<P: ComponentNamedList + Lift + 'static, T: Lower + 'static>(
             }
             Err(Failed::Refused(error)) => {
                 on.tell_result(|| error.to_string());
-                Ok((Err(WitError::from(error)),))
+                Ok((Err(types::Error::from(error)),))
             }
             Err(Failed::Stopped(error)) => {
                 on.tell_result(|| "ends the call".to_owned());

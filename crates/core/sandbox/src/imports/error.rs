@@ -1,8 +1,8 @@
 //! Errors as guests see them.
 
+use super::world::althing::contract::types;
 use crate::host::HostError;
 use althing_protocol::{Error, Kind};
-use wasmtime::component::{ComponentType, Lower};
 
 /// The type `error` of the world, written out.
 const WRITTEN_OUT: &str = "record { kind: enum { invalid, not-found, denied, conflict, exhausted, \
@@ -14,51 +14,18 @@ pub(crate) fn shorten(signature: &str) -> String {
     signature.replace(WRITTEN_OUT, "error")
 }
 
-/// `kind` of the world.
-#[derive(Clone, Copy, ComponentType, Lower)]
-#[component(enum)]
-#[repr(u8)]
-pub(super) enum WitKind {
-    #[component(name = "invalid")]
-    Invalid,
-    #[component(name = "not-found")]
-    NotFound,
-    #[component(name = "denied")]
-    Denied,
-    #[component(name = "conflict")]
-    Conflict,
-    #[component(name = "exhausted")]
-    Exhausted,
-    #[component(name = "contract-violation")]
-    ContractViolation,
-    #[component(name = "guest-failed")]
-    GuestFailed,
-    #[component(name = "unavailable")]
-    Unavailable,
-    #[component(name = "internal")]
-    Internal,
-}
-
-/// `error` of the world.
-#[derive(ComponentType, Lower)]
-#[component(record)]
-pub(super) struct WitError {
-    kind: WitKind,
-    message: String,
-}
-
-impl From<Error> for WitError {
+impl From<Error> for types::Error {
     fn from(error: Error) -> Self {
         let kind = match error.kind {
-            Kind::Invalid => WitKind::Invalid,
-            Kind::NotFound => WitKind::NotFound,
-            Kind::Denied => WitKind::Denied,
-            Kind::Conflict => WitKind::Conflict,
-            Kind::Exhausted => WitKind::Exhausted,
-            Kind::ContractViolation => WitKind::ContractViolation,
-            Kind::GuestFailed => WitKind::GuestFailed,
-            Kind::Unavailable => WitKind::Unavailable,
-            Kind::Internal => WitKind::Internal,
+            Kind::Invalid => types::Kind::Invalid,
+            Kind::NotFound => types::Kind::NotFound,
+            Kind::Denied => types::Kind::Denied,
+            Kind::Conflict => types::Kind::Conflict,
+            Kind::Exhausted => types::Kind::Exhausted,
+            Kind::ContractViolation => types::Kind::ContractViolation,
+            Kind::GuestFailed => types::Kind::GuestFailed,
+            Kind::Unavailable => types::Kind::Unavailable,
+            Kind::Internal => types::Kind::Internal,
         };
         Self { kind, message: error.message }
     }

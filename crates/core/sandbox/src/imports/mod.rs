@@ -24,6 +24,11 @@ use wasmtime::{
     component::{Linker, WasmList},
 };
 
+/// Only the types are used. The generated functions would copy an argument before its length is checked and paid for.
+mod world {
+    wasmtime::component::bindgen!({ path: "../../../wit/contract", world: "contract" });
+}
+
 /// A function's name, and its type as [`signature`](crate::signature) writes it.
 pub(crate) type Function = (&'static str, &'static str);
 

@@ -45,7 +45,8 @@ fn decision(bench: &mut Bench) -> Result<()> {
         path: "/films/holiday.mp4".into(),
         size: 1_024 * MIB,
         content_type: "video/mp4".into(),
-        ..Default::default()
+        labels: vec![],
+        reads_a_day: 0,
     };
     let facts = placement::Facts { capsule, nodes: (1..=6).map(node).collect(), args: vec![] };
     let times = timed(bench.count(50_000, 200), || Ok(image.decide(&facts)?.map(drop)?))?;

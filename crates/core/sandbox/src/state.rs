@@ -1,11 +1,12 @@
 //! The data in an instance's store, and the limits on the growth of memories and tables.
 
 use crate::{
-    Halt, Host,
+    Halt, Host, Level,
     fault::{Broken, Stop},
     limits, meter,
     wasi::Wasi,
 };
+use althing_protocol::limits::GUEST_LOG_BYTES_MAX;
 use wasmtime::{ResourceLimiter, Trap};
 
 /// Whether the guest is being instantiated or is running.
@@ -46,6 +47,22 @@ impl State {
             memory_bytes_max,
             memory_bytes: 0,
             memory_refused: false,
+        }
+    }
+
+    pub(crate) fn log_room(&self) -> usize {
+        GUEST_LOG_BYTES_MAX - self.log_bytes
+    }
+
+    /// Logs `line` if it fits. The newline counts too, which bounds the number of empty lines. `None` stands for a
+    /// line that was too long to copy.
+    pub(crate) fn log(&mut self, level: Level, line: Option<&str>) {
+        match line {
+            Some(text) if text.len() < self.log_room() => {
+                self.log_bytes += text.len() + 1;
+                self.host.log(level, text);
+            }
+            _ => self.logs_dropped = self.logs_dropped.saturating_add(1),
         }
     }
 

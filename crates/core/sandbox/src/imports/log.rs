@@ -2,7 +2,6 @@
 
 use super::{Entered, Function};
 use crate::{fuel, host::Level, state::State};
-use althing_protocol::limits;
 use wasmtime::{
     Result,
     component::{LinkerInstance, WasmStr},
@@ -19,17 +18,9 @@ pub(super) fn define(log: &mut LinkerInstance<'_, State>) -> Result<()> {
     })
 }
 
-/// Logs `message` if it fits. The newline counts too, which bounds the number of empty lines.
 pub(super) fn line(mut on: Entered<'_>, level: Level, message: &WasmStr) -> Result<()> {
-    let room = limits::GUEST_LOG_BYTES_MAX - on.store.data().log_bytes;
-    let text = on.text("message", message, room)?;
-    let state = on.store.data_mut();
-    match text {
-        Ok(text) if text.len() < room => {
-            state.log_bytes += text.len() + 1;
-            state.host.log(level, &text);
-        }
-        _ => state.logs_dropped = state.logs_dropped.saturating_add(1),
-    }
+    let room = on.store.data().log_room();
+    let text = on.text("message", message, room)?.ok();
+    on.store.data_mut().log(level, text.as_deref());
     Ok(())
 }

@@ -4,15 +4,14 @@
 //! behaves the same whether its log is full or not.
 
 use super::{
-    Closed, Entered, In, InputStream, Out, OutputStream, Pollable, STDERR, STDOUT, State,
-    StreamError, broken, forget, interface, offer_plain, price,
+    Closed, Entered, In, InputStream, Out, OutputStream, STDERR, STDOUT, State, StreamError,
+    broken, forget, interface, offer_plain, price,
 };
 use crate::Level;
-use althing_protocol::limits::GUEST_LOG_BYTES_MAX;
 use std::mem;
 use wasmtime::{
     Result,
-    component::{Linker, LinkerInstance, Resource, ResourceType, WasmList},
+    component::{ComponentNamedList, Lift, Linker, LinkerInstance, Lower, ResourceType, WasmList},
 };
 
 /// The size that `check-write` permits. `write` accepts more, but `write-zeroes` does not.
@@ -49,7 +48,7 @@ impl State {
 
     fn write(&mut self, stream: u32, bytes: &[u8]) {
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
-            let room = GUEST_LOG_BYTES_MAX - self.log_bytes;
+            let room = self.log_room();
             match piece.strip_suffix(b"\n") {
                 Some(end) => {
                     self.line(stream).add(end, room);
@@ -60,18 +59,10 @@ impl State {
         }
     }
 
-    /// Logs the line if it fits. The newline counts too, which bounds the number of empty lines.
     fn end_line(&mut self, stream: u32) {
         let line = mem::take(self.line(stream));
-        let text = String::from_utf8_lossy(&line.bytes);
-        let room = GUEST_LOG_BYTES_MAX - self.log_bytes;
-        if line.is_cut || text.len() >= room {
-            self.logs_dropped = self.logs_dropped.saturating_add(1);
-            return;
-        }
-        self.log_bytes += text.len() + 1;
-        let level = if stream == STDERR { Level::Warn } else { Level::Info };
-        self.host.log(level, &text);
+        let text = (!line.is_cut).then(|| String::from_utf8_lossy(&line.bytes));
+        self.log(if stream == STDERR { Level::Warn } else { Level::Info }, text.as_deref());
     }
 }
 
@@ -85,11 +76,7 @@ pub(crate) fn flush(state: &mut State) {
 }
 
 pub(super) fn define(linker: &mut Linker<State>) -> Result<()> {
-    let mut streams = interface(linker, "io/streams")?;
-    input(&mut streams)?;
-    output(&mut streams)?;
-    writes(&mut streams)?;
-    splices(&mut streams)?;
+    streams(&mut interface(linker, "io/streams")?)?;
     let stdin = &mut interface(linker, "cli/stdin")?;
     offer_plain(stdin, "stdin.get-stdin", price::STREAM, |_, (): ()| Ok(In::new_own(STDIN)))?;
     let stdout = &mut interface(linker, "cli/stdout")?;
@@ -99,89 +86,69 @@ pub(super) fn define(linker: &mut Linker<State>) -> Result<()> {
     exit(&mut interface(linker, "cli/exit")?)
 }
 
-type Streams<'a> = LinkerInstance<'a, State>;
+fn streams(io: &mut LinkerInstance<'_, State>) -> Result<()> {
+    io.resource("input-stream", ResourceType::host::<InputStream>(), forget)?;
+    method(io, "input-stream.read", "blocking-read", closed::<(In, u64), Vec<u8>>)?;
+    method(io, "input-stream.skip", "blocking-skip", closed::<(In, u64), u64>)?;
+    subscribe::<(In,)>(io, "input-stream.subscribe")?;
 
-fn input(streams: &mut Streams<'_>) -> Result<()> {
-    streams.resource("input-stream", ResourceType::host::<InputStream>(), forget)?;
-    for name in ["read", "blocking-read"] {
-        let method = format!("[method]input-stream.{name}");
-        streams.func_wrap(&method, |store, (_, _): (In, u64)| {
-            Entered::new(store, "input-stream.read", price::STREAM)?;
-            Ok((Closed::<Vec<u8>>::Err(StreamError::Closed),))
-        })?;
-    }
-    for name in ["skip", "blocking-skip"] {
-        let method = format!("[method]input-stream.{name}");
-        streams.func_wrap(&method, |store, (_, _): (In, u64)| {
-            Entered::new(store, "input-stream.skip", price::STREAM)?;
-            Ok((Closed::<u64>::Err(StreamError::Closed),))
-        })?;
-    }
-    streams.func_wrap("[method]input-stream.subscribe", |store, (_,): (In,)| {
-        Ok((ready(Entered::new(store, "input-stream.subscribe", price::POLLABLE)?)?,))
-    })
-}
-
-/// The pollable of a stream, which is always ready.
-fn ready(mut on: Entered<'_>) -> Result<Resource<Pollable>> {
-    on.store.data_mut().pollable(0)
-}
-
-fn output(streams: &mut Streams<'_>) -> Result<()> {
-    streams.resource("output-stream", ResourceType::host::<OutputStream>(), forget)?;
-    streams.func_wrap("[method]output-stream.check-write", |store, (_,): (Out,)| {
+    io.resource("output-stream", ResourceType::host::<OutputStream>(), forget)?;
+    io.func_wrap("[method]output-stream.check-write", |store, (_,): (Out,)| {
         Entered::new(store, "output-stream.check-write", price::STREAM)?;
         Ok((Closed::Ok(PERMIT_BYTES),))
     })?;
-    for name in ["flush", "blocking-flush"] {
-        let method = format!("[method]output-stream.{name}");
-        streams.func_wrap(&method, |store, (_,): (Out,)| {
-            Entered::new(store, "output-stream.flush", price::STREAM)?;
-            Ok((Closed::Ok(()),))
-        })?;
-    }
-    streams.func_wrap("[method]output-stream.subscribe", |store, (_,): (Out,)| {
-        Ok((ready(Entered::new(store, "output-stream.subscribe", price::POLLABLE)?)?,))
+    method(io, "output-stream.write", "blocking-write-and-flush", write)?;
+    method(io, "output-stream.write-zeroes", "blocking-write-zeroes-and-flush", write_zeroes)?;
+    method(io, "output-stream.flush", "blocking-flush", |_, (_,): (Out,)| Ok(Closed::Ok(())))?;
+    method(io, "output-stream.splice", "blocking-splice", closed::<(Out, In, u64), u64>)?;
+    subscribe::<(Out,)>(io, "output-stream.subscribe")
+}
+
+/// Defines the method `name` and its `blocking` twin. Nothing blocks, so both do the same.
+fn method<P: ComponentNamedList + Lift + 'static, T: Lower + 'static>(
+    io: &mut LinkerInstance<'_, State>,
+    name: &'static str,
+    blocking: &str,
+    run: fn(&mut Entered<'_>, P) -> Result<Closed<T>>,
+) -> Result<()> {
+    let (resource, plain) = name.split_once('.').unwrap_or_default();
+    [plain, blocking].into_iter().try_for_each(|method| {
+        io.func_wrap(&format!("[method]{resource}.{method}"), move |store, params: P| {
+            Ok((run(&mut Entered::new(store, name, price::STREAM)?, params)?,))
+        })
     })
 }
 
-fn writes(streams: &mut Streams<'_>) -> Result<()> {
-    for name in ["write", "blocking-write-and-flush"] {
-        let method = format!("[method]output-stream.{name}");
-        streams.func_wrap(&method, |store, (this, bytes): (Out, WasmList<u8>)| {
-            let mut on = Entered::new(store, "output-stream.write", price::STREAM)?;
-            let bytes = on.take("contents", &bytes, price::WRITE_PER_BYTE)?.to_vec();
-            let lines = bytes.iter().filter(|byte| **byte == b'\n').count();
-            on.charge(price::LINE.saturating_mul(lines as u64))?;
-            on.store.data_mut().write(this.rep(), &bytes);
-            Ok((Closed::Ok(()),))
-        })?;
-    }
-    for name in ["write-zeroes", "blocking-write-zeroes-and-flush"] {
-        let method = format!("[method]output-stream.{name}");
-        streams.func_wrap(&method, |store, (this, len): (Out, u64)| {
-            let mut on = Entered::new(store, "output-stream.write-zeroes", price::STREAM)?;
-            on.charge(price::WRITE_PER_BYTE.saturating_mul(len))?;
-            let Some(len) = usize::try_from(len).ok().filter(|_| len <= PERMIT_BYTES) else {
-                let text = format!("wrote {len} zeroes at once, the limit is {PERMIT_BYTES}");
-                return Err(broken(text));
-            };
-            on.store.data_mut().write(this.rep(), &vec![0; len]);
-            Ok((Closed::Ok(()),))
-        })?;
-    }
-    Ok(())
+/// Defines the method that gives the pollable of a stream, which is always ready.
+fn subscribe<P: ComponentNamedList + Lift + 'static>(
+    io: &mut LinkerInstance<'_, State>,
+    name: &'static str,
+) -> Result<()> {
+    io.func_wrap(&format!("[method]{name}"), move |store, _: P| {
+        let mut on = Entered::new(store, name, price::POLLABLE)?;
+        Ok((on.store.data_mut().pollable(0)?,))
+    })
 }
 
-fn splices(streams: &mut Streams<'_>) -> Result<()> {
-    for name in ["splice", "blocking-splice"] {
-        let method = format!("[method]output-stream.{name}");
-        streams.func_wrap(&method, |store, (_, _, _): (Out, In, u64)| {
-            Entered::new(store, "output-stream.splice", price::STREAM)?;
-            Ok((Closed::<u64>::Err(StreamError::Closed),))
-        })?;
+fn closed<P, T>(_: &mut Entered<'_>, _: P) -> Result<Closed<T>> {
+    Ok(Err(StreamError::Closed))
+}
+
+fn write(on: &mut Entered<'_>, (this, bytes): (Out, WasmList<u8>)) -> Result<Closed<()>> {
+    let bytes = on.take("contents", &bytes, price::WRITE_PER_BYTE)?.to_vec();
+    let lines = bytes.iter().filter(|byte| **byte == b'\n').count();
+    on.charge(price::LINE.saturating_mul(lines as u64))?;
+    on.store.data_mut().write(this.rep(), &bytes);
+    Ok(Ok(()))
+}
+
+fn write_zeroes(on: &mut Entered<'_>, (this, len): (Out, u64)) -> Result<Closed<()>> {
+    on.charge(price::WRITE_PER_BYTE.saturating_mul(len))?;
+    if len > PERMIT_BYTES {
+        return Err(broken(format!("wrote {len} zeroes at once, the limit is {PERMIT_BYTES}")));
     }
-    Ok(())
+    on.store.data_mut().write(this.rep(), &vec![0; len as usize]);
+    Ok(Ok(()))
 }
 
 fn exit(cli: &mut LinkerInstance<'_, State>) -> Result<()> {

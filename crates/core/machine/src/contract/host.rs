@@ -1,8 +1,10 @@
 //! The host functions of a contract. They reach its own keyspace and capsules, in the scope of its instruction.
+//!
+//! The sandbox has checked the lengths before, and refuses each change in a query.
 
 use super::{Contracts, Run, Work, streams::Streams};
-use crate::{Context, LogLine, bounds::check_bytes, capsules::Brought, sys};
-use althing_protocol::{Error, Result, limits};
+use crate::{Context, LogLine, capsules::Brought};
+use althing_protocol::{Result, limits};
 use althing_sandbox::{
     self as sandbox, CallContext, Callee, CapsuleInfo, Deadline, Deleted, Effort, Export,
     HostError, Level, Observed, Order, Page, Pair, Range,
@@ -44,18 +46,8 @@ impl ContractHost {
         Self { contracts, work, context, call, export, waiting, deadline, brought, streams }
     }
 
-    fn key(&self, key: &[u8]) -> Result<Key, HostError> {
-        sys::check_key(key)?;
-        Ok(Key::new(&self.call.program, key))
-    }
-
-    fn check_writable(&self, what: &str) -> Result<(), HostError> {
-        match self.export {
-            Export::Query => {
-                Err(HostError::Refused(Error::denied(format!("{what} in a query: it only reads"))))
-            }
-            Export::Apply | Export::Migrate => Ok(()),
-        }
+    fn key(&self, key: &[u8]) -> Key {
+        Key::new(&self.call.program, key)
     }
 
     /// A page of the program's own keys.
@@ -72,20 +64,16 @@ pub(super) fn halt(error: state::StateError) -> HostError {
 
 impl sandbox::Host for ContractHost {
     fn db_get(&mut self, key: &[u8]) -> Result<Option<Arc<[u8]>>, HostError> {
-        let key = self.key(key)?;
-        self.work.scope.get(&key).map_err(halt)
+        self.work.scope.get(&self.key(key)).map_err(halt)
     }
 
     fn db_put(&mut self, key: &[u8], value: Arc<[u8]>) -> Result<(), HostError> {
-        self.check_writable("put")?;
-        check_bytes("value", value.len(), limits::VALUE_BYTES_MAX)?;
-        let key = self.key(key)?;
+        let key = self.key(key);
         self.work.scope.put(key, value).map_err(HostError::Refused)
     }
 
     fn db_delete(&mut self, key: &[u8]) -> Result<Option<usize>, HostError> {
-        self.check_writable("delete")?;
-        let key = self.key(key)?;
+        let key = self.key(key);
         let value = self.work.scope.get(&key).map_err(halt)?;
         if value.is_some() {
             self.work.scope.delete(key).map_err(HostError::Refused)?;
@@ -109,11 +97,10 @@ impl sandbox::Host for ContractHost {
     }
 
     fn db_delete_prefix(&mut self, prefix: &[u8], limit: usize) -> Result<Deleted, HostError> {
-        self.check_writable("delete-prefix")?;
         let page = self.page(state::Range::of_prefix(prefix), limit)?;
         let bytes = page.pairs.iter().map(|(key, value)| key.len() + value.len()).sum();
         for (key, _) in &page.pairs {
-            let key = Key::new(&self.call.program, key);
+            let key = self.key(key);
             self.work.scope.delete(key).map_err(HostError::Refused)?;
         }
         Ok(Deleted { keys: page.pairs.len(), bytes, more: page.more })
@@ -132,13 +119,11 @@ impl sandbox::Host for ContractHost {
     }
 
     fn capsule_hold(&mut self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
-        self.check_writable("hold")?;
         let capsule = self.reach(name, effort)?;
         Ok(self.hold(&capsule, effort)?)
     }
 
     fn capsule_release(&mut self, id: &str, effort: &mut Effort) -> Result<(), HostError> {
-        self.check_writable("release")?;
         Ok(self.release(id, effort)?)
     }
 
@@ -164,7 +149,6 @@ impl sandbox::Host for ContractHost {
     }
 
     fn capsule_create(&mut self) -> Result<u32, HostError> {
-        self.check_writable("create")?;
         Ok(self.create()?)
     }
 
@@ -185,7 +169,6 @@ impl sandbox::Host for ContractHost {
     }
 
     fn emit(&mut self, topic: &str, data: &[u8]) -> Result<(), HostError> {
-        self.check_writable("emit")?;
         self.work.events.emit(&self.call.program, topic, data).map_err(HostError::Refused)
     }
 

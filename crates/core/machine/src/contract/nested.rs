@@ -74,10 +74,6 @@ impl ContractHost {
     /// that allows the call.
     fn admit(&self, callee: &Callee<'_>) -> Result<(v1::ImageInfo, v1::Grant), HostError> {
         let program = callee.program;
-        if self.export == Export::Query && !callee.is_query {
-            let text = format!("call of {program} in a query: it only reads; use `programs.query`");
-            return Err(Error::denied(text).into());
-        }
         if self.export == Export::Migrate && !callee.is_query {
             let text = format!(
                 "call of {program} in a migration: it changes its own program only; use \

@@ -47,7 +47,7 @@ pub fn encode_pair(pair: &Pair<'_>) -> Vec<u8> {
     stored
 }
 
-pub(crate) fn check_key(key: &[u8]) -> Result<()> {
+pub(super) fn check_key(key: &[u8]) -> Result<()> {
     check_filled("key", key.len(), limits::KEY_BYTES_MAX)
 }
 

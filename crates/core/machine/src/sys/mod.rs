@@ -21,7 +21,6 @@ use althing_state::View;
 use prost::Message;
 use std::sync::Arc;
 
-pub(crate) use kv::check_key;
 pub use kv::{Pair, decode_pair, encode_pair};
 
 /// The program's code; its state is in the scope.

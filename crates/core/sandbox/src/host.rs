@@ -4,7 +4,8 @@ use althing_protocol::Error;
 use std::{any::Any, fmt, sync::Arc};
 use wasmtime::component::{ComponentType, Lift, Lower};
 
-type HostResult<T> = Result<T, HostError>;
+/// The answer of a host function.
+pub type HostResult<T> = Result<T, HostError>;
 
 /// The machine's side of a call. The sandbox checks lengths, the phase and the fuel before it calls the host. The host
 /// must limit the totals of a call (bytes written, events).
@@ -51,60 +52,13 @@ pub trait Host: Any + Send {
         not_offered()
     }
 
-    /// Describes `capsule`, which is a path or the id of a capsule that the program holds.
-    fn capsule_stat(&mut self, _capsule: &str, _effort: &mut Effort) -> HostResult<CapsuleInfo> {
+    /// The program's holds on capsules.
+    fn holds(&mut self) -> HostResult<&mut dyn Holds> {
         not_offered()
     }
 
-    /// Adds one hold of `capsule` by the program.
-    fn capsule_hold(&mut self, _capsule: &str, _effort: &mut Effort) -> HostResult<CapsuleInfo> {
-        not_offered()
-    }
-
-    /// Ends one hold of the capsule `id`.
-    fn capsule_release(&mut self, _id: &str, _effort: &mut Effort) -> HostResult<()> {
-        not_offered()
-    }
-
-    /// Gives a reader at the first byte of `capsule`. The host limits the open readers and writers.
-    fn capsule_open(&mut self, _capsule: &str, _effort: &mut Effort) -> HostResult<u32> {
-        not_offered()
-    }
-
-    /// The next `length` bytes of a reader, or fewer at the end. `length` is at most
-    /// [`CAPSULE_BLOCK_BYTES_MAX`](crate::limits::CAPSULE_BLOCK_BYTES_MAX).
-    fn capsule_read(
-        &mut self,
-        _reader: u32,
-        _length: usize,
-        _effort: &mut Effort,
-    ) -> HostResult<Vec<u8>> {
-        not_offered()
-    }
-
-    /// Moves a reader. Loads nothing.
-    fn capsule_seek(&mut self, _reader: u32, _offset: u64) -> HostResult<()> {
-        not_offered()
-    }
-
-    /// Ends a reader, or drops a writer.
-    fn capsule_close(&mut self, _handle: u32) -> HostResult<()> {
-        not_offered()
-    }
-
-    /// Gives a writer.
-    fn capsule_create(&mut self) -> HostResult<u32> {
-        not_offered()
-    }
-
-    /// Appends at most [`CAPSULE_BLOCK_BYTES_MAX`](crate::limits::CAPSULE_BLOCK_BYTES_MAX) bytes. The guest
-    /// has paid for storing them.
-    fn capsule_write(&mut self, _writer: u32, _bytes: &[u8]) -> HostResult<()> {
-        not_offered()
-    }
-
-    /// Ends a writer. The program holds the new capsule once.
-    fn capsule_finish(&mut self, _writer: u32, _effort: &mut Effort) -> HostResult<CapsuleInfo> {
+    /// The program's readers and writers of capsules.
+    fn streams(&mut self) -> HostResult<&mut dyn Streams> {
         not_offered()
     }
 
@@ -127,6 +81,43 @@ pub trait Host: Any + Send {
 
     /// Receives the trace of a host function that has ended.
     fn observe(&mut self, _: Observed) {}
+}
+
+/// The capsules that a program reaches, and its holds on them.
+pub trait Holds {
+    /// Describes `capsule`, which is a path or the id of a capsule that the program holds.
+    fn stat(&mut self, capsule: &str, effort: &mut Effort) -> HostResult<CapsuleInfo>;
+
+    /// Adds one hold of `capsule` by the program.
+    fn hold(&mut self, capsule: &str, effort: &mut Effort) -> HostResult<CapsuleInfo>;
+
+    /// Ends one hold of the capsule `id`.
+    fn release(&mut self, id: &str, effort: &mut Effort) -> HostResult<()>;
+}
+
+/// The readers and writers of one call. The host limits their number. One read or write has at most
+/// [`CAPSULE_BLOCK_BYTES_MAX`](crate::limits::CAPSULE_BLOCK_BYTES_MAX) bytes.
+pub trait Streams {
+    /// Gives a reader at the first byte of `capsule`.
+    fn open(&mut self, capsule: &str, effort: &mut Effort) -> HostResult<u32>;
+
+    /// The next `length` bytes of a reader, or fewer at the end.
+    fn read(&mut self, reader: u32, length: usize, effort: &mut Effort) -> HostResult<Vec<u8>>;
+
+    /// Moves a reader. Loads nothing.
+    fn seek(&mut self, reader: u32, offset: u64) -> HostResult<()>;
+
+    /// Ends a reader, or drops a writer.
+    fn close(&mut self, handle: u32) -> HostResult<()>;
+
+    /// Gives a writer.
+    fn create(&mut self) -> HostResult<u32>;
+
+    /// Appends `bytes`. The guest has paid for storing them.
+    fn write(&mut self, writer: u32, bytes: &[u8]) -> HostResult<()>;
+
+    /// Ends a writer. The program holds the new capsule once.
+    fn finish(&mut self, writer: u32, effort: &mut Effort) -> HostResult<CapsuleInfo>;
 }
 
 /// The trace of one host function call, for people who debug a guest.

@@ -52,8 +52,8 @@ pub use description::description;
 pub use engine::{Engine, LoadError};
 pub use functions::Progress;
 pub use host::{
-    CallContext, Callee, Caller, CapsuleInfo, Deleted, Effort, Halt, Host, HostError, Level,
-    Observed, Order, Page, Pair, Range,
+    CallContext, Callee, Caller, CapsuleInfo, Deleted, Effort, Halt, Holds, Host, HostError,
+    HostResult, Level, Observed, Order, Page, Pair, Range, Streams,
 };
 pub use image::Image;
 pub use inspect::{Inspection, Kind, inspect, inspect_under};

@@ -6,7 +6,7 @@ use crate::{
     capsules::{Brought, Capsule, Name, holds, mounts, rules, with_value},
 };
 use althing_protocol::{Error, Hash, Need, SYS, capsules::GET_RAW};
-use althing_sandbox::{CapsuleInfo, Effort, HostError};
+use althing_sandbox::{CapsuleInfo, Effort, Holds, HostError, HostResult};
 
 /// Rows that a hold or a release pays for beyond the base price. A first hold and a last release touch so many.
 const HOLD_ROWS: u64 = 7;
@@ -20,22 +20,18 @@ impl From<Fault> for HostError {
     }
 }
 
-impl ContractHost {
-    pub(super) fn stat(&self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, Fault> {
+impl Holds for ContractHost {
+    fn stat(&mut self, name: &str, effort: &mut Effort) -> HostResult<CapsuleInfo> {
         let capsule = self.reach(name, effort)?;
         Ok(info(&capsule, holds::count(&self.work.scope, &self.call.program, &capsule.id)?))
     }
 
-    pub(super) fn hold(
-        &mut self,
-        capsule: &Capsule,
-        effort: &mut Effort,
-    ) -> Result<CapsuleInfo, Fault> {
-        effort.rows += HOLD_ROWS;
-        Ok(info(capsule, holds::hold(&mut self.work.scope, &self.call.program, capsule)?))
+    fn hold(&mut self, name: &str, effort: &mut Effort) -> HostResult<CapsuleInfo> {
+        let capsule = self.reach(name, effort)?;
+        self.keep(&capsule, effort)
     }
 
-    pub(super) fn release(&mut self, name: &str, effort: &mut Effort) -> Result<(), Fault> {
+    fn release(&mut self, name: &str, effort: &mut Effort) -> HostResult<()> {
         let Name::Id(id) = Name::parse(name)? else {
             let text = "release: takes no path, because the path may have another capsule by now; \
                         give the id that `hold` gave";
@@ -46,6 +42,18 @@ impl ContractHost {
             true => Ok(()),
             false => Err(self.not_held(&id).into()),
         }
+    }
+}
+
+impl ContractHost {
+    /// Adds one hold of `capsule`.
+    pub(super) fn keep(
+        &mut self,
+        capsule: &Capsule,
+        effort: &mut Effort,
+    ) -> HostResult<CapsuleInfo> {
+        effort.rows += HOLD_ROWS;
+        Ok(info(capsule, holds::hold(&mut self.work.scope, &self.call.program, capsule)?))
     }
 
     /// The capsule that the program means by `name`.

@@ -2,12 +2,12 @@
 //!
 //! The sandbox has checked the lengths before, and refuses each change in a query.
 
-use super::{Contracts, Run, Work, streams::Streams};
+use super::{Contracts, Run, Work, streams::Handles};
 use crate::{Context, LogLine, capsules::Brought};
 use althing_protocol::{Result, limits};
 use althing_sandbox::{
-    self as sandbox, CallContext, Callee, CapsuleInfo, Deadline, Deleted, Effort, Export,
-    HostError, Level, Observed, Order, Page, Pair, Range,
+    self as sandbox, CallContext, Callee, Deadline, Deleted, Export, HostError, HostResult, Level,
+    Observed, Order, Page, Pair, Range,
 };
 use althing_state::{self as state, Key};
 use std::{ops::Bound, sync::Arc};
@@ -23,7 +23,7 @@ pub(super) struct ContractHost {
     pub(super) waiting: Vec<String>,
     pub(super) deadline: Option<Deadline>,
     pub(super) brought: Option<Arc<Brought>>,
-    pub(super) streams: Streams,
+    pub(super) handles: Handles,
 }
 
 impl ContractHost {
@@ -42,8 +42,8 @@ impl ContractHost {
             program: run.program.to_owned(),
         };
         let Run { export, waiting, deadline, brought, .. } = run;
-        let streams = Streams::default();
-        Self { contracts, work, context, call, export, waiting, deadline, brought, streams }
+        let handles = Handles::default();
+        Self { contracts, work, context, call, export, waiting, deadline, brought, handles }
     }
 
     fn key(&self, key: &[u8]) -> Key {
@@ -51,7 +51,7 @@ impl ContractHost {
     }
 
     /// A page of the program's own keys.
-    fn page(&self, range: state::Range<'_>, limit: usize) -> Result<state::Page, HostError> {
+    fn page(&self, range: state::Range<'_>, limit: usize) -> HostResult<state::Page> {
         let pairs = limit.min(limits::SCAN_PAIRS_MAX);
         let scope = &self.work.scope;
         scope.range(&self.call.program, range, pairs, limits::SCAN_BYTES_MAX).map_err(halt)
@@ -63,16 +63,16 @@ pub(super) fn halt(error: state::StateError) -> HostError {
 }
 
 impl sandbox::Host for ContractHost {
-    fn db_get(&mut self, key: &[u8]) -> Result<Option<Arc<[u8]>>, HostError> {
+    fn db_get(&mut self, key: &[u8]) -> HostResult<Option<Arc<[u8]>>> {
         self.work.scope.get(&self.key(key)).map_err(halt)
     }
 
-    fn db_put(&mut self, key: &[u8], value: Arc<[u8]>) -> Result<(), HostError> {
+    fn db_put(&mut self, key: &[u8], value: Arc<[u8]>) -> HostResult<()> {
         let key = self.key(key);
         self.work.scope.put(key, value).map_err(HostError::Refused)
     }
 
-    fn db_delete(&mut self, key: &[u8]) -> Result<Option<usize>, HostError> {
+    fn db_delete(&mut self, key: &[u8]) -> HostResult<Option<usize>> {
         let key = self.key(key);
         let value = self.work.scope.get(&key).map_err(halt)?;
         if value.is_some() {
@@ -81,7 +81,7 @@ impl sandbox::Host for ContractHost {
         Ok(value.map(|value| value.len()))
     }
 
-    fn db_scan(&mut self, range: Range<'_>, order: Order, limit: usize) -> Result<Page, HostError> {
+    fn db_scan(&mut self, range: Range<'_>, order: Order, limit: usize) -> HostResult<Page> {
         let range = state::Range {
             prefix: range.prefix,
             start: range.after.map_or(Bound::Unbounded, Bound::Excluded),
@@ -96,7 +96,7 @@ impl sandbox::Host for ContractHost {
         Ok(Page { pairs: pairs.collect(), more: page.more })
     }
 
-    fn db_delete_prefix(&mut self, prefix: &[u8], limit: usize) -> Result<Deleted, HostError> {
+    fn db_delete_prefix(&mut self, prefix: &[u8], limit: usize) -> HostResult<Deleted> {
         let page = self.page(state::Range::of_prefix(prefix), limit)?;
         let bytes = page.pairs.iter().map(|(key, value)| key.len() + value.len()).sum();
         for (key, _) in &page.pairs {
@@ -110,65 +110,23 @@ impl sandbox::Host for ContractHost {
         &mut self,
         callee: Callee<'_>,
         fuel: u64,
-    ) -> Result<(Result<Vec<u8>>, u64), HostError> {
+    ) -> HostResult<(Result<Vec<u8>>, u64)> {
         self.nested(callee, fuel)
     }
 
-    fn capsule_stat(&mut self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
-        Ok(self.stat(name, effort)?)
+    fn holds(&mut self) -> HostResult<&mut dyn sandbox::Holds> {
+        Ok(self)
     }
 
-    fn capsule_hold(&mut self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
-        let capsule = self.reach(name, effort)?;
-        Ok(self.hold(&capsule, effort)?)
-    }
-
-    fn capsule_release(&mut self, id: &str, effort: &mut Effort) -> Result<(), HostError> {
-        Ok(self.release(id, effort)?)
-    }
-
-    fn capsule_open(&mut self, name: &str, effort: &mut Effort) -> Result<u32, HostError> {
-        Ok(self.open(name, effort)?)
-    }
-
-    fn capsule_read(
-        &mut self,
-        reader: u32,
-        length: usize,
-        effort: &mut Effort,
-    ) -> Result<Vec<u8>, HostError> {
-        Ok(self.read(reader, length, effort)?)
-    }
-
-    fn capsule_seek(&mut self, reader: u32, offset: u64) -> Result<(), HostError> {
-        Ok(self.streams.seek(reader, offset)?)
-    }
-
-    fn capsule_close(&mut self, handle: u32) -> Result<(), HostError> {
-        Ok(self.streams.close(handle)?)
-    }
-
-    fn capsule_create(&mut self) -> Result<u32, HostError> {
-        Ok(self.create()?)
-    }
-
-    fn capsule_write(&mut self, writer: u32, bytes: &[u8]) -> Result<(), HostError> {
-        Ok(self.streams.write(writer, bytes)?)
-    }
-
-    fn capsule_finish(
-        &mut self,
-        writer: u32,
-        effort: &mut Effort,
-    ) -> Result<CapsuleInfo, HostError> {
-        Ok(self.finish(writer, effort)?)
+    fn streams(&mut self) -> HostResult<&mut dyn sandbox::Streams> {
+        Ok(self)
     }
 
     fn context(&self) -> &CallContext {
         &self.call
     }
 
-    fn emit(&mut self, topic: &str, data: &[u8]) -> Result<(), HostError> {
+    fn emit(&mut self, topic: &str, data: &[u8]) -> HostResult<()> {
         self.work.events.emit(&self.call.program, topic, data).map_err(HostError::Refused)
     }
 

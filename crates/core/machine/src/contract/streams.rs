@@ -5,11 +5,11 @@
 
 use super::host::ContractHost;
 use crate::{
-    Contents, Fault, Halt,
+    Contents, Halt,
     capsules::{Brought, Capsule, Name, NewCapsule, Occasion, Piece, Reader, Writer},
 };
 use althing_protocol::{Error, Hash, Result, capsules::WRITTEN, v1};
-use althing_sandbox::{CapsuleInfo, Effort};
+use althing_sandbox::{CapsuleInfo, Effort, HostError, HostResult, Streams};
 use std::collections::BTreeMap;
 
 /// Readers and writers that one program has open at a time.
@@ -20,7 +20,7 @@ const OPEN_CHUNKS: u64 = 2;
 const WRITER_DOMAIN: &[u8] = b"althing capsule writer v1";
 
 #[derive(Default)]
-pub(super) struct Streams {
+pub(super) struct Handles {
     readers: BTreeMap<u32, Reading>,
     writers: BTreeMap<u32, Writing>,
     /// The last handle. No handle is given twice, and the fuel of a call ends long before the numbers do.
@@ -40,7 +40,7 @@ struct Writing {
     size: u64,
 }
 
-impl Streams {
+impl Handles {
     fn next_handle(&mut self) -> Result<u32> {
         if self.readers.len() + self.writers.len() >= OPEN_MAX {
             return Err(Error::exhausted(format!(
@@ -53,23 +53,6 @@ impl Streams {
 
     fn reading(&mut self, handle: u32) -> Result<&mut Reading> {
         self.readers.get_mut(&handle).ok_or_else(|| not_open("reader", handle))
-    }
-
-    pub(super) fn seek(&mut self, handle: u32, offset: u64) -> Result<()> {
-        self.reading(handle).map(|reading| reading.offset = offset)
-    }
-
-    pub(super) fn close(&mut self, handle: u32) -> Result<()> {
-        match self.readers.remove(&handle).is_some() || self.writers.remove(&handle).is_some() {
-            true => Ok(()),
-            false => Err(not_open("reader or writer", handle)),
-        }
-    }
-
-    pub(super) fn write(&mut self, handle: u32, bytes: &[u8]) -> Result<(), Fault> {
-        let writing = self.writers.get_mut(&handle).ok_or_else(|| not_open("writer", handle))?;
-        writing.size += bytes.len() as u64;
-        Ok(writing.writer.write(bytes).map_err(halt)?)
     }
 }
 
@@ -102,34 +85,42 @@ fn rest(piece: &Piece, offset: u64) -> Option<&[u8]> {
     piece.bytes.get(at..).filter(|rest| !rest.is_empty())
 }
 
-impl ContractHost {
-    pub(super) fn open(&mut self, name: &str, effort: &mut Effort) -> Result<u32, Fault> {
+impl Streams for ContractHost {
+    fn open(&mut self, name: &str, effort: &mut Effort) -> HostResult<u32> {
         let capsule = self.reach(name, effort)?;
         self.check_original(&capsule.path, effort)?;
         let occasion = self.occasion();
         if occasion != Occasion::Query {
             self.check_named(name, &capsule, effort)?;
         }
-        let handle = self.streams.next_handle()?;
+        let handle = self.handles.next_handle()?;
         effort.chunks += OPEN_CHUNKS;
         let reader = self.contents().and_then(|contents| contents.open(&capsule, occasion));
         let reader = reader.map_err(|error| failed(occasion, error))?;
         let reading = Reading { reader, size: capsule.size, offset: 0, piece: Piece::default() };
-        self.streams.readers.insert(handle, reading);
+        self.handles.readers.insert(handle, reading);
         Ok(handle)
     }
 
-    pub(super) fn read(
-        &mut self,
-        handle: u32,
-        length: usize,
-        effort: &mut Effort,
-    ) -> Result<Vec<u8>, Fault> {
+    fn read(&mut self, handle: u32, length: usize, effort: &mut Effort) -> HostResult<Vec<u8>> {
         let occasion = self.occasion();
-        self.streams.reading(handle)?.read(length, effort).map_err(|error| failed(occasion, error))
+        self.handles.reading(handle)?.read(length, effort).map_err(|error| failed(occasion, error))
     }
 
-    pub(super) fn create(&mut self) -> Result<u32, Fault> {
+    fn seek(&mut self, handle: u32, offset: u64) -> HostResult<()> {
+        self.handles.reading(handle)?.offset = offset;
+        Ok(())
+    }
+
+    fn close(&mut self, handle: u32) -> HostResult<()> {
+        let Handles { readers, writers, .. } = &mut self.handles;
+        match readers.remove(&handle).is_some() || writers.remove(&handle).is_some() {
+            true => Ok(()),
+            false => Err(not_open("reader or writer", handle).into()),
+        }
+    }
+
+    fn create(&mut self) -> HostResult<u32> {
         let Some((_, prepared)) = self.named() else {
             let text = "create: the instruction is not one for capsules; send it as sys/capsules.call, or use --writes";
             return Err(Error::denied(text).into());
@@ -140,32 +131,37 @@ impl ContractHost {
                         put a capsule, and send the instruction again";
             return Err(Error::conflict(text).into());
         }
-        let handle = self.streams.next_handle()?;
+        let handle = self.handles.next_handle()?;
         // Each nested call has a seed of its own.
         let seed = Hash::of(&[WRITER_DOMAIN, &self.context.seed, &handle.to_be_bytes()].concat());
         let path = format!("{WRITTEN}{}/{seed}", self.call.program);
         let (index, timestamp_us) = (self.context.index, self.context.timestamp_us);
         let new = NewCapsule { path: path.clone(), key, seed: seed.0, index, timestamp_us };
         let writer = self.contents().and_then(|contents| contents.create(new)).map_err(halt)?;
-        self.streams.writers.insert(handle, Writing { writer, path, size: 0 });
+        self.handles.writers.insert(handle, Writing { writer, path, size: 0 });
         Ok(handle)
     }
 
-    pub(super) fn finish(
-        &mut self,
-        handle: u32,
-        effort: &mut Effort,
-    ) -> Result<CapsuleInfo, Fault> {
+    fn write(&mut self, handle: u32, bytes: &[u8]) -> HostResult<()> {
+        let writers = &mut self.handles.writers;
+        let writing = writers.get_mut(&handle).ok_or_else(|| not_open("writer", handle))?;
+        writing.size += bytes.len() as u64;
+        Ok(writing.writer.write(bytes).map_err(halt)?)
+    }
+
+    fn finish(&mut self, handle: u32, effort: &mut Effort) -> HostResult<CapsuleInfo> {
         let Writing { writer, path, size } =
-            self.streams.writers.remove(&handle).ok_or_else(|| not_open("writer", handle))?;
+            self.handles.writers.remove(&handle).ok_or_else(|| not_open("writer", handle))?;
         let record = writer.finish().map_err(halt)?;
         effort.record_bytes += record.len() as u64;
         let capsule = Capsule::new(&path, &record).filter(|capsule| capsule.size == size);
         let capsule =
             capsule.ok_or_else(|| Halt::new("a writer gave a record for other bytes: a defect"))?;
-        self.hold(&capsule, effort)
+        self.keep(&capsule, effort)
     }
+}
 
+impl ContractHost {
     /// A query that a contract asks in `apply` is part of the entry, and has no deadline.
     fn occasion(&self) -> Occasion {
         self.deadline.map_or(Occasion::Entry(self.context.index), |_| Occasion::Query)
@@ -206,7 +202,7 @@ impl ContractHost {
 }
 
 /// A node's failure must not become an outcome, so an entry halts. A query has no outcome, and gets the error.
-fn failed(occasion: Occasion, error: Error) -> Fault {
+fn failed(occasion: Occasion, error: Error) -> HostError {
     match occasion {
         Occasion::Entry(_) => halt(error).into(),
         Occasion::Query => error.into(),

@@ -34,34 +34,34 @@ pub(super) fn define(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
     // Only the length: the reader of an explanation may lack the grant for the capsule.
     let length = |bytes: &Vec<u8>| format!("{} bytes", bytes.len());
     offer(capsules, "capsules.stat", fuel::CAPSULE_FIND, shown, |on, (capsule,): (WasmStr,)| {
-        named(on, "capsule", &capsule, |host, name, effort| host.capsule_stat(name, effort))
+        named(on, "capsule", &capsule, |host, name, effort| host.holds()?.stat(name, effort))
     })?;
     offer(capsules, "capsules.hold", fuel::CAPSULE_HOLD, shown, |on, (capsule,): (WasmStr,)| {
         on.writes()?;
-        named(on, "capsule", &capsule, |host, name, effort| host.capsule_hold(name, effort))
+        named(on, "capsule", &capsule, |host, name, effort| host.holds()?.hold(name, effort))
     })?;
     offer(capsules, "capsules.release", fuel::CAPSULE_HOLD, nothing, |on, (id,): (WasmStr,)| {
         on.writes()?;
-        named(on, "id", &id, |host, id, effort| host.capsule_release(id, effort))
+        named(on, "id", &id, |host, id, effort| host.holds()?.release(id, effort))
     })?;
     offer(capsules, "capsules.open", fuel::CAPSULE_FIND, reader, |on, (capsule,): (WasmStr,)| {
-        named(on, "capsule", &capsule, |host, name, effort| host.capsule_open(name, effort))
+        named(on, "capsule", &capsule, |host, name, effort| host.streams()?.open(name, effort))
     })?;
     offer(capsules, "capsules.read", fuel::CAPSULE_STEP, length, read)?;
     offer(capsules, "capsules.seek", fuel::CAPSULE_STEP, nothing, seek)?;
     offer(capsules, "capsules.close", fuel::CAPSULE_STEP, nothing, |on, (handle,): (u32,)| {
         on.tell("handle", handle);
-        ask(on, |host, _| host.capsule_close(handle))
+        ask(on, |host, _| host.streams()?.close(handle))
     })?;
     offer(capsules, "capsules.create", fuel::CAPSULE_FIND, writer, |on, (): ()| {
         on.writes()?;
-        ask(on, |host, _| host.capsule_create())
+        ask(on, |host, _| host.streams()?.create())
     })?;
     offer(capsules, "capsules.write", fuel::CAPSULE_STEP, nothing, write)?;
     offer(capsules, "capsules.finish", fuel::CAPSULE_FINISH, shown, |on, (writer,): (u32,)| {
         on.tell("writer", writer);
         on.writes()?;
-        ask(on, |host, effort| host.capsule_finish(writer, effort))
+        ask(on, |host, effort| host.streams()?.finish(writer, effort))
     })
 }
 
@@ -69,7 +69,7 @@ fn read(on: &mut Entered<'_>, (reader, length): (u32, u32)) -> Tried<Vec<u8>> {
     on.tell("reader", reader);
     on.tell("length", length);
     let length = (length as usize).min(CAPSULE_BLOCK_BYTES_MAX);
-    let bytes = ask(on, |host, effort| host.capsule_read(reader, length, effort))?;
+    let bytes = ask(on, |host, effort| host.streams()?.read(reader, length, effort))?;
     assert!(bytes.len() <= length, "the host gave more bytes than asked for");
     on.charge_bytes(bytes.len(), fuel::COPY_PER_BYTE)?;
     Ok(bytes)
@@ -78,7 +78,7 @@ fn read(on: &mut Entered<'_>, (reader, length): (u32, u32)) -> Tried<Vec<u8>> {
 fn seek(on: &mut Entered<'_>, (reader, offset): (u32, u64)) -> Tried<()> {
     on.tell("reader", reader);
     on.tell("offset", offset);
-    ask(on, |host, _| host.capsule_seek(reader, offset))
+    ask(on, |host, _| host.streams()?.seek(reader, offset))
 }
 
 fn write(on: &mut Entered<'_>, (writer, bytes): (u32, Bytes)) -> Tried<()> {
@@ -89,7 +89,7 @@ fn write(on: &mut Entered<'_>, (writer, bytes): (u32, Bytes)) -> Tried<()> {
     on.check("bytes", bytes.len(), CAPSULE_BLOCK_BYTES_MAX)?;
     on.charge_bytes(bytes.len(), fuel::CHUNK_STORE_PER_BYTE)?;
     let bytes = bytes.as_le_slice(&on.store).to_vec();
-    ask(on, |host, _| host.capsule_write(writer, &bytes))
+    ask(on, |host, _| host.streams()?.write(writer, &bytes))
 }
 
 /// Asks the host about the capsule that the argument `what` names.

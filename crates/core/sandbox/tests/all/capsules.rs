@@ -5,8 +5,8 @@
 use crate::common::{Memory, apply, component_of, engine, load, on_stack, query, world};
 use althing_protocol::{Error, Kind, limits::FUEL_MAX};
 use althing_sandbox::{
-    Call, CallContext, CapsuleInfo, Effort, Finished, Halt, Host, HostError, Image, Level,
-    Observed, inspect, inspect_under, limits::CAPSULE_BLOCK_BYTES_MAX,
+    Call, CallContext, CapsuleInfo, Effort, Finished, Halt, Holds, Host, HostError, Image, Level,
+    Observed, Streams, inspect, inspect_under, limits::CAPSULE_BLOCK_BYTES_MAX,
 };
 use std::sync::{Arc, LazyLock};
 
@@ -66,28 +66,26 @@ impl Noting {
     }
 }
 
-impl Host for Noting {
-    fn db_put(&mut self, _: &[u8], _: Arc<[u8]>) -> Result<(), HostError> {
-        Ok(())
-    }
-
-    fn capsule_stat(&mut self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
+impl Holds for Noting {
+    fn stat(&mut self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
         self.note(format!("stat {name}"), effort)
     }
 
-    fn capsule_hold(&mut self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
+    fn hold(&mut self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
         self.note(format!("hold {name}"), effort)
     }
 
-    fn capsule_release(&mut self, id: &str, effort: &mut Effort) -> Result<(), HostError> {
+    fn release(&mut self, id: &str, effort: &mut Effort) -> Result<(), HostError> {
         self.note(format!("release {id}"), effort).map(drop)
     }
+}
 
-    fn capsule_open(&mut self, name: &str, effort: &mut Effort) -> Result<u32, HostError> {
+impl Streams for Noting {
+    fn open(&mut self, name: &str, effort: &mut Effort) -> Result<u32, HostError> {
         self.note(format!("open {name}"), effort).map(|_| 7)
     }
 
-    fn capsule_read(
+    fn read(
         &mut self,
         reader: u32,
         length: usize,
@@ -96,24 +94,38 @@ impl Host for Noting {
         self.note(format!("read {reader} {length}"), effort).map(|_| vec![b'x'; length])
     }
 
-    fn capsule_seek(&mut self, reader: u32, offset: u64) -> Result<(), HostError> {
+    fn seek(&mut self, reader: u32, offset: u64) -> Result<(), HostError> {
         self.step(format!("seek {reader} {offset}"))
     }
 
-    fn capsule_close(&mut self, handle: u32) -> Result<(), HostError> {
+    fn close(&mut self, handle: u32) -> Result<(), HostError> {
         self.step(format!("close {handle}"))
     }
 
-    fn capsule_create(&mut self) -> Result<u32, HostError> {
+    fn create(&mut self) -> Result<u32, HostError> {
         self.step("create".into()).map(|()| 8)
     }
 
-    fn capsule_write(&mut self, writer: u32, bytes: &[u8]) -> Result<(), HostError> {
+    fn write(&mut self, writer: u32, bytes: &[u8]) -> Result<(), HostError> {
         self.step(format!("write {writer} {}", bytes.len()))
     }
 
-    fn capsule_finish(&mut self, to: u32, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
+    fn finish(&mut self, to: u32, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
         self.note(format!("finish {to}"), effort)
+    }
+}
+
+impl Host for Noting {
+    fn db_put(&mut self, _: &[u8], _: Arc<[u8]>) -> Result<(), HostError> {
+        Ok(())
+    }
+
+    fn holds(&mut self) -> Result<&mut dyn Holds, HostError> {
+        Ok(self)
+    }
+
+    fn streams(&mut self) -> Result<&mut dyn Streams, HostError> {
+        Ok(self)
     }
 
     fn context(&self) -> &CallContext {

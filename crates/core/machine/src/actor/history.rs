@@ -105,10 +105,7 @@ impl Actors<'_> {
         let mut info = upgrade::adopt(self.scope, info)?;
         let step = records::step(self.scope, &info.actor, args.to)?;
         let step = step.ok_or_else(|| no_step(&info, args.to))?;
-        let state = match args.state {
-            Some(state) => given(&info.actor, &step, state)?,
-            None => kept(self.scope, &info.actor, &step)?.map_err(|gone| gone.error())?,
-        };
+        let state = state_after(self.scope, &info.actor, &step, args.state)?;
         let turn = running.compiled.actor_check(&info.actor, &state, &running.limits)?;
         let fuel = self.used(&info, &turn);
         turn.result?;
@@ -120,42 +117,37 @@ impl Actors<'_> {
     }
 }
 
-pub(super) fn given(actor: &str, step: &v1::ActorStep, state: Vec<u8>) -> Result<Value> {
-    if Hash::of(&state).0[..] == step.after[..] {
-        return Ok(state.into());
-    }
-    Err(Error::invalid(format!(
-        "state given for step {} of actor {actor}: its hash is not the one in the history; `althing \
-         actor replay {actor} --to {}` gives the right one",
-        step.step, step.step
-    )))
+/// The state after `step`: the one that a caller has `given`, or else the kept one.
+pub(super) fn state_after(
+    scope: &Scope,
+    actor: &str,
+    step: &v1::ActorStep,
+    given: Option<Vec<u8>>,
+) -> Result<Value, Fault> {
+    let to = step.step;
+    let state = match given {
+        Some(state) if Hash::of(&state).0[..] == step.after[..] => Ok(state.into()),
+        Some(_) => Err(Error::invalid(format!(
+            "state given for step {to} of actor {actor}: its hash is not the one in the history; `althing \
+             actor replay {actor} --to {to}` gives the right one"
+        ))),
+        None => kept(scope, actor, step)?.map_err(|from| {
+            Error::not_found(format!(
+                "state of actor {actor} after step {to}: is not kept any more; give it: `althing actor \
+                 replay {actor} --from {from} --to {to}` computes it from the history"
+            ))
+        }),
+    };
+    Ok(state?)
 }
 
-/// A state that is not kept any more.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Gone {
-    actor: String,
-    step: u64,
-    /// The step at which a replay must start: the step after the nearest earlier kept state, or step 1.
-    pub(super) from: u64,
-}
-
-impl Gone {
-    pub(super) fn error(&self) -> Error {
-        let Self { actor, step, from } = self;
-        Error::not_found(format!(
-            "state of actor {actor} after step {step}: is not kept any more; give it: `althing actor \
-             replay {actor} --from {from} --to {step}` computes it from the history"
-        ))
-    }
-}
-
-/// The state after `step`, if it is kept.
+/// The state after `step`, if it is kept. Otherwise the step at which a replay must start: the step after the nearest
+/// earlier kept state, or step 1.
 pub(super) fn kept(
     scope: &Scope,
     actor: &str,
     step: &v1::ActorStep,
-) -> Result<Result<Value, Gone>, Halt> {
+) -> Result<Result<Value, u64>, Halt> {
     let end = records::numbered(actor, step.step);
     let prefix = records::of_actor(actor);
     let (end, order) = (Bound::Included(end.as_slice()), Order::Descending);
@@ -169,5 +161,5 @@ pub(super) fn kept(
         }
         from = records::number_of(&key)? + 1;
     }
-    Ok(Err(Gone { actor: actor.to_owned(), step: step.step, from }))
+    Ok(Err(from))
 }

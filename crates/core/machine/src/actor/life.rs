@@ -4,7 +4,7 @@ use super::{
     Actors,
     history::{Happened, append},
     records,
-    running::{check_running, check_upgrade, unknown},
+    running::{check_upgrade, unknown},
 };
 use crate::{Fault, bounds::check_room};
 use althing_protocol::{Error, PublicKey, actor_chain_start, limits, v1};
@@ -63,8 +63,7 @@ impl Actors<'_> {
     /// Stops an actor. Waiting messages become dead letters when their turn comes, even while the program is disabled.
     /// Each timer and subscription ends when its next message is due.
     pub(super) fn stop(&mut self, args: &v1::ActorName) -> Result<v1::ActorDone, Fault> {
-        let mut info = self.info(&args.actor)?.ok_or_else(|| unknown(&args.actor))?;
-        check_running(&info)?;
+        let mut info = self.receiver(&args.actor)?;
         check_upgrade(self.scope, &info.program)?;
         info.set_status(Status::Stopped);
         Ok(v1::ActorDone { info: Some(self.line_up(info)?) })

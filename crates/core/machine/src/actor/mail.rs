@@ -11,7 +11,7 @@
 //!   few      f/1                          comes while 4 is served: it does not wait for all of them
 //! ```
 
-use super::{Actors, records, running};
+use super::{Actors, records};
 use crate::{Fault, Halt};
 use althing_protocol::{ActorId, Error, PublicKey, Result, limits, v1};
 use prost::Message;
@@ -108,13 +108,19 @@ impl Mailbox {
 }
 
 impl Actors<'_> {
+    /// A message of this entry that no other message caused.
+    pub(super) fn mail(&self, sender: Sender, message: Vec<u8>) -> v1::ActorMail {
+        let from = Some(v1::ActorSender { sender: Some(sender) });
+        v1::ActorMail { from, message, index: self.at.index, ..Default::default() }
+    }
+
     /// Puts a message into an actor's inbox, for an author.
     pub(super) fn send(
         &mut self,
         author: &PublicKey,
         args: v1::ActorSend,
     ) -> Result<v1::ActorSent, Fault> {
-        let mail = signed(author, args.message, self.at.index);
+        let mail = self.mail(Sender::Key(author.0.to_vec()), args.message);
         Ok(v1::ActorSent { waiting: self.post(&args.actor, &mail)? })
     }
 
@@ -126,8 +132,7 @@ impl Actors<'_> {
     pub(crate) fn post(&mut self, to: &str, mail: &v1::ActorMail) -> Result<u64, Fault> {
         // A guest can pass any string as `to`.
         ActorId::new(to)?;
-        let info = self.info(to)?.ok_or_else(|| running::unknown(to))?;
-        running::check_running(&info)?;
+        let info = self.receiver(to)?;
         let mut mailbox = self.mailbox(info)?;
         let mail = mail.encode_to_vec();
         mailbox.check_room(mail.len() as u64)?;
@@ -307,10 +312,4 @@ impl Actors<'_> {
         let mail = v1::ActorMail { hops: 0, spent: 0, ..letter.mail.unwrap_or_default() };
         Ok(v1::ActorSent { waiting: self.post(&args.actor, &mail)? })
     }
-}
-
-pub(super) fn signed(author: &PublicKey, message: Vec<u8>, index: u64) -> v1::ActorMail {
-    let sender = Sender::Key(author.0.to_vec());
-    let from = Some(v1::ActorSender { sender: Some(sender) });
-    v1::ActorMail { from, message, index, ..Default::default() }
 }

@@ -82,7 +82,7 @@ impl Machine {
         let (info, scope) = whole(view, actor)?;
         let step = step.unwrap_or(info.step);
         let record = records::step(&scope, actor, step)?.ok_or_else(|| no_step(&info, step))?;
-        let state = history::kept(&scope, actor, &record)?.map_err(|gone| gone.from);
+        let state = history::kept(&scope, actor, &record)?;
         Ok(ActorState { info, step, hash: record.after, state })
     }
 

@@ -133,13 +133,10 @@ impl Replayer<'_> {
         }
         let (before, bytes) = self.record(from - 1)?;
         let previous = Hash::try_from(before.previous.as_slice())?;
-        let state = match state {
-            Some(state) => {
-                json::check_canonical(&format!("state of {actor}"), &state)?;
-                history::given(actor, &before, state)?
-            }
-            None => history::kept(&self.scope, actor, &before)?.map_err(|gone| gone.error())?,
-        };
+        if let Some(state) = &state {
+            json::check_canonical(&format!("state of {actor}"), state)?;
+        }
+        let state = history::state_after(&self.scope, actor, &before, state)?;
         Ok((next_actor_chain(&previous, &bytes), state))
     }
 

@@ -45,16 +45,16 @@ impl Actors<'_> {
 
     /// The record of a running actor, and the active version of its program.
     pub(crate) fn standing(&self, actor: &str) -> Result<(v1::ActorInfo, Running), Fault> {
-        let info = self.info(actor)?.ok_or_else(|| unknown(actor))?;
-        check_running(&info)?;
+        let info = self.receiver(actor)?;
         let running = self.running(&info.program)?;
         Ok((info, running))
     }
 
-    /// Checks that the actor exists and is not stopped.
-    pub(super) fn takes_messages(&self, actor: &str) -> Result<Result<()>, Halt> {
-        let info = self.info(actor)?;
-        Ok(info.ok_or_else(|| unknown(actor)).and_then(|info| check_running(&info)))
+    /// The record of an actor that exists and is not stopped.
+    pub(super) fn receiver(&self, actor: &str) -> Result<v1::ActorInfo, Fault> {
+        let info = self.info(actor)?.ok_or_else(|| unknown(actor))?;
+        check_running(&info)?;
+        Ok(info)
     }
 
     /// Records the log lines and the fuel of a turn. Returns that fuel.

@@ -261,7 +261,7 @@ impl Actors<'_> {
                 SubscriptionState::Lapsed => {
                     needs.iter().try_for_each(|need| table.allow(author, need, now_us))
                 }
-                _ => self.takes_messages(&topic.actor)?,
+                _ => Fault::outcome(self.receiver(&topic.actor))?.map(drop),
             };
             let mail = self.mail_to(subscriber, key, text);
             if let Err(error) = stands {
@@ -301,8 +301,7 @@ impl Actors<'_> {
         let v1::ActorTopic { program, topic, .. } = to.topic.clone();
         let (author, key) = (to.author.0.to_vec(), key.to_vec());
         let sender = Sender::Topic(v1::ActorTopicOf { program, topic, author, key });
-        let from = Some(v1::ActorSender { sender: Some(sender) });
-        v1::ActorMail { from, message, index: self.at.index, ..Default::default() }
+        self.mail(sender, message)
     }
 }
 

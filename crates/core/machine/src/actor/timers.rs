@@ -55,7 +55,8 @@ impl Actors<'_> {
         author: &PublicKey,
     ) -> Result<v1::ActorTimer, Fault> {
         let v1::ActorSendAt { actor, timer, at_us, message } = args;
-        self.set_timer(author, actor, timer, (at_us, 0), message)
+        let timer = v1::ActorTimer { actor, timer, due_us: at_us, ..Default::default() };
+        self.set_timer(author, timer, message)
     }
 
     pub(super) fn send_every(
@@ -64,39 +65,28 @@ impl Actors<'_> {
         author: &PublicKey,
     ) -> Result<v1::ActorTimer, Fault> {
         let v1::ActorSendEvery { actor, timer, first_us, period_us, message } = args;
-        let first_us = match first_us {
+        let due_us = match first_us {
             0 => self.at.timestamp_us.saturating_add(period_us),
             first_us => first_us,
         };
-        self.set_timer(author, actor, timer, (first_us, period_us), message)
+        let timer = v1::ActorTimer { actor, timer, due_us, period_us, ..Default::default() };
+        self.set_timer(author, timer, message)
     }
 
     /// Sets a timer. Replaces the actor's timer of the same name, if any.
     fn set_timer(
         &mut self,
         author: &PublicKey,
-        actor: String,
-        timer: String,
-        (due_us, period_us): (u64, u64),
+        mut timer: v1::ActorTimer,
         message: Vec<u8>,
     ) -> Result<v1::ActorTimer, Fault> {
-        let info = self.info(&actor)?.ok_or_else(|| running::unknown(&actor))?;
-        running::check_running(&info)?;
-        let before = records::timer(self.scope, &actor, &timer)?;
+        let info = self.receiver(&timer.actor)?;
+        let before = records::timer(self.scope, &timer.actor, &timer.timer)?;
         if let Some(before) = &before {
             self.end_timer(before)?;
         }
-        let timer = v1::ActorTimer {
-            actor,
-            timer,
-            due_us,
-            period_us,
-            message: Vec::new(),
-            message_bytes: message.len() as u64,
-            author: author.0.to_vec(),
-            index: self.at.index,
-            sent: None,
-        };
+        timer.message_bytes = message.len() as u64;
+        (timer.author, timer.index) = (author.0.to_vec(), self.at.index);
         // A replacement needs no further room unless its message is larger.
         if before.is_none_or(|before| before.message_bytes < timer.message_bytes) {
             self.check_timer_room(&info.program, &timer)?;
@@ -257,9 +247,7 @@ impl Actors<'_> {
 
     fn mail_of(&self, timer: &v1::ActorTimer) -> Result<v1::ActorMail, Halt> {
         let of = v1::ActorTimerOf { timer: timer.timer.clone(), author: timer.author.clone() };
-        let from = Some(v1::ActorSender { sender: Some(Sender::Timer(of)) });
-        let message = records::timer_message(self.scope, timer)?;
-        Ok(v1::ActorMail { from, message, index: self.at.index, ..Default::default() })
+        Ok(self.mail(Sender::Timer(of), records::timer_message(self.scope, timer)?))
     }
 }
 

@@ -3,7 +3,7 @@
 //! The grants that subscribing needs are checked again at each notification.
 
 use super::{
-    Actors, records, running,
+    Actors, records,
     subscribers::{Subscriber, Topics},
 };
 use crate::{
@@ -79,8 +79,7 @@ impl Actors<'_> {
         topic: v1::ActorTopic,
         author: &PublicKey,
     ) -> Result<v1::ActorSubscription, Fault> {
-        let info = self.info(&topic.actor)?.ok_or_else(|| running::unknown(&topic.actor))?;
-        running::check_running(&info)?;
+        self.receiver(&topic.actor)?;
         let program = topic.program.as_str();
         if !natives::PROGRAMS.contains(&program) {
             let found = programs::find(self.scope, program)?;

@@ -3,7 +3,7 @@
 use super::{
     Actors,
     history::{Happened, append},
-    mail, records,
+    records,
     running::Running,
     upgrade,
 };
@@ -77,11 +77,9 @@ impl Actors<'_> {
     ) -> Result<(), Fault> {
         let (actor, program) = (from.actor.clone(), from.program.clone());
         let sender = Sender::Actor(v1::ActorOfProgram { actor, program });
-        let from = Some(v1::ActorSender { sender: Some(sender) });
-        let (message, index) = (sent.message.clone(), self.at.index);
         let nothing_left = (limits::ACTOR_HOPS_MAX, limits::ACTOR_CAUSED_MAX);
         let (hops, spent) = *caused.as_ref().unwrap_or(&nothing_left);
-        let mail = v1::ActorMail { from, message, index, hops, spent };
+        let mail = v1::ActorMail { hops, spent, ..self.mail(sender, sent.message.clone()) };
         match caused {
             Ok(_) => self.post_or_letter(&sent.to, mail),
             Err(reason) => {
@@ -100,7 +98,7 @@ impl Actors<'_> {
         let (info, running) = self.standing(&args.actor)?;
         self.check_overtakes(&info, author)?;
         let info = upgrade::adopt(self.scope, info)?;
-        let mail = mail::signed(author, args.message, self.at.index);
+        let mail = self.mail(Sender::Key(author.0.to_vec()), args.message);
         let (next, fuel) = self.ask(&info, &running, &mail)?;
         self.commit(info, &running, mail, next?, fuel).map(reply)
     }

@@ -1,7 +1,7 @@
 //! Frames on a stream: `length u32 | tag u8 | body`, the length being the body's, big-endian.
 //!
-//! The reader checks a length before it allocates, and then allocates as bytes arrive. So a peer must send the bytes
-//! that it makes this node hold. Reader and writer are cancel safe.
+//! The reader checks a length before it allocates, and then allocates as bytes arrive. So a peer must send a share of the
+//! bytes that it makes this node hold. Reader and writer are cancel safe.
 
 use crate::{limits, traffic::Traffic};
 use althing_protocol::{Error, v1};
@@ -14,8 +14,12 @@ use std::{
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 const HEAD_BYTES: usize = 5;
-/// The most bytes reserved at a time while a body arrives.
+/// The most bytes reserved for a body of which nothing has arrived.
 const READ_BYTES: usize = 64 << 10;
+/// A full buffer grows by at most this factor. Each step copies the buffer, and a chunk takes only one step.
+const GROWTH_MAX: usize = 64;
+/// The start of a body is copied behind the head, so that a small frame is one piece for the multiplexer.
+const COPIED_BYTES_MAX: usize = (16 << 10) - HEAD_BYTES;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tag {
@@ -99,7 +103,10 @@ impl<R: AsyncRead + Unpin> Reader<R> {
 
     async fn fill(&mut self, len: usize) -> Result<(), FrameError> {
         while self.buffer.len() < len {
-            self.buffer.reserve((len - self.buffer.len()).min(READ_BYTES));
+            let arrived = self.buffer.len();
+            if arrived == self.buffer.capacity() {
+                self.buffer.reserve((len - arrived).min(READ_BYTES.max(GROWTH_MAX * arrived)));
+            }
             if self.io.read_buf(&mut self.buffer).await? == 0 {
                 return Err(FrameError::Cut);
             }
@@ -111,31 +118,36 @@ impl<R: AsyncRead + Unpin> Reader<R> {
 pub(crate) struct Writer<W> {
     io: W,
     buffer: BytesMut,
+    /// The end of a long body, which follows the buffer.
+    rest: Bytes,
     traffic: Arc<Traffic>,
 }
 
 impl<W: AsyncWrite + Unpin> Writer<W> {
     pub(crate) fn new(io: W, traffic: Arc<Traffic>) -> Self {
-        Self { io, buffer: BytesMut::new(), traffic }
+        Self { io, buffer: BytesMut::new(), rest: Bytes::new(), traffic }
     }
 
     /// Adds a frame to the buffer. The caller must have checked its length.
     pub(crate) fn put(&mut self, tag: Tag, body: &[u8]) {
-        debug_assert!(body.len() <= limits::FRAME_BYTES_MAX);
-        self.buffer.reserve(HEAD_BYTES + body.len());
-        self.buffer.put_u32(body.len() as u32);
+        self.put_start(tag, body.len(), body);
+    }
+
+    fn put_start(&mut self, tag: Tag, len: usize, start: &[u8]) {
+        debug_assert!(len <= limits::FRAME_BYTES_MAX && self.rest.is_empty());
+        self.buffer.reserve(HEAD_BYTES + start.len());
+        self.buffer.put_u32(len as u32);
         self.buffer.put_u8(tag as u8);
-        self.buffer.put_slice(body);
+        self.buffer.put_slice(start);
         self.traffic.frames_out.fetch_add(1, Relaxed);
     }
 
     /// Sends the buffer. If the future is dropped, the next call resumes.
     pub(crate) async fn flush(&mut self) -> Result<(), FrameError> {
-        while !self.buffer.is_empty() {
-            if self.io.write_buf(&mut self.buffer).await? == 0 {
-                return Err(FrameError::Cut);
-            }
-        }
+        self.io.write_all_buf(&mut self.buffer).await?;
+        self.io.write_all_buf(&mut self.rest).await?;
+        // An empty slice still holds the memory of its body.
+        self.rest = Bytes::new();
         if self.buffer.capacity() > READ_BYTES {
             self.buffer = BytesMut::new();
         }
@@ -144,14 +156,15 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
 
     /// Sends the buffered frames, then this one. If the future is dropped during the first step, this frame is never
     /// sent. If it is dropped later, the next call sends the rest.
-    pub(crate) async fn send(&mut self, tag: Tag, body: &[u8]) -> Result<(), FrameError> {
+    pub(crate) async fn send(&mut self, tag: Tag, mut body: Bytes) -> Result<(), FrameError> {
         self.flush().await?;
-        self.put(tag, body);
+        self.put_start(tag, body.len(), &body.split_to(body.len().min(COPIED_BYTES_MAX)));
+        self.rest = body;
         self.flush().await
     }
 
     pub(crate) async fn fail(&mut self, error: &Error) -> Result<(), FrameError> {
-        self.send(Tag::Failure, &encode_failure(error)).await
+        self.send(Tag::Failure, encode_failure(error).into()).await
     }
 }
 
@@ -203,9 +216,9 @@ mod tests {
                 let mut reader = reader(far);
                 let send = async {
                     for body in &bodies {
-                        writer.send(Tag::Data, body).await.unwrap();
+                        writer.send(Tag::Data, body.clone().into()).await.unwrap();
                     }
-                    writer.send(Tag::End, &[]).await.unwrap();
+                    writer.send(Tag::End, Bytes::new()).await.unwrap();
                 };
                 let receive = async {
                     let mut received = vec![];
@@ -259,21 +272,21 @@ mod tests {
             let (near, far) = tokio::io::duplex(16);
             let mut writer = Writer::new(near, Arc::default());
             {
-                let send = writer.send(Tag::Data, &[1; 40]);
+                let send = writer.send(Tag::Data, vec![1; 40_000].into());
                 assert!(futures::poll!(std::pin::pin!(send)).is_pending());
             }
             {
-                let send = writer.send(Tag::Data, &[2; 40]);
+                let send = writer.send(Tag::Data, vec![2; 40].into());
                 assert!(futures::poll!(std::pin::pin!(send)).is_pending());
             }
             let mut reader = reader(far);
-            let (sent, first) = tokio::join!(writer.send(Tag::End, &[]), async {
+            let (sent, first) = tokio::join!(writer.send(Tag::End, Bytes::new()), async {
                 let first = reader.frame().await.unwrap();
                 assert_eq!(reader.frame().await.unwrap().0, Tag::End);
                 first
             });
             sent.unwrap();
-            assert_eq!(first.1, [1; 40].as_slice());
+            assert_eq!(first.1, [1; 40_000].as_slice());
         });
     }
 }

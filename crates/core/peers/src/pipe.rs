@@ -107,7 +107,7 @@ impl PipeSender {
     /// The frame is too large, or the pipe has ended.
     pub async fn send(&mut self, frame: Bytes) -> Result<(), Error> {
         check_len(&frame)?;
-        self.write(Tag::Data, &frame).await
+        self.write(Tag::Data, frame).await
     }
 
     /// Ends this direction. The other side receives `None` after the last frame.
@@ -115,7 +115,7 @@ impl PipeSender {
     /// # Errors
     /// The pipe has ended.
     pub async fn finish(&mut self) -> Result<(), Error> {
-        self.end(Tag::End, &[]).await
+        self.end(Tag::End, Bytes::new()).await
     }
 
     /// Ends this direction with a failure. The other side receives `error`.
@@ -123,16 +123,16 @@ impl PipeSender {
     /// # Errors
     /// The pipe has ended.
     pub async fn fail(&mut self, error: &Error) -> Result<(), Error> {
-        self.end(Tag::Failure, &encode_failure(error)).await
+        self.end(Tag::Failure, encode_failure(error).into()).await
     }
 
-    async fn end(&mut self, tag: Tag, body: &[u8]) -> Result<(), Error> {
+    async fn end(&mut self, tag: Tag, body: Bytes) -> Result<(), Error> {
         self.write(tag, body).await?;
         self.guard.take().map(DropGuard::disarm);
         Ok(())
     }
 
-    async fn write(&mut self, tag: Tag, body: &[u8]) -> Result<(), Error> {
+    async fn write(&mut self, tag: Tag, body: Bytes) -> Result<(), Error> {
         if self.guard.is_none() {
             return Err(Error::internal("a pipe to a peer: sending after the end was said"));
         }

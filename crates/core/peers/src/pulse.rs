@@ -12,7 +12,10 @@ use std::{
     task::{Context, Poll, ready},
     time::{Duration, Instant},
 };
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, BufReader, ReadBuf};
+
+/// TLS asks for 4 KiB at a time. Without a buffer, each of these reads is a system call.
+const READ_BYTES: usize = 64 << 10;
 
 /// When bytes moved last, in milliseconds since `start`.
 pub(crate) struct Pulse {
@@ -53,13 +56,13 @@ impl Pulse {
 
 /// A connection below TLS that records its progress in a `Pulse`.
 pub(crate) struct Watched<T> {
-    io: T,
+    io: BufReader<T>,
     pub(crate) pulse: Arc<Pulse>,
 }
 
-impl<T> Watched<T> {
+impl<T: AsyncRead> Watched<T> {
     pub(crate) fn new(io: T) -> Self {
-        Self { io, pulse: Arc::new(Pulse::new()) }
+        Self { io: BufReader::with_capacity(READ_BYTES, io), pulse: Arc::new(Pulse::new()) }
     }
 }
 
@@ -78,7 +81,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for Watched<T> {
     }
 }
 
-impl<T: AsyncWrite + Unpin> AsyncWrite for Watched<T> {
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Watched<T> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,

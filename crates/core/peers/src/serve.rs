@@ -101,7 +101,7 @@ async fn call(handler: Arc<dyn Handler>, link: Arc<Link>, header: Header, mut ch
     });
     let send = async {
         match &answer {
-            Ok(answer) => channel.writer.send(Tag::Data, answer).await,
+            Ok(answer) => channel.writer.send(Tag::Data, answer.clone()).await,
             Err(error) => channel.writer.fail(error).await,
         }
     };
@@ -130,7 +130,7 @@ async fn body(
 }
 
 async fn pipe(handler: Arc<dyn Handler>, link: Arc<Link>, header: Header, mut channel: Channel) {
-    let accepted = timeout(limits::HEADER_MAX, channel.writer.send(Tag::Data, &[])).await;
+    let accepted = timeout(limits::HEADER_MAX, channel.writer.send(Tag::Data, Bytes::new())).await;
     if !matches!(accepted, Ok(Ok(()))) {
         return;
     }

@@ -11,7 +11,7 @@ use std::{
 use tokio::io::{AsyncRead as _, AsyncWrite as _, BufWriter, ReadBuf};
 
 /// The size of the write buffer above TLS.
-const WRITE_BYTES: usize = 32 << 10;
+const WRITE_BYTES: usize = 64 << 10;
 
 /// The multiplexer's end of a connection. The multiplexer flushes after every piece of every stream. This type ignores
 /// those flushes, and [`Outlet::flush`] sends all ready pieces together.

@@ -6,7 +6,7 @@ use crate::{
 };
 use althing_protocol::{Error, Result};
 use althing_transforms::{Compression, Encryption, Policy};
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use ring::aead::{AES_256_GCM, Algorithm, CHACHA20_POLY1305};
 use std::borrow::Cow;
 
@@ -103,8 +103,9 @@ fn salted(head: [u8; HEAD_BYTES], payload: &[u8]) -> Vec<u8> {
     [&head[..], &rand::random::<[u8; LABEL_BYTES]>(), payload].concat()
 }
 
-/// The `size` bytes of plaintext in a stored chunk.
-pub(crate) fn unpack(keys: &Keys, mut stored: Vec<u8>, size: u64) -> Result<Bytes> {
+/// The `size` bytes of plaintext in a stored chunk. Unless `stored` is shared, it is decrypted in place.
+pub(crate) fn unpack(keys: &Keys, stored: impl Into<Bytes>, size: u64) -> Result<Bytes> {
+    let mut stored = BytesMut::from(stored.into());
     let unreadable = || Error::internal("chunk: is damaged, or a newer Althing wrote it");
     let size = usize::try_from(size).ok().filter(|size| *size <= CHUNK_BYTES_MAX);
     let size = size.ok_or_else(unreadable)?;
@@ -122,7 +123,7 @@ pub(crate) fn unpack(keys: &Keys, mut stored: Vec<u8>, size: u64) -> Result<Byte
         LZ4 => lz4_flex::block::decompress(payload, size).ok().map(Bytes::from),
         PLAIN => {
             let (start, length) = (HEAD_BYTES + LABEL_BYTES, payload.len());
-            Some(Bytes::from(stored).slice(start..start + length))
+            Some(stored.freeze().slice(start..start + length))
         }
         _ => None,
     };

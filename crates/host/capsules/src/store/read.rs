@@ -1,13 +1,14 @@
 //! From links to a stream of bytes.
 
-use super::Store;
+use super::{Disk, Part, Store, gather::Trail};
 use crate::{
     Body,
     chunk::{self, Link},
     keys::Keys,
 };
 use althing_protocol::{Error, Result};
-use althing_realm::blocking;
+use althing_realm::{blocking, blocking_with};
+use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use std::{ops::Range, sync::Arc};
 
@@ -37,13 +38,27 @@ impl Store {
             let _until_the_stream_ends = &hold;
             let (this, keys, trail) = (Arc::clone(&store), Arc::clone(&keys), trail.clone());
             store.tasks.spawn(async move {
-                let stored = this.get_along(&trail, link.name).await?.ok_or_else(|| lost(&link))?;
-                let plain = blocking(move || chunk::unpack(&keys, stored, link.size)).await?;
+                let plain = this.plain(keys, &trail, link).await?;
                 this.counters.read_bytes.add(range.end - range.start);
                 Ok(plain.slice(range.start as usize..range.end as usize))
             })
         });
         loads.try_buffered(AHEAD).boxed()
+    }
+
+    /// The plaintext of a chunk of data. A whole copy on this disk costs only one change of threads.
+    async fn plain(&self, keys: Arc<Keys>, trail: &Trail, link: Link) -> Result<Bytes> {
+        let unpack = move |stored: Bytes| chunk::unpack(&keys, stored, link.size);
+        let unpack_here = unpack.clone();
+        let here = blocking_with(&self.local_chunks.disk, move |disk: &Disk| {
+            let stored = disk.get(Part::copy(link.name)).ok().flatten();
+            stored.map(Bytes::from).map(unpack_here).transpose()
+        });
+        if let Some(plain) = here.await? {
+            return Ok(plain);
+        }
+        let stored = self.get_along(trail, link.name).await?.ok_or_else(|| lost(&link))?;
+        blocking(move || unpack(stored)).await
     }
 
     /// The chunks of data that `link` stands for. None if `link` names a list that no member has.

@@ -8,7 +8,7 @@ impl Store {
     /// Rebuilds a part on this node, and gives its size. None if the chunk is lost.
     pub(crate) async fn obtain(&self, part: Part) -> Result<Option<u64>> {
         let Some(found) = self.gather(&self.trail, part.name).await? else { return Ok(None) };
-        let chunk = Chunk { name: part.name, bytes: found.bytes.into() };
+        let chunk = Chunk { name: part.name, bytes: found.bytes };
         self.mend(chunk, vec![part.form]).await.map(Some)
     }
 

@@ -39,7 +39,7 @@ impl Trail {
 }
 
 pub(super) struct Gathered {
-    pub(super) bytes: Vec<u8>,
+    pub(super) bytes: Bytes,
     /// The forms whose files on this node are not whole.
     damaged: Vec<Form>,
 }
@@ -47,24 +47,24 @@ pub(super) struct Gathered {
 impl Store {
     /// The stored bytes of a chunk, checked. None if all members have answered, and their parts do not give it.
     pub(crate) async fn get(&self, name: Hash) -> Result<Option<Vec<u8>>> {
-        self.get_along(&self.trail, name).await
+        Ok(self.get_along(&self.trail, name).await?.map(Vec::from))
     }
 
     /// A read replaces damaged files of this node. It adds no file, because it does not know the layout.
-    pub(super) async fn get_along(&self, trail: &Trail, name: Hash) -> Result<Option<Vec<u8>>> {
+    pub(super) async fn get_along(&self, trail: &Trail, name: Hash) -> Result<Option<Bytes>> {
         let Some(Gathered { bytes, damaged }) = self.gather(trail, name).await? else {
             return Ok(None);
         };
         if !damaged.is_empty() {
             // A reader gets the bytes even if this disk does not take them.
-            drop(self.mend(Chunk { name, bytes: bytes.clone().into() }, damaged).await);
+            drop(self.mend(Chunk { name, bytes: bytes.clone() }, damaged).await);
         }
         Ok(Some(bytes))
     }
 
     pub(super) async fn gather(&self, trail: &Trail, name: Hash) -> Result<Option<Gathered>> {
         if let Ok(Some(bytes)) = self.local_chunks.read(Part::copy(name)).await {
-            return Ok(Some(Gathered { bytes, damaged: Vec::new() }));
+            return Ok(Some(Gathered { bytes: bytes.into(), damaged: Vec::new() }));
         }
         let _place = turn(&self.fetches, "fetches of chunks").await?;
         match Search::new(self, name).run(trail).await {
@@ -162,11 +162,11 @@ impl<'a> Search<'a> {
     }
 
     /// The chunk and the stripe that gave it, once the parts are enough.
-    async fn assemble(&mut self) -> Result<Option<(Vec<u8>, Option<Stripe>)>> {
+    async fn assemble(&mut self) -> Result<Option<(Bytes, Option<Stripe>)>> {
         let mut stripes = BTreeMap::<_, shard::Shards>::new();
         for (form, (_, bytes)) in &mut self.parts {
             let Form::Shard { stripe, index } = *form else {
-                return Ok(Some((std::mem::take(bytes).into(), None)));
+                return Ok(Some((std::mem::take(bytes), None)));
             };
             stripes.entry(stripe).or_default().insert(index, bytes.clone());
         }
@@ -174,7 +174,7 @@ impl<'a> Search<'a> {
             let (name, count) = (self.name, shards.len());
             if count >= self.needed(Some(stripe)) {
                 match blocking(move || Ok(shard::join(name, stripe, &shards))).await? {
-                    Some(bytes) => return Ok(Some((bytes, Some(stripe)))),
+                    Some(bytes) => return Ok(Some((bytes.into(), Some(stripe)))),
                     None => drop(self.misfits.insert(stripe, count)),
                 }
             }

@@ -3,7 +3,7 @@
 //! The file `entry` in a directory has the index of the last entry that opened the capsule. The directory's time of
 //! change is the time of the last use.
 
-use crate::store::{Part, failed, read_part, write_whole};
+use crate::store::{Part, failed, read_file, write_whole};
 use althing_protocol::{Hash, Result, if_exists};
 use parking_lot::Mutex;
 use std::{
@@ -76,7 +76,7 @@ impl Folder {
 
     /// None if the chunk is missing or damaged. A file that cannot be read counts as damaged.
     pub(super) fn get(&self, id: &Hash, name: &Hash) -> Option<Vec<u8>> {
-        read_part(&self.file(id, name), Part::copy(*name)).ok()?
+        read_file(&self.file(id, name)).ok()?.filter(|bytes| Part::copy(*name).is(bytes))
     }
 
     pub(super) fn put(&self, id: &Hash, name: &Hash, stored: &[u8]) -> Result<()> {

@@ -117,7 +117,7 @@ impl Disk {
 
     /// None if the part is missing, or if its file has other bytes.
     pub(crate) fn get(&self, part: Part) -> Result<Option<Vec<u8>>> {
-        read_part(&self.file(part), part).map_err(failed(&self.dir))
+        Ok(read_file(&self.file(part)).map_err(failed(&self.dir))?.filter(|bytes| part.is(bytes)))
     }
 
     /// Drops the part from the page cache, so that the next read shows the bytes on the disk.
@@ -159,13 +159,13 @@ impl Disk {
     }
 }
 
-/// The bytes of `file`, if they are `part`. Reads no more than the size of the largest part.
-pub(crate) fn read_part(file: &Path, part: Part) -> io::Result<Option<Vec<u8>>> {
+/// The bytes of `file`, unchecked. Reads no more than the size of the largest part.
+pub(crate) fn read_file(file: &Path) -> io::Result<Option<Vec<u8>>> {
     let Some(file) = if_exists(File::open(file))? else { return Ok(None) };
     let length = file.metadata()?.len().min(PART_BYTES_MAX as u64);
     let mut bytes = Vec::with_capacity(length as usize);
     file.take(length).read_to_end(&mut bytes)?;
-    Ok(part.is(&bytes).then_some(bytes))
+    Ok(Some(bytes))
 }
 
 pub(crate) fn failed(path: &Path) -> impl Fn(io::Error) -> Error + Copy {

@@ -23,7 +23,7 @@ const ASKED_MAX: usize = 64;
 pub(crate) enum PartRequest {
     /// Say which of these parts you lack. Then store and flush those, which follow.
     Keep(Vec<Part>),
-    /// Send the part, or an empty frame.
+    /// Send the part, or an empty frame. The receiver checks the bytes.
     Fetch(Part),
     /// Say in which forms you have each of these chunks.
     Forms(Vec<String>),
@@ -39,7 +39,8 @@ impl Store {
         match request {
             PartRequest::Keep(parts) => self.serve_keep(line, parts).await,
             PartRequest::Fetch(part) => {
-                line.send(self.local_chunks.read(part).await?.unwrap_or_default().into()).await
+                let bytes = self.local_chunks.read_unchecked(part).await?;
+                line.send(bytes.unwrap_or_default().into()).await
             }
             PartRequest::Forms(names) => {
                 let names = names.iter().map(|name| name.parse()).collect::<Result<_>>()?;

@@ -2,7 +2,7 @@
 //!
 //! With a bucket, new chunks go there, and the disk still serves the chunks from before.
 
-use super::{Part, bucket::Bucket, disk::Disk, disk::failed};
+use super::{Part, bucket::Bucket, disk::Disk, failed, read_file};
 use crate::{Options, layout::Form};
 use althing_protocol::{Hash, RealmId, Result};
 use althing_realm::{blocking, blocking_with};
@@ -42,6 +42,15 @@ impl LocalChunks {
                 blocking(move || Ok(bytes.filter(|bytes| part.is(bytes)))).await
             }
             (bytes, _) => Ok(bytes),
+        }
+    }
+
+    /// For another member, which checks the bytes itself. A damaged file must not hide a whole part in the bucket.
+    pub(super) async fn read_unchecked(&self, part: Part) -> Result<Option<Vec<u8>>> {
+        let read = move |disk: &Disk| read_file(&disk.file(part)).map_err(failed(&disk.dir));
+        match self.bucket {
+            Some(_) => self.read(part).await,
+            None => blocking_with(&self.disk, read).await,
         }
     }
 

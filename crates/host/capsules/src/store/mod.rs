@@ -33,7 +33,7 @@ mod write;
 
 pub(crate) use ask::ANSWER_WAIT;
 pub use bucket::BucketOptions;
-pub(crate) use disk::{Disk, failed, read_part, write_whole};
+pub(crate) use disk::{Disk, failed, read_file, write_whole};
 pub use disk_id::{accept_disk, is_other_disk};
 pub(crate) use exchange::PartRequest;
 pub(crate) use ledger::{Hold, Ledger, Witness};

@@ -1,6 +1,6 @@
 //! How promptly each member answers. So a silent member costs one wait, and not one wait for each chunk.
 
-use althing_protocol::{Kind, Result};
+use althing_protocol::{Hash, Kind, Result};
 use parking_lot::Mutex;
 use std::{collections::HashMap, time::Duration};
 use tokio::time::Instant;
@@ -51,6 +51,12 @@ impl Pulses {
         self.with(member, |pulse| {
             (pulse.is_suspect, pulse.send_advanced) = (false, Some(Instant::now()));
         });
+    }
+
+    /// A read asks the member with the lowest rank for a copy of the chunk `name`. The name weighs the last fetch
+    /// 1 to 5 times. So members of about the same speed share a read, and a slow member does not hold it up.
+    pub(super) fn rank(&self, member: u64, name: Hash) -> Duration {
+        self.with(member, |pulse| pulse.last_fetch) * (64 + u32::from(name.0[member as usize % 32]))
     }
 
     /// The time at which a question of a read, asked now, is late.

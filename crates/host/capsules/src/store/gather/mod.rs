@@ -4,6 +4,8 @@
 //! late, the search asks all members for their forms.
 
 mod choice;
+#[cfg(test)]
+mod tests;
 
 use super::{Chunk, Part, Store, pulse::until, shard};
 use crate::{
@@ -25,7 +27,7 @@ use tokio::time::Instant;
 /// Chunks that a node fetches at once. Pipes share the connection of the log, so their number is bounded.
 pub(super) const FETCHES_MAX: usize = 8;
 
-/// The other members that gave the last chunk, each with the form that it gave.
+/// The other members that gave the last chunk or offered a copy of it, each with its form.
 #[derive(Clone, Default)]
 pub(super) struct Trail(Arc<Mutex<Vec<Offer>>>);
 
@@ -118,6 +120,7 @@ impl<'a> Search<'a> {
         let damaged = self.read_here().await;
         self.offers.clone_from(&trail.0.lock());
         self.offers.retain(|offer| !self.store.pulses.is_suspect(offer.member));
+        self.offers.sort_by_cached_key(|offer| self.store.pulses.rank(offer.member, self.name));
         loop {
             if let Some((bytes, stripe)) = self.assemble().await? {
                 self.leave_trail(trail, stripe);
@@ -184,6 +187,7 @@ impl<'a> Search<'a> {
 
     fn leave_trail(&self, trail: &Trail, stripe: Option<Stripe>) {
         let offers = self.parts.iter().map(|(&form, &(member, _))| Offer { member, form });
+        let offers = offers.chain(self.offers.iter().copied().filter(|it| it.form == Form::Copy));
         let me = self.store.realm.me();
         let used: Vec<_> =
             offers.filter(|offer| offer.member != me && offer.form.stripe() == stripe).collect();

@@ -17,9 +17,12 @@ use s3s::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::sync::Arc;
+use std::{collections::HashMap, sync::Arc};
 
 const SECRET_BYTES_MAX: usize = 128;
+
+/// Unsealed secrets by their access keys. Any entry may remove a secret, so each holds only at the index beside it.
+pub(crate) type Secrets = parking_lot::Mutex<HashMap<String, (u64, SecretKey)>>;
 
 /// A token that is to work over S3 too.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -63,12 +66,19 @@ impl S3Auth for Api {
 impl Api {
     /// The secret with which a signature is checked.
     pub(crate) async fn secret(&self, access_key: &str) -> Answer<SecretKey> {
+        let index = self.capsules.realm().view(Freshness::Local).await?.applied().index;
+        let known = self.secrets.lock().get(access_key).filter(|(at, _)| *at == index).cloned();
+        if let Some((_, secret)) = known.filter(|(_, it)| self.gate.caller(it.expose()).is_some()) {
+            return Ok(secret);
+        }
         let name = access_key.parse::<PublicKey>().map_err(|_| unknown())?.to_string();
         // Another node may have made the token a moment ago.
         for read in [Freshness::Local, Freshness::Linearizable] {
             let kept = self.capsules.secret(&name, read).await?;
             let secret = kept.as_ref().and_then(|bytes| str::from_utf8(bytes).ok());
             if let Some(secret) = secret.filter(|secret| self.gate.caller(secret).is_some()) {
+                self.secrets.lock().retain(|_, (at, _)| *at >= index);
+                self.secrets.lock().insert(name, (index, secret.into()));
                 return Ok(secret.into());
             }
         }

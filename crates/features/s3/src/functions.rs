@@ -23,6 +23,7 @@ pub(crate) struct Api {
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) gate: Arc<dyn Gate>,
     pub(crate) uploads: Arc<Uploads>,
+    pub(crate) secrets: Arc<credentials::Secrets>,
 }
 
 /// A request that the node has admitted.

@@ -69,7 +69,7 @@ impl Service {
     pub fn new(capsules: Arc<Capsules>, gate: Arc<dyn Gate>, hosts: Hosts) -> Self {
         let mut config = S3Config::default();
         config.xml_max_body_size = XML_BYTES_MAX;
-        let api = Api { capsules, gate, uploads: Arc::default() };
+        let api = Api { capsules, gate, uploads: Arc::default(), secrets: Arc::default() };
         let mut functions = S3ServiceBuilder::new(api.clone());
         functions.set_config(Arc::new(StaticConfigProvider::new(Arc::new(config))));
         let dispatcher = Dispatcher(functions.build());

@@ -12,7 +12,7 @@ use crate::{
     refusal::Answer,
     settings, versions,
 };
-use althing_capsules::{Attributes, WHOLE, body_of};
+use althing_capsules::{Attributes, Change, WHOLE, body_of, path::SECRETS};
 use althing_operations::Caller;
 use althing_protocol::{Result, SYS, sys, v1};
 use althing_realm::{Realm, now_us};
@@ -67,7 +67,8 @@ impl Server {
         let secret = capsules.seal_secret(&name, b"secret").await.unwrap();
         capsules.commit(&context(&node.realm, OWNER), secret).await.unwrap();
         let gate = Arc::new(OwnerGate(Arc::clone(&node.realm)));
-        let server = Self { node, api: Api { capsules, gate, uploads: Arc::default() } };
+        let api = Api { capsules, gate, uploads: Arc::default(), secrets: Arc::default() };
+        let server = Self { node, api };
         buckets::mark(&server.call(OWNER), BUCKET).await.unwrap();
         server
     }
@@ -415,4 +416,19 @@ async fn after_all_versions_were_deleted_by_id_an_undelete_brings_back_the_newes
     }
     server.node.call("action:trash.undelete.v1", json!({"path": "/box/a"})).await;
     assert_eq!(server.get(OWNER, "a", None).await, "last");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_secret_that_was_used_ends_with_the_entry_that_replaces_or_deletes_it() {
+    let Server { node, api } = Server::new().await;
+    let (name, owner) = (key(OWNER).public().to_string(), context(&node.realm, OWNER));
+    for _ in 0..2 {
+        assert_eq!(api.secret(&name).await.unwrap().expose(), "secret");
+    }
+    let other = api.capsules.seal_secret(&name, b"other").await.unwrap();
+    api.capsules.commit(&owner, other).await.unwrap();
+    assert_eq!(api.secret(&name).await.unwrap().expose(), "other");
+    let deletion = Change::default().delete(&format!("{SECRETS}{name}"));
+    api.capsules.commit(&owner, deletion).await.unwrap();
+    assert_eq!(code(api.secret(&name).await), "InvalidAccessKeyId");
 }

@@ -63,6 +63,7 @@ pub(crate) async fn open(call: &Call, place: &Place, id: Option<&str>) -> Answer
 
 /// The `x-amz-version-id` of a read. A bucket that never had versioning names none.
 pub(crate) async fn id_of(call: &Call, place: &Place, found: &Found) -> Answer<Option<String>> {
-    let is_named = !found.version_id().is_null() || state(call, &place.path).await?.is_some();
+    let is_named = !found.version_id().is_null()
+        || (!found.is_unversioned && state(call, &place.path).await?.is_some());
     Ok(is_named.then(|| found.version_id().to_string()))
 }

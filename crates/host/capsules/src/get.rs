@@ -1,7 +1,7 @@
 //! Finding a capsule, and reading it.
 
 use crate::{
-    Body, Capsules, Measure, Rule,
+    Body, Capsules, Measure, Rule, Versioning,
     access::{self, GET_RAW, need},
     derive::Measured,
     json,
@@ -79,6 +79,8 @@ pub struct Found {
     pub(crate) live: Option<String>,
     /// If `rule` is that of the path at which a mount's contract took the capsule, this path.
     pub(crate) first_path: Option<String>,
+    /// Whether the top folder is known to have no versioning. Only [`Capsules::open`] looks.
+    pub is_unversioned: bool,
 }
 
 impl Found {
@@ -105,6 +107,7 @@ impl Found {
             trust: rule.check_trust(view),
             live: None,
             first_path: None,
+            is_unversioned: false,
             record,
             revision,
             keys,
@@ -187,7 +190,9 @@ impl Capsules {
         context.allow(&need("get", &path)).await?;
         let looked = self.look(context.read, move |this, view| {
             let live = mount::of(view, &path)?.and_then(|mount| mount::live(&mount, &path));
-            Ok((live, this.records.require(view, &path)))
+            let folder = path.split('/').nth(1).unwrap_or_default();
+            let is_unversioned = Versioning::of_folder(view, folder)?.is_none();
+            Ok((live, this.records.require(view, &path).map(|it| Found { is_unversioned, ..it })))
         });
         let (live, found) = looked.await?;
         // Before `not-found`, which would tell the names in a snapshot.

@@ -11,8 +11,7 @@ use crate::{
     screen::text,
     versions,
 };
-use althing_capsules::{Capsule, Found, Measure, WHOLE};
-use futures::StreamExt;
+use althing_capsules::{Capsule, Found, Measure, WHOLE, download};
 use s3s::{
     S3ErrorCode as Code,
     dto::{self, ObjectAttributes},
@@ -98,15 +97,7 @@ pub(crate) async fn get(call: Call, input: dto::GetObjectInput) -> Answer<dto::G
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
     let (output, range) = object.describe(&call, input.range)?;
     let bytes = call.capsules.read(&call.context, &object.found, range).await?;
-    let permit = call.permit;
-    let bytes = bytes.inspect(move |piece| {
-        let _held = &permit;
-        if let Err(error) = piece {
-            // The client sees only that the connection breaks.
-            tracing::warn!(%error, "a download over S3 broke off");
-        }
-    });
-    Ok(dto::GetObjectOutput { body: Some(body::blob(bytes.boxed())), ..output })
+    Ok(dto::GetObjectOutput { body: Some(body::blob(download(bytes, call.permit))), ..output })
 }
 
 pub(crate) async fn head(call: Call, input: dto::HeadObjectInput) -> Answer<dto::HeadObjectOutput> {

@@ -256,6 +256,15 @@ impl Capsules {
     }
 }
 
+/// `body` as a response of HTTP, which holds `permit`. An error only breaks the connection, so the log has the reason.
+pub fn download(body: Body, permit: tokio::sync::OwnedSemaphorePermit) -> Body {
+    let logged = body.inspect_err(move |error| {
+        let _until_the_stream_ends = &permit;
+        tracing::warn!(reason = error.message, "a download broke off");
+    });
+    logged.boxed()
+}
+
 /// Waits for the first piece, so that an early failure is an ordinary error and no broken stream.
 pub(crate) async fn started(body: Body) -> Result<Body> {
     let mut body = body.fuse();

@@ -73,7 +73,7 @@ pub use change::{Change, Concluded, Unsigned};
 pub use contents::{GET_KEYS, Outside, Supplier};
 pub use decide::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
 pub use derive::Measure;
-pub use get::{Capsule, Found, WHOLE};
+pub use get::{Capsule, Found, WHOLE, download};
 pub use kept::{Upload, body_of, collect};
 pub use keys::{unwrap_key, wrap_key};
 pub use layout::{Layout, Stripe};

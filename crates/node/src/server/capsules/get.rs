@@ -3,13 +3,12 @@
 use crate::admission::Permit;
 use crate::host::Host;
 use crate::server::{http::parameters, refusal::Refusal};
-use althing_capsules::WHOLE;
+use althing_capsules::{WHOLE, download};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use axum::body::Body;
 use axum::http::{Method, StatusCode, Version, header, request::Parts};
 use axum::response::{IntoResponse, Response};
-use futures::StreamExt;
 use serde::Deserialize;
 use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
@@ -67,21 +66,12 @@ pub(super) async fn get(
         (_, Some(size)) => answer.header(header::CONTENT_LENGTH, size),
         (_, None) => answer,
     };
+    let range = range.unwrap_or(WHOLE);
     let body = match head.method {
         Method::HEAD => Body::empty(),
-        _ => streamed(capsules.read(&context, &found, range.unwrap_or(WHOLE)).await?, place),
+        _ => Body::from_stream(download(capsules.read(&context, &found, range).await?, place)),
     };
     answer.body(body).map_err(|error| Error::internal(format!("answer for {path}: {error}")))
-}
-
-/// An error in the stream breaks the connection. HTTP cannot tell the client the reason then, so the log has it.
-fn streamed(body: althing_capsules::Body, place: Permit) -> Body {
-    Body::from_stream(body.inspect(move |piece| {
-        let _until_the_stream_ends = &place;
-        if let Err(error) = piece {
-            tracing::warn!(reason = error.message, "a download broke off");
-        }
-    }))
 }
 
 fn beyond(size: u64) -> Response {

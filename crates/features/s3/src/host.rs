@@ -36,12 +36,10 @@ pub(crate) struct Address {
 impl Hosts {
     pub(crate) fn address(&self, head: &Parts) -> Address {
         let (host, path) = (bare(text(&head.headers, "host").unwrap_or_default()), head.uri.path());
-        match self.bucket(&host) {
-            Some(bucket) => Address { path: format!("/{bucket}{path}"), unknown_host: None },
-            None => {
-                Address { path: path.into(), unknown_host: (!self.is_own(&host)).then_some(host) }
-            }
+        if let Some(bucket) = self.bucket(&host) {
+            return Address { path: format!("/{bucket}{path}"), unknown_host: None };
         }
+        Address { path: path.into(), unknown_host: (!self.is_own(&host)).then_some(host) }
     }
 
     fn is_own(&self, host: &str) -> bool {

@@ -59,7 +59,6 @@ pub struct Service {
     /// Checks the signature, and calls the dispatcher.
     signatures: S3Service,
     dispatcher: Dispatcher,
-
     hosts: Arc<Hosts>,
     api: Api,
 }

@@ -72,7 +72,7 @@ impl Line {
     }
 
     /// The next frame of work that may take hours.
-    pub(crate) async fn awaited(&mut self) -> Result<Bytes> {
+    async fn awaited(&mut self) -> Result<Bytes> {
         self.next().await?.ok_or_else(|| Error::unavailable(format!("{PEER}: hung up; try again")))
     }
 

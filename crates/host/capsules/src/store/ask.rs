@@ -2,7 +2,6 @@
 
 use super::Store;
 use crate::{
-    json,
     tasks::turn,
     wire::{Question, Request},
 };
@@ -43,24 +42,17 @@ impl Store {
         question: Question,
         own: BoxFuture<'_, Result<T>>,
     ) -> BTreeMap<u64, Result<T>> {
-        let (me, request) = (self.realm.me(), Request::Care(question));
+        let (me, request) = (self.realm.me(), &Request::Care(question));
         let own = OptionFuture::from(waits.remove(&me).map(|_| own));
-        let ask = |(member, wait)| self.ask_one(member, &request, wait).map(move |it| (member, it));
+        let ask = |(member, wait)| {
+            let answer = timeout(wait, async move {
+                let _place = turn(&self.questions, "questions to other nodes").await?;
+                self.ask(member, request).await?.hear_at_last().await
+            });
+            let silent = |_| Err(Error::unavailable("does not answer"));
+            answer.map(move |answer| (member, answer.unwrap_or_else(silent)))
+        };
         let (own, others) = join(own, join_all(waits.into_iter().map(ask))).await;
         others.into_iter().chain(own.map(|answer| (me, answer))).collect()
-    }
-
-    async fn ask_one<T: DeserializeOwned>(
-        &self,
-        member: u64,
-        request: &Request,
-        wait: Duration,
-    ) -> Result<T> {
-        let ask = async {
-            let _place = turn(&self.questions, "questions to other nodes").await?;
-            self.ask(member, request).await?.awaited().await
-        };
-        let answer = timeout(wait, ask).await.map_err(|_| Error::unavailable("does not answer"));
-        json::decode("message of another node", &answer??)
     }
 }

@@ -88,12 +88,7 @@ impl<R: AsyncRead + Unpin> Reader<R> {
         self.fill(HEAD_BYTES + head.len).await?;
         self.buffer.advance(HEAD_BYTES);
         self.traffic.frames_in.fetch_add(1, Relaxed);
-        // A small body is copied: as a part of the buffer it would keep all of that alive.
-        if head.len * 2 < self.buffer.capacity() {
-            Ok(self.buffer.copy_to_bytes(head.len))
-        } else {
-            Ok(self.buffer.split_to(head.len).freeze())
-        }
+        Ok(self.buffer.split_to(head.len).freeze())
     }
 
     pub(crate) async fn frame(&mut self) -> Result<(Tag, Bytes), FrameError> {

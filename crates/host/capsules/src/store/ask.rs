@@ -16,6 +16,8 @@ use tokio::time::timeout;
 
 /// Neither a page nor a move must wait long for a member that is off.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(4);
+/// The leader has waited for a silent member already.
+const SILENT_WAIT: Duration = Duration::from_millis(250);
 
 impl Store {
     /// The answers of `members`, by their numbers. If this node is among them, `own` gives its answer.
@@ -25,12 +27,9 @@ impl Store {
         question: Question,
         own: BoxFuture<'_, Result<T>>,
     ) -> BTreeMap<u64, Result<T>> {
-        // The leader has waited for these members already.
         let silent = timeout(ANSWER_WAIT, self.realm.silences()).await.ok().and_then(Result::ok);
-        let wait = |member| match silent.as_ref().is_some_and(|all| all.contains_key(&member)) {
-            true => ANSWER_WAIT / 16,
-            false => ANSWER_WAIT,
-        };
+        let silent = silent.unwrap_or_default();
+        let wait = |member| if silent.contains_key(&member) { SILENT_WAIT } else { ANSWER_WAIT };
         let waits = members.into_iter().map(|member| (member, wait(member))).collect();
         self.ask_within(waits, question, own).await
     }

@@ -36,6 +36,11 @@ impl Realm {
         self.core.cluster.me
     }
 
+    /// The last entry that this node has applied, and the last one that it has written.
+    pub fn log_ends(&self) -> (u64, u64) {
+        (self.core.progress.applied(), self.log.last().ok().flatten().unwrap_or(0))
+    }
+
     /// Whether this node leads. The answer may be half a second old.
     pub fn leads(&self) -> bool {
         self.core.cluster.leads()

@@ -8,7 +8,7 @@
 //!   pulse      the members that answer late        room       the free space of the keepers
 //!   placement  the keepers                         ledger     prints for dedupe, and holds
 //!   local_chunks  the parts of this node: disk, or bucket
-//!   ask        questions to the members
+//!   ask        questions to the members            throttle   bulk work yields to the log
 //!   workers    the threads that compute for puts   disk_id    a disk that is not mounted
 //! ```
 
@@ -28,6 +28,7 @@ mod rebuild;
 mod room;
 mod shard;
 mod spread;
+mod throttle;
 mod workers;
 mod write;
 
@@ -42,6 +43,7 @@ pub(crate) use part::Part;
 pub(crate) use placement::Placement;
 pub use placement::{KEEPS, LABEL, PASSES};
 pub(crate) use read::{lost, within};
+pub(crate) use throttle::Throttle;
 pub use write::Content;
 
 use crate::{
@@ -89,7 +91,7 @@ pub(crate) struct Store {
     pub(crate) ledger: Ledger,
     pub(crate) counters: Arc<Counters>,
     puts: Arc<Semaphore>,
-    batches: Arc<Semaphore>,
+    batches: Throttle,
     /// Bounds the bytes on their way to each keeper.
     lanes: Mutex<HashMap<u64, Arc<Semaphore>>>,
     /// Bounds the chunks on their way here.
@@ -120,7 +122,7 @@ impl Store {
             ledger: Ledger::default(),
             counters: Arc::default(),
             puts: Arc::new(Semaphore::new(PUTS_MAX)),
-            batches: Arc::new(Semaphore::new(BATCHES_MAX)),
+            batches: Throttle::new(BATCHES_MAX),
             lanes: Mutex::default(),
             fetches: Arc::new(Semaphore::new(gather::FETCHES_MAX)),
             questions: Arc::new(Semaphore::new(QUESTIONS_MAX)),

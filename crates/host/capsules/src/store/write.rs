@@ -53,8 +53,9 @@ impl Store {
             (Box::<Cutter>::default(), VecDeque::new(), Vec::new());
         while !cutter.has_ended {
             cutter.fill(&mut body).await?;
+            let is_first = batches.is_empty();
             let place = match cutter.buffer.len() > CHUNK_BYTES_MIN {
-                true => Some(Arc::clone(&self.batches).acquire_owned().await),
+                true => Some(self.batches.step(|| self.realm.log_ends(), is_first).await),
                 false => None,
             };
             let pieces;

@@ -14,14 +14,14 @@ use super::{
 use crate::{
     chunk::Link,
     records::Records,
-    store::{Part, Store},
+    store::{Part, Store, Throttle},
 };
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
 use futures::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 use std::{collections::HashSet, sync::Arc};
-use tokio::{sync::Semaphore, time::Instant};
+use tokio::time::Instant;
 use uuid::Uuid;
 
 /// Parts that a node obtains at once. One at a time would leave network and disk idle by turns.
@@ -58,7 +58,7 @@ pub(crate) struct Repair {
     store: Arc<Store>,
     surplus: Arc<Surplus>,
     pace: Arc<Pace>,
-    obtains: Semaphore,
+    obtains: Throttle,
     pub(super) progress: Mutex<Progress>,
 }
 
@@ -66,7 +66,7 @@ impl Repair {
     pub(super) fn new(surplus: Arc<Surplus>) -> Arc<Self> {
         let (records, store, pace) =
             (surplus.records.clone(), surplus.store.clone(), surplus.pace.clone());
-        let (obtains, progress) = (Semaphore::new(OBTAINS_MAX), Mutex::default());
+        let (obtains, progress) = (Throttle::new(OBTAINS_MAX), Mutex::default());
         Arc::new(Self { records, store, surplus, pace, obtains, progress })
     }
 
@@ -193,7 +193,7 @@ impl Repair {
 
     /// Gives the name of the chunk if no member has the chunk.
     async fn obtain_one(&self, ticket: Ticket, part: Part, bytes: u64) -> Result<Option<Hash>> {
-        let _place = self.obtains.acquire().await;
+        let _step = self.obtains.step(|| self.records.realm.log_ends(), false).await;
         let Some(reads_back) = self.with_job(ticket, |job| job.reads_back) else { return Ok(None) };
         let spent = match self.provide(part, reads_back).await {
             Ok(provided) => provided.map(|provided| provided.bytes),

@@ -1,0 +1,82 @@
+//! Bulk work yields to the log. A step begins in a lull of the log, or else alone and after a rest.
+//!
+//! The rest is a multiple of the last step's time, so the rule holds with any disk, link and processor.
+
+use crate::limits::PUTS_MAX;
+use parking_lot::Mutex;
+use std::{sync::Arc, time::Duration};
+use tokio::{
+    sync::{OwnedSemaphorePermit, Semaphore},
+    time::{Instant, sleep, sleep_until},
+};
+
+/// A log that has had no entry under way for this long is in a lull.
+const LULL: Duration = Duration::from_millis(5);
+/// So bulk work has a third of the time beside a steady load.
+const REST_PER_STEP: u32 = 2;
+/// A step may have waited for a silent member.
+const REST_MAX: Duration = Duration::from_secs(5);
+
+pub(crate) struct Throttle {
+    steps_max: u32,
+    places: Arc<Semaphore>,
+    /// The log may reach this index without a reason to wait. Steps queue for the lock.
+    expected: tokio::sync::Mutex<u64>,
+    rest_ends: Arc<Mutex<Instant>>,
+}
+
+/// Lasts until it is dropped.
+pub(crate) struct Step {
+    begun: Instant,
+    rest_ends: Arc<Mutex<Instant>>,
+    _places: [Option<OwnedSemaphorePermit>; 2],
+}
+
+impl Throttle {
+    pub(crate) fn new(steps_max: usize) -> Self {
+        let places = Arc::new(Semaphore::new(steps_max));
+        let rest_ends = Arc::new(Mutex::new(Instant::now()));
+        Self { steps_max: steps_max as u32, places, expected: 0.into(), rest_ends }
+    }
+
+    /// `log` gives the last applied and the last written entry. No step waits for an entry that a step `announces`.
+    pub(crate) async fn step(&self, log: impl Fn() -> (u64, u64), announces: bool) -> Step {
+        let mut expected = self.expected.lock().await;
+        let place = Arc::clone(&self.places).acquire_owned().await.ok();
+        let lull = async {
+            while let (applied, written) = log()
+                && written > *expected
+            {
+                *expected = applied.max(*expected);
+                sleep(LULL).await;
+            }
+        };
+        let rest = async {
+            let others = Arc::clone(&self.places).acquire_many_owned(self.steps_max - 1).await;
+            let ends = *self.rest_ends.lock();
+            // The first step after a quiet time finds old entries. It must not keep the next steps out.
+            let others = others.ok().filter(|_| ends > Instant::now());
+            sleep_until(ends).await;
+            others
+        };
+        let others = tokio::select! {
+            biased;
+            () = lull => None,
+            others = rest => others,
+        };
+        // A put that fails, or a part of an upload, never writes its entry.
+        *expected = (*expected + u64::from(announces)).min(log().1 + PUTS_MAX as u64);
+        let rest_ends = Arc::clone(&self.rest_ends);
+        Step { begun: Instant::now(), rest_ends, _places: [place, others] }
+    }
+}
+
+impl Drop for Step {
+    fn drop(&mut self) {
+        let rest = REST_MAX.min(REST_PER_STEP * self.begun.elapsed());
+        *self.rest_ends.lock() = Instant::now() + rest;
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,95 @@
+use super::*;
+use futures::future::join_all;
+use std::cell::Cell;
+use tokio::time::timeout;
+
+const STEPS_MAX: usize = 3;
+/// The length of a trial, in the times of one step.
+const ROUNDS: u32 = 300;
+
+fn ms(count: u64) -> Duration {
+    Duration::from_millis(count)
+}
+
+/// A log that gets an entry after each `period`, and applies it after `latency`.
+fn writes(period: Duration, latency: Duration) -> impl Fn() -> (u64, u64) {
+    let begun = Instant::now();
+    let count = move |time: Duration| (time.as_micros() / period.as_micros()) as u64;
+    move || (count(begun.elapsed().saturating_sub(latency)), count(begun.elapsed()))
+}
+
+/// The steps that end in a trial, if more of them wait at all times.
+async fn steps(throttle: &Throttle, log: impl Fn() -> (u64, u64), each: Duration) -> u32 {
+    let done = Cell::new(0);
+    let work = async || {
+        loop {
+            let _step = throttle.step(&log, false).await;
+            sleep(each).await;
+            done.set(done.get() + 1);
+        }
+    };
+    let all = join_all((0..2 * STEPS_MAX).map(|_| work()));
+    assert!(timeout(each * ROUNDS + ms(1), all).await.is_err());
+    done.get()
+}
+
+#[tokio::test(start_paused = true)]
+async fn beside_an_idle_log_all_places_are_used_all_the_time() {
+    assert_eq!(steps(&Throttle::new(STEPS_MAX), || (7, 7), ms(60)).await, 3 * ROUNDS);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_trickle_of_writes_costs_little() {
+    for (period, latency, each) in [(100, 3, 60), (20, 3, 60), (200, 40, 900)] {
+        let log = writes(ms(period), ms(latency));
+        let done = steps(&Throttle::new(STEPS_MAX), log, ms(each)).await;
+        assert!(done >= 3 * ROUNDS * 3 / 4, "{done} beside a write every {period} ms");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn beside_a_steady_load_single_steps_have_a_third_of_the_time() {
+    // One client that writes again at once: with a quick disk, and with a slow one.
+    for (latency, each) in [(1, 60), (40, 900)] {
+        let throttle = Throttle::new(STEPS_MAX);
+        let done = steps(&throttle, writes(ms(latency), ms(latency)), ms(each)).await;
+        assert!(done.abs_diff(ROUNDS / 3) <= 3, "{done} beside writes of {latency} ms");
+        // The full speed is back when the load ends.
+        let done = steps(&throttle, || (0, 0), ms(each)).await;
+        assert_eq!(done, 3 * ROUNDS);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn puts_do_not_wait_for_their_own_entries() {
+    let (throttle, last, begun) = (Throttle::new(STEPS_MAX), Cell::new(0), Instant::now());
+    let put = async || {
+        for _ in 0..ROUNDS {
+            let _step = throttle.step(|| (last.get(), last.get()), true).await;
+            sleep(ms(2)).await;
+            last.set(last.get() + 1);
+        }
+    };
+    join_all((0..STEPS_MAX).map(|_| put())).await;
+    assert_eq!(begun.elapsed(), ms(2) * ROUNDS);
+}
+
+#[tokio::test(start_paused = true)]
+async fn entries_that_never_came_do_not_hide_a_later_load() {
+    let throttle = Throttle::new(STEPS_MAX);
+    for _ in 0..100_000 {
+        throttle.step(|| (0, 0), true).await;
+    }
+    assert!(steps(&throttle, writes(ms(1), ms(1)), ms(60)).await < ROUNDS / 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn neither_a_stuck_log_nor_a_stuck_step_stops_the_work() {
+    let throttle = Throttle::new(STEPS_MAX);
+    let step = throttle.step(|| (0, 1), false).await;
+    sleep(100 * REST_MAX).await;
+    drop(step);
+    let begun = Instant::now();
+    throttle.step(|| (0, 1), false).await;
+    assert_eq!(begun.elapsed(), REST_MAX);
+}

@@ -305,18 +305,11 @@ impl<F: FnMut(yamux::Stream)> Driver<F> {
 
     /// The next request for a stream whose caller still waits.
     fn next_open(&mut self, cx: &mut Context<'_>) -> Option<oneshot::Sender<yamux::Stream>> {
-        loop {
-            let open = match self.waiting.take() {
-                Some(open) => open,
-                None => match self.opens.poll_recv(cx) {
-                    Poll::Ready(Some(open)) => open,
-                    Poll::Ready(None) | Poll::Pending => return None,
-                },
-            };
-            if !open.is_closed() {
-                return Some(open);
-            }
+        while self.waiting.as_ref().is_none_or(oneshot::Sender::is_closed) {
+            let Poll::Ready(Some(open)) = self.opens.poll_recv(cx) else { return None };
+            self.waiting = Some(open);
         }
+        self.waiting.take()
     }
 }
 

@@ -9,15 +9,13 @@ use std::{
 /// The shortest time between two warnings.
 const INTERVAL: Duration = Duration::from_secs(1);
 
+/// The time of the last warning, and the number suppressed since.
 #[derive(Default)]
-pub(crate) struct Notices {
-    /// The time of the last warning, and the number suppressed since.
-    said: Mutex<(Option<Instant>, u64)>,
-}
+pub(crate) struct Notices(Mutex<(Option<Instant>, u64)>);
 
 impl Notices {
     pub(crate) fn say(&self, what: Arguments<'_>) {
-        let mut said = self.said.lock();
+        let mut said = self.0.lock();
         if said.0.is_some_and(|at| at.elapsed() < INTERVAL) {
             said.1 += 1;
             return;

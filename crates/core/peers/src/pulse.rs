@@ -2,13 +2,11 @@
 //!
 //! Progress is measured below TLS, because TLS accepts bytes into its own buffer without sending them.
 
+use parking_lot::Mutex;
 use std::{
     io::{self, IoSlice},
     pin::Pin,
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering::Relaxed},
-    },
+    sync::Arc,
     task::{Context, Poll, ready},
     time::{Duration, Instant},
 };
@@ -17,40 +15,32 @@ use tokio::io::{AsyncRead, AsyncWrite, BufReader, ReadBuf};
 /// TLS asks for 4 KiB at a time. Without a buffer, each of these reads is a system call.
 const READ_BYTES: usize = 64 << 10;
 
-/// When bytes moved last, in milliseconds since `start`.
+/// When bytes moved last.
 pub(crate) struct Pulse {
-    start: Instant,
-    heard_ms: AtomicU64,
-    /// The time since which writes are blocked; `u64::MAX` while they are not.
-    stuck_ms: AtomicU64,
+    heard: Mutex<Instant>,
+    /// The time since which writes are blocked.
+    stuck: Mutex<Option<Instant>>,
 }
 
 impl Pulse {
     pub(crate) fn new() -> Self {
-        let stuck_ms = AtomicU64::new(u64::MAX);
-        Self { start: Instant::now(), heard_ms: AtomicU64::new(0), stuck_ms }
+        Self { heard: Mutex::new(Instant::now()), stuck: Mutex::default() }
     }
 
     /// The time since the last byte arrived.
     pub(crate) fn silence(&self) -> Duration {
-        Duration::from_millis(self.now_ms().saturating_sub(self.heard_ms.load(Relaxed)))
+        self.heard.lock().elapsed()
     }
 
     /// How long writes have been blocked.
     pub(crate) fn stall(&self) -> Duration {
-        Duration::from_millis(self.now_ms().saturating_sub(self.stuck_ms.load(Relaxed)))
+        self.stuck.lock().map_or(Duration::ZERO, |since| since.elapsed())
     }
 
-    fn now_ms(&self) -> u64 {
-        self.start.elapsed().as_millis() as u64
-    }
-
-    fn wrote<T>(&self, poll: &Poll<T>) {
-        if poll.is_ready() {
-            self.stuck_ms.store(u64::MAX, Relaxed);
-        } else {
-            self.stuck_ms.fetch_min(self.now_ms(), Relaxed);
-        }
+    fn wrote<T>(&self, poll: Poll<T>) -> Poll<T> {
+        let mut stuck = self.stuck.lock();
+        *stuck = poll.is_pending().then(|| stuck.unwrap_or_else(Instant::now));
+        poll
     }
 }
 
@@ -75,7 +65,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for Watched<T> {
         let before = buffer.filled().len();
         ready!(Pin::new(&mut self.io).poll_read(cx, buffer))?;
         if buffer.filled().len() > before {
-            self.pulse.heard_ms.store(self.pulse.now_ms(), Relaxed);
+            *self.pulse.heard.lock() = Instant::now();
         }
         Poll::Ready(Ok(()))
     }
@@ -88,8 +78,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Watched<T> {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let poll = Pin::new(&mut self.io).poll_write(cx, bytes);
-        self.pulse.wrote(&poll);
-        poll
+        self.pulse.wrote(poll)
     }
 
     fn poll_write_vectored(
@@ -98,8 +87,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Watched<T> {
         pieces: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let poll = Pin::new(&mut self.io).poll_write_vectored(cx, pieces);
-        self.pulse.wrote(&poll);
-        poll
+        self.pulse.wrote(poll)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -139,7 +127,7 @@ mod tests {
             there.acceptor().unwrap().accept(far)
         );
         let (mut near, mut far) = (near.unwrap(), far.unwrap());
-        let stuck = || pulse.stuck_ms.load(Relaxed) != u64::MAX;
+        let stuck = || pulse.stuck.lock().is_some();
         assert!(!stuck());
         // More than the pipe below TLS holds, and less than TLS buffers.
         near.write_all(&[1; 8 << 10]).await.unwrap();

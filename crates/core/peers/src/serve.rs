@@ -2,17 +2,17 @@
 
 use crate::{
     Handler, PeerRole, Pipe,
-    frame::{FrameError, Reader, Tag},
+    frame::{FrameError, Head, Tag},
     header::{Form, HEADER_BYTES, Header},
     limits,
-    link::{Channel, Link},
+    link::{Channel, Link, StreamReader},
     shared::Shared,
 };
 use althing_protocol::{Error, Kind as ErrorKind};
 use bytes::Bytes;
 use futures::FutureExt;
 use std::{panic::AssertUnwindSafe, sync::Arc};
-use tokio::{io::AsyncRead, sync::OwnedSemaphorePermit, time::timeout};
+use tokio::{sync::OwnedSemaphorePermit, time::timeout};
 
 /// The limit on the peer's open streams, by its current role.
 pub(crate) fn streams_max(handler: &dyn Handler, link: &Link) -> usize {
@@ -33,8 +33,7 @@ fn body_max(handler: &dyn Handler, link: &Link) -> usize {
 
 /// Serves one stream to its end.
 pub(crate) async fn serve(shared: Arc<Shared>, link: Arc<Link>, mut channel: Channel) {
-    let Ok(Ok(Some(header))) = timeout(limits::HEADER_MAX, header(&mut channel.reader)).await
-    else {
+    let Ok(Some(header)) = timeout(limits::HEADER_MAX, header(&mut channel.reader)).await else {
         tracing::debug!(peer = %link.key, "a stream without a header; it is closed");
         return;
     };
@@ -61,14 +60,10 @@ pub(crate) async fn serve(shared: Arc<Shared>, link: Arc<Link>, mut channel: Cha
     }
 }
 
-async fn header<R: AsyncRead + Unpin>(
-    reader: &mut Reader<R>,
-) -> Result<Option<Header>, FrameError> {
-    let head = reader.head().await?;
-    if head.tag != Tag::Data || head.len != HEADER_BYTES {
-        return Ok(None);
-    }
-    Ok(Header::decode(&reader.body(head).await?))
+async fn header(reader: &mut StreamReader) -> Option<Header> {
+    let fits = |head: &Head| head.tag == Tag::Data && head.len == HEADER_BYTES;
+    let head = reader.head().await.ok().filter(fits)?;
+    Header::decode(&reader.body(head).await.ok()?)
 }
 
 async fn call(handler: Arc<dyn Handler>, link: Arc<Link>, header: Header, mut channel: Channel) {

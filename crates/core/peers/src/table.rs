@@ -76,10 +76,6 @@ pub(crate) enum Next {
 }
 
 impl Slot {
-    fn new(address: &str) -> Self {
-        Self { address: address.to_owned(), ..Self::default() }
-    }
-
     fn dialling(&mut self, id: u64) -> Option<&mut Dialling> {
         match &mut self.state {
             State::Dialling(dialling) if dialling.id == id => Some(dialling),
@@ -117,7 +113,7 @@ impl Table {
 
     /// The connection with `to`, or the next step towards one. A new dial gets a child token of `stop`.
     pub(crate) fn next(&mut self, to: &Peer, now: Instant, stop: &CancellationToken) -> Next {
-        let slot = self.slots.entry(to.key).or_insert_with(|| Slot::new(&to.address));
+        let slot = self.slots.entry(to.key).or_default();
         match &slot.state {
             State::Connected(link) => return Next::Connected(link.clone()),
             State::Dialling(dialling) => return Next::Wait(dialling.outcome.subscribe()),
@@ -167,7 +163,7 @@ impl Table {
     /// Decides on a connection that the peer dialled. Calls `link` only if the connection is welcome.
     pub(crate) fn accept(
         &mut self,
-        Peer { key, address }: &Peer,
+        Peer { key, .. }: &Peer,
         source: Source,
         boot: u64,
         handler: &dyn Handler,
@@ -177,7 +173,7 @@ impl Table {
             Ok(standing) => standing,
             Err(refusal) => return Verdict::Refused(refusal),
         };
-        let slot = self.slots.entry(*key).or_insert_with(|| Slot::new(address));
+        let slot = self.slots.entry(*key).or_default();
         let ours_stays = self.me < *key;
         match &slot.state {
             State::Dialling(dialling) if ours_stays && dialling.greeted => return Verdict::Yield,

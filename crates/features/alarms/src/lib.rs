@@ -87,8 +87,8 @@ impl Alarms {
         receivers: Arc<dyn Receivers>,
     ) -> Arc<Self> {
         Arc::new(Self {
-            needs: store::Store::new(Arc::clone(&node.realm), node.key.clone()),
-            automations: store::Store::new(Arc::clone(&node.realm), node.key.clone()),
+            needs: store::Store::new(Arc::clone(&capsules)),
+            automations: store::Store::new(Arc::clone(&capsules)),
             reports: Default::default(),
             capsules,
             actors: Actors::new(Arc::clone(&node.realm), node.key.clone()),

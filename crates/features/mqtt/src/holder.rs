@@ -24,7 +24,7 @@ const LOOK: Duration = Duration::from_millis(500);
 /// The pause after a failure doubles, from the first of these times to the second.
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
 /// The folder in which the crate `alarms` keeps the automations.
-const AUTOMATIONS: &str = "/.althing/nodes/automations/";
+pub const AUTOMATIONS: &str = "/.althing/nodes/automations/";
 /// With an election and a new connection, an automation then has readings again within ten seconds.
 const SHORT_LEASE: Duration = Duration::from_secs(5);
 

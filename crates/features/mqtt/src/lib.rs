@@ -38,6 +38,7 @@ mod settings;
 mod status;
 mod topic;
 
+pub use holder::AUTOMATIONS;
 pub use input::{Input, NODE};
 pub use mqtt::Mqtt;
 pub use settings::{Broker, CERTIFICATES_BYTES_MAX};

@@ -122,11 +122,7 @@ pub(super) async fn grant(
     let new = wanted.iter().filter(|grant| held.iter().all(|it| it.1 != **grant)).map(sys::grant);
     let old = held.iter().filter(|it| !wanted.contains(&it.1)).map(|it| sys::revoke(it.0));
     // One at a time: a caller that may not grant must leave the old grants in place.
-    for change in Vec::from_iter(new.chain(old)) {
-        let mut outcomes = context.authority.submit(&context.caller, vec![change]).await?;
-        outcomes.pop().unwrap_or_default().into_output()?;
-    }
-    Ok(())
+    context.submit_each(Vec::from_iter(new.chain(old))).await
 }
 
 /// One key for each realm key, the newest first.

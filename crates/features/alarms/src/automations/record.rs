@@ -74,6 +74,7 @@ pub(super) struct Sight<'a> {
 
 impl Stored for Record {
     const NOUN: &str = "automation";
+    const FOLDER: &str = althing_mqtt::AUTOMATIONS;
 
     fn is_set_as(&self, other: &Self) -> bool {
         (&self.rule, &self.author, self.is_paused) == (&other.rule, &other.author, other.is_paused)

@@ -71,6 +71,7 @@ pub(super) enum End {
 
 impl Stored for Record {
     const NOUN: &str = "alarm";
+    const FOLDER: &str = "/.althing/nodes/alarms/";
 
     fn is_set_as(&self, other: &Self) -> bool {
         (&self.rule, self.removed) == (&other.rule, other.removed)

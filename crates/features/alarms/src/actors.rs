@@ -3,19 +3,17 @@
 use crate::access::missing_grants;
 use crate::data::{Message, State};
 use crate::shown::Hindrance;
-use althing_operations::{Authority, Caller, Context, Need, Operation};
+use althing_operations::{Authority, Caller, Context, Need, Op, Operation};
 use althing_protocol::{Error, Kind, Result, SecretKey, actor, json::canonical_value, v1};
-use althing_realm::outputs::{
-    actors::{ActorPage, StateOutput},
-    programs::Program,
-};
-use althing_realm::{Freshness, Realm};
+use althing_realm::api::{ACTOR_LIST, ACTOR_STATE};
+use althing_realm::{Freshness, Realm, blocking_with, outputs::actors::StateOutput};
 use futures::future::BoxFuture;
 use prost::Message as _;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::Mutex;
+use v1::image_info::Kind::Actor;
 
 /// The id of the shipped program.
 pub(crate) const PROGRAM: &str = "alarm";
@@ -27,10 +25,6 @@ pub const INSTALL: &str = "althing packages install alarm";
 pub(crate) const UNDER: &str = ".althing/alarms";
 /// Alarms of a realm, with the removed ones that still owe a notice.
 pub(crate) const ALARMS_MAX: usize = 256;
-
-const LIST: &str = "query:actor.list.v1";
-const STATE: &str = "query:actor.state.v1";
-const SHOW_PROGRAM: &str = "query:program.show.v1";
 
 /// All alarms at one entry of the log.
 #[derive(Default)]
@@ -64,16 +58,14 @@ impl Roster {
 pub(crate) struct Actors {
     pub(crate) realm: Arc<Realm>,
     secret: SecretKey,
-    /// The realm shows actors and programs only through its queries.
+    /// The realm shows actors only through its queries.
     queries: Vec<Operation>,
     last: Mutex<Option<Arc<Roster>>>,
 }
 
 impl Actors {
     pub(crate) fn new(realm: Arc<Realm>, secret: SecretKey) -> Self {
-        let mut queries = realm.operations();
-        queries.retain(|it| [LIST, STATE, SHOW_PROGRAM].contains(&it.descriptor().name.as_str()));
-        Self { realm, secret, queries, last: Mutex::default() }
+        Self { queries: realm.operations(), realm, secret, last: Mutex::default() }
     }
 
     /// The time by the log's clock, which the timers follow.
@@ -90,15 +82,16 @@ impl Actors {
 
     /// All alarms. Only the states that have changed since the last call are read.
     pub(crate) async fn roster(&self, read: Freshness) -> Result<Arc<Roster>> {
-        let index = self.realm.view(read).await?.applied().index;
-        let mut last = self.last.lock().await;
+        let view = self.realm.view(read).await?;
+        let (index, mut last) = (view.applied().index, self.last.lock().await);
         if let Some(roster) = last.as_ref().filter(|roster| roster.index >= index) {
             return Ok(Arc::clone(roster));
         }
-        let mut roster = Roster { index, unfit: self.unfit().await?, alarms: BTreeMap::new() };
+        let program = blocking_with(&self.realm, move |it| it.program(&view, PROGRAM)).await?;
+        let mut roster = Roster { index, unfit: unfit(program), alarms: BTreeMap::new() };
         // Two nodes may each set the last alarm that has room.
         let input = json!({"program": PROGRAM, "under": UNDER, "limit": 2 * ALARMS_MAX});
-        for info in self.ask::<ActorPage>(LIST, input).await?.actors {
+        for info in self.ask(ACTOR_LIST, input).await?.actors {
             let Some(name) = info.actor.strip_prefix(&id("")) else { continue };
             let (hash, runs) = (info.state_hash, info.status == "running");
             let kept = match last.as_ref().and_then(|last| last.alarms.get(name)) {
@@ -116,7 +109,7 @@ impl Actors {
     }
 
     async fn read(&self, name: &str) -> Result<Kept> {
-        match self.ask::<StateOutput>(STATE, json!({"actor": id(name)})).await {
+        match self.ask(ACTOR_STATE, json!({"actor": id(name)})).await {
             Ok(StateOutput { hash, state, .. }) => {
                 let state = state.and_then(|state| serde_json::from_value(state).ok());
                 Ok(Kept { hash, runs: true, state: state.map(Arc::new) })
@@ -129,36 +122,12 @@ impl Actors {
         }
     }
 
-    async fn unfit(&self) -> Result<Option<Hindrance>> {
-        let program = match self.ask::<Program>(SHOW_PROGRAM, json!({"program": PROGRAM})).await {
-            Err(error) if error.kind == Kind::NotFound => {
-                return Ok(Some(Hindrance::new("the realm lacks the program alarm", INSTALL)));
-            }
-            program => program?,
-        };
-        let image = program.active.as_ref().or(program.staged.as_ref());
-        let is_ours =
-            image.is_some_and(|it| it.kind == "actor" && it.manifest.description == DESCRIPTION);
-        let replace = format!("{INSTALL} --replace");
-        Ok(if !is_ours {
-            let reason = "another program has the name alarm; first deploy that one under another name, with \
-                          `althing deploy --as`, and remove it";
-            Some(Hindrance::new(reason, replace))
-        } else if program.active.is_none() {
-            Some(Hindrance::new("the program alarm is staged, but not active", replace))
-        } else {
-            let disabled = Hindrance::new("the program alarm is disabled", "althing enable alarm");
-            program.disabled.map(|_| disabled)
-        })
-    }
-
-    async fn ask<T: DeserializeOwned>(&self, name: &str, input: Value) -> Result<T> {
-        let query = self.queries.iter().find(|query| query.descriptor().name == name);
-        let query = query.ok_or_else(|| Error::internal(format!("{name}: the realm lacks it")))?;
+    async fn ask<I, O: DeserializeOwned>(&self, op: Op<I, O>, input: Value) -> Result<O> {
+        let query = self.queries.iter().find(|query| query.descriptor().name == op.name());
+        let query = query.ok_or_else(|| Error::internal(format!("{op}: the realm lacks it")))?;
         let caller = Caller { key: self.secret.public(), name: "alarms".into() };
         let context = Context { caller, read: Freshness::Local, authority: Arc::new(OwnState) };
-        serde_json::from_value(query.run(context, input).await?)
-            .map_err(|error| Error::internal(format!("output of {name}: {error}")))
+        op.decode(&query.run(context, input).await?)
     }
 
     /// Delivers `message`, and waits until the actor has taken it.
@@ -205,6 +174,24 @@ impl Actors {
             last = outcome.into_output()?;
         }
         Ok(last)
+    }
+}
+
+fn unfit(program: Option<v1::ProgramInfo>) -> Option<Hindrance> {
+    let Some(v1::ProgramInfo { active, staged, disabled, .. }) = program else {
+        return Some(Hindrance::new("the realm lacks the program alarm", INSTALL));
+    };
+    let image = active.as_ref().or(staged.as_ref());
+    let manifest = image.filter(|it| it.kind() == Actor).and_then(|it| it.manifest.as_ref());
+    let replace = format!("{INSTALL} --replace");
+    if manifest.is_none_or(|it| it.description != DESCRIPTION) {
+        let reason = "another program has the name alarm; first deploy that one under another name, with \
+                      `althing deploy --as`, and remove it";
+        Some(Hindrance::new(reason, replace))
+    } else if active.is_none() {
+        Some(Hindrance::new("the program alarm is staged, but not active", replace))
+    } else {
+        disabled.map(|_| Hindrance::new("the program alarm is disabled", "althing enable alarm"))
     }
 }
 

@@ -17,7 +17,7 @@ pub(crate) const OUT_ENTRIES_MAX: usize = 4_096;
 const PREFIX: &str = "althing-attempt-";
 
 pub(crate) struct Workspace {
-    dir: PathBuf,
+    pub(crate) dir: PathBuf,
     /// The directory, locked for this worker.
     handle: File,
     reserve_bytes: u64,
@@ -44,10 +44,6 @@ impl Workspace {
             }
         }
         Ok(Self { dir: dir.canonicalize().map_err(failed)?, handle, reserve_bytes })
-    }
-
-    pub(crate) fn dir_of(&self, held: v1::JobHeld) -> PathBuf {
-        self.dir.join(name_of(held))
     }
 
     pub(crate) fn check_room(&self) -> Result<()> {

@@ -75,7 +75,7 @@ impl Attempt {
             spec: job.spec.clone().unwrap_or_default(),
             job,
             held,
-            dir: worker.workspace.dir_of(held),
+            dir: worker.workspace.dir.join(workspace::name_of(held)),
             news: Mutex::default(),
             safe_until: watch::Sender::new(claimed + worker.settings.lease()),
             over: CancellationToken::new(),

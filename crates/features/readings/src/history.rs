@@ -206,11 +206,9 @@ impl Reader<'_> {
             let failed = |Damaged| damaged(&String::from_utf8_lossy(&key));
             let (value, times) = (&stored.value, from_us..to_us);
             match level {
-                Level::Raw => {
-                    self.add(level, run::decode::<Point>(value).map_err(failed)?, times)?
-                }
-                _ => self.add(level, run::decode::<Row>(value).map_err(failed)?, times)?,
-            }
+                Level::Raw => self.add(level, run::decode::<Point>(value).map_err(failed)?, times),
+                _ => self.add(level, run::decode::<Row>(value).map_err(failed)?, times),
+            }?;
             Ok(ControlFlow::Continue(()))
         })
     }

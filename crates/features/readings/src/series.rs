@@ -92,44 +92,24 @@ pub(crate) enum Level {
 impl Level {
     pub(crate) const ALL: [Self; 3] = [Self::Raw, Self::Minute, Self::Hour];
 
-    fn name(self) -> &'static str {
-        match self {
-            Self::Raw => "raw",
-            Self::Minute => "minute",
-            Self::Hour => "hour",
-        }
-    }
-
     /// The time that one value stands for; 0 for a measured one.
     pub(crate) fn row_us(self) -> u64 {
-        match self {
-            Self::Raw => 0,
-            Self::Minute => MINUTE_US,
-            Self::Hour => HOUR_US,
-        }
+        [0, MINUTE_US, HOUR_US][self as usize]
     }
 
     /// The time whose values lie at one key.
     pub(crate) fn key_us(self) -> u64 {
-        match self {
-            Self::Raw => HOUR_US,
-            Self::Minute => DAY_US,
-            Self::Hour => 30 * DAY_US,
-        }
+        [HOUR_US, DAY_US, 30 * DAY_US][self as usize]
     }
 
     /// The level whose values stand for more time.
     pub(crate) fn coarser(self) -> Option<Self> {
-        match self {
-            Self::Raw => Some(Self::Minute),
-            Self::Minute => Some(Self::Hour),
-            Self::Hour => None,
-        }
+        Self::ALL.into_iter().find(|other| *other > self)
     }
 
     /// What the keys of this level begin with.
     pub(crate) fn prefix(self, series: &Series) -> String {
-        format!("{}{}/", series.history(), self.name())
+        format!("{}{}/", series.history(), ["raw", "minute", "hour"][self as usize])
     }
 
     /// The key that has the values of `time_us`. It ends with the second at which its time begins.

@@ -11,10 +11,8 @@ pub(crate) fn summarise(runs: &[Run<Point>], width_us: u64) -> Vec<Run<Row>> {
     let mut summary = Vec::new();
     for run in runs {
         let of_one_row = |a: &Point, b: &Point| a.time_us / width_us == b.time_us / width_us;
-        for points in run.items.chunk_by(of_one_row) {
-            if let Some(row) = row(points, width_us) {
-                run::push(&mut summary, &run.head, row);
-            }
+        for row in run.items.chunk_by(of_one_row).filter_map(|points| row(points, width_us)) {
+            run::push(&mut summary, &run.head, row);
         }
     }
     summary

@@ -59,15 +59,12 @@ impl Extensions {
             for ids in self.realm().open_jobs_of(author).await?.chunks(BATCH_PAYLOADS_MAX) {
                 let cancels = ids.iter().copied().map(jobs::cancel).collect();
                 let outcomes = context.authority.submit(&context.caller, cancels).await?;
-                outcomes.into_iter().try_for_each(check_is_ended)?;
+                let mut errors = outcomes.into_iter().filter_map(|it| it.into_output().err());
+                // A worker may have finished the job meanwhile.
+                let failure = errors.find(|it| !matches!(it.kind, Kind::Conflict | Kind::NotFound));
+                failure.map_or(Ok(()), Err)?;
             }
         }
         Ok(())
     }
-}
-
-/// A worker may have finished the job meanwhile.
-fn check_is_ended(outcome: v1::Outcome) -> Result<()> {
-    let is_failure = |error: &Error| !matches!(error.kind, Kind::Conflict | Kind::NotFound);
-    outcome.into_output().err().filter(is_failure).map_or(Ok(()), Err)
 }

@@ -13,6 +13,7 @@ use std::sync::{Arc, Weak};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+#[derive(Default)]
 pub(crate) struct SharedState {
     pub(crate) name: String,
     pub(crate) record: watch::Sender<Arc<Record>>,
@@ -29,23 +30,11 @@ pub(crate) struct SharedState {
     pub(crate) ended: CancellationToken,
 }
 
-fn listening(record: &Record) -> Listening {
-    record.running().map(|version| Arc::new(Interests::of(&version.manifest)))
-}
-
 impl SharedState {
     pub(crate) fn new(name: String, record: Record, ended: CancellationToken) -> Arc<Self> {
-        Arc::new(Self {
-            name,
-            listening: watch::Sender::new(listening(&record)),
-            record: watch::Sender::new(Arc::new(record)),
-            queue: Mutex::default(),
-            lease: Mutex::default(),
-            loading: tokio::sync::Mutex::default(),
-            lines: Arc::default(),
-            journal: Journal::default(),
-            ended,
-        })
+        let shared_state = Self { name, ended, ..Self::default() };
+        shared_state.tell(record);
+        Arc::new(shared_state)
     }
 
     pub(crate) fn record(&self) -> Arc<Record> {
@@ -54,7 +43,8 @@ impl SharedState {
 
     /// The record has changed.
     pub(crate) fn tell(&self, record: Record) {
-        self.listening.send_replace(listening(&record));
+        let interests = record.running().map(|version| Interests::of(&version.manifest));
+        self.listening.send_replace(interests.map(Arc::new));
         self.record.send_replace(Arc::new(record));
     }
 

@@ -30,7 +30,7 @@ const LEASE_S: u32 = 300;
 
 pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
     let example = json!({"account": "home", "source": {"address": "imaps://127.0.0.1", "credential": "home"}});
-    let mut all = vec![
+    vec![
         Operation::local_action(
             api::MAIL_FETCH,
             "Stores the new messages of an IMAP mailbox as capsules, each once.",
@@ -64,9 +64,8 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
             Need::new(SYS, "list").at("/.althing/mail"),
             with(mail, |mail, context, _| async move { status::read(&mail, context.read).await }),
         ),
-    ];
-    all.extend(parse::operations(&mail.capsules));
-    all
+        parse::operation(&mail.capsules),
+    ]
 }
 
 /// A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path.

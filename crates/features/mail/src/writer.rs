@@ -62,10 +62,6 @@ fn progress_key(path: &str, account: &str) -> String {
     attached::key(path, &format!("mail/accounts/{account}"))
 }
 
-fn mark_key(path: &str, identity: &Identity) -> String {
-    attached::key(path, &format!("mail/seen/{}", identity.hash))
-}
-
 /// The progress and its revision. Damage costs only downloads, because the marks recognise the messages. Blocks.
 pub(crate) fn progress(view: &View, path: &str, account: &str) -> Result<(Progress, u64)> {
     Ok(kv::get(view, &progress_key(path, account))?.map_or_else(Default::default, |stored| {
@@ -150,8 +146,8 @@ impl MessageWriter {
             let mut new = BTreeMap::new();
             for message in messages {
                 let identity = Identity::of(&message);
-                let (path, mark) =
-                    (format!("{folder}/{}", identity.file_name), mark_key(&folder, &identity));
+                let path = format!("{folder}/{}", identity.file_name);
+                let mark = attached::key(&folder, &format!("mail/seen/{}", identity.hash));
                 // A message without a mark lies at its path if a person has moved the whole folder here.
                 if kv::get(&view, &mark)?.is_none() && kv::get(&view, &path)?.is_none() {
                     new.entry(path).or_insert((mark, message));

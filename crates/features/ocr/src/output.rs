@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The text of a picture or PDF.
-#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct OcrOutput {
     /// The rows as printed. One space joins the lines of a row. An empty row parts two pages.
     pub text: String,
@@ -25,16 +25,9 @@ pub struct OcrOutput {
 }
 
 impl OcrOutput {
-    pub(crate) fn new(outline: Outline) -> Self {
-        Self {
-            text: String::new(),
-            lines: Vec::new(),
-            pages: Vec::new(),
-            page_count: outline.page_count,
-            provider: "local".into(),
-            model: "none".into(),
-            attachments: outline.attachments,
-        }
+    pub(crate) fn new(Outline { page_count, attachments, .. }: Outline) -> Self {
+        let (provider, model) = ("local".into(), "none".into());
+        Self { page_count, attachments, provider, model, ..Self::default() }
     }
 
     pub(crate) fn push(&mut self, sheet: Sheet) {

@@ -1,7 +1,7 @@
 //! Queries about extensions.
 
 use crate::{Audit, Extension, Extensions, Logs, api, peer_service::Question};
-use althing_operations::{Context, Need, Operation, with};
+use althing_operations::{Need, Operation, with};
 use althing_protocol::{Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,11 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             api::EXTENSION_LIST,
             "Lists the extensions, with their states, instances, lags, versions and grants.",
             Need::new(SYS, "programs"),
-            with(extensions, list),
+            with(extensions, |this, context, ListInput { name }| async move {
+                let mut extensions = this.list(context.read, name).await?;
+                this.add_lags(&mut extensions).await;
+                Ok(ExtensionList { extensions })
+            }),
         ),
         Operation::needing(
             api::EXTENSION_AUDIT,
@@ -60,14 +64,4 @@ pub struct InstanceInput {
 pub struct ExtensionList {
     /// The extensions, by name.
     pub extensions: Vec<Extension>,
-}
-
-async fn list(
-    extensions: Arc<Extensions>,
-    context: Context,
-    input: ListInput,
-) -> Result<ExtensionList> {
-    let mut shown = extensions.list(context.read, input.name).await?;
-    extensions.add_lags(&mut shown).await;
-    Ok(ExtensionList { extensions: shown })
 }

@@ -16,12 +16,14 @@ use serde_json::Value;
 use std::sync::Arc;
 
 pub(crate) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
-    let mut all = look::operations(extensions);
-    all.extend(stage::operations(extensions));
-    all.extend(life::operations(extensions));
-    all.extend(grants::operations(extensions));
-    all.extend(events::operations(extensions));
-    all
+    let files = [
+        look::operations,
+        stage::operations,
+        life::operations,
+        grants::operations,
+        events::operations,
+    ];
+    files.into_iter().flat_map(|operations| operations(extensions)).collect()
 }
 
 /// An extension.

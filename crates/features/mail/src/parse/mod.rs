@@ -40,18 +40,16 @@ struct Parser {
     turns: Arc<Semaphore>,
 }
 
-pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
     let parser =
         Parser { capsules: Arc::clone(capsules), turns: Arc::new(Semaphore::new(AT_ONCE_MAX)) };
-    vec![
-        Operation::needing(
-            "query:mail.parse.v1",
-            "Gives the headers, the text and the attachments of a mail.",
-            Need::new("node", "mail_parse"),
-            with(&Arc::new(parser), parse),
-        )
-        .example(json!({"path": "/receipts/order.eml"})),
-    ]
+    Operation::needing(
+        "query:mail.parse.v1",
+        "Gives the headers, the text and the attachments of a mail.",
+        Need::new("node", "mail_parse"),
+        with(&Arc::new(parser), parse),
+    )
+    .example(json!({"path": "/receipts/order.eml"}))
 }
 
 /// A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`.

@@ -4,11 +4,11 @@
 
 use crate::letter::{Greeting, PUSH};
 use althing_client::{Endpoint, Token, write_secret};
-use althing_protocol::{Error, PublicKey, RealmId, Result, check_address, text_of};
+use althing_protocol::{Error, PublicKey, RealmId, Result, check_address, if_exists, text_of};
 use althing_realm::blocking;
 use std::path::PathBuf;
 use std::time::Duration;
-use std::{fmt, fs, io, str::FromStr};
+use std::{fmt, fs, str::FromStr};
 
 /// For the answer to `GET /push`.
 const GREETING_WAIT: Duration = Duration::from_secs(10);
@@ -116,11 +116,9 @@ impl HubOptions {
         let damaged = |why: &dyn fmt::Display| {
             Error::invalid(format!("{what}: {why}; set cluster.hub_key, or delete the file"))
         };
-        let text = match fs::read(&self.pin_file) {
-            Ok(bytes) => text_of(&what, bytes)?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(damaged(&error)),
-        };
+        let bytes = if_exists(fs::read(&self.pin_file)).map_err(|error| damaged(&error))?;
+        let Some(bytes) = bytes else { return Ok(None) };
+        let text = text_of(&what, bytes)?;
         let pair = text.trim().split_once(char::is_whitespace);
         let pair = pair.and_then(|(url, key)| Some((url.parse().ok()?, key.trim().parse().ok()?)));
         let (address, key): (HubAddress, _) =

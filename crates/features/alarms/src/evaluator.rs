@@ -122,7 +122,7 @@ impl RuleEvaluator {
             Sight::Blank(reason) => (Some(Cause::Silent), None, reason),
             Sight::Foreign(reason) => (Some(Cause::Silent), None, Some(reason)),
         };
-        let lasted_ms = self.lasted_ms(state, rule, cause, now)?;
+        let lasted_ms = self.lasted_ms(state, cause, now)?;
         let (after, at_ms) = (state.changes, now.log_ms);
         let Some(cause) = cause else {
             return Some(Message::Back { value: value?, after, at_ms });
@@ -167,14 +167,8 @@ impl RuleEvaluator {
     }
 
     /// For how long `cause` has lasted. None if the actor knows it, or need not hear of it yet.
-    fn lasted_ms(
-        &mut self,
-        state: &State,
-        rule: &Rule,
-        cause: Option<Cause>,
-        now: Now,
-    ) -> Option<u64> {
-        let here_ms = now.watched_ms;
+    fn lasted_ms(&mut self, state: &State, cause: Option<Cause>, now: Now) -> Option<u64> {
+        let (rule, here_ms) = (state.rule.as_ref()?, now.watched_ms);
         let since_ms = self.seen.filter(|(seen, _)| *seen == cause).map_or(here_ms, |(_, ms)| ms);
         self.seen = Some((cause, since_ms));
         self.troubled_ms = cause.map(|_| self.troubled_ms.unwrap_or(here_ms));

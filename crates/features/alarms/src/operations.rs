@@ -161,8 +161,8 @@ pub(crate) async fn unit(alarms: &Alarms, context: Context, series: Series) -> R
                 near.truncate(NEAR_MAX);
             }
         })?;
-        let near: Vec<_> = near.into_iter().map(|(_, known)| known).collect();
-        let hint = if near.is_empty() { String::new() } else { format!("did you mean {}? ", near.join(" or ")) };
+        let near = Vec::from_iter(near.into_iter().map(|(_, known)| known)).join(" or ");
+let hint = if near.is_empty() { near } else { format!("did you mean {near}? ") };
         Err(Error::not_found(format!(
             "series {series}: has no reading; {hint}`althing readings list` shows all series"
         )))
@@ -207,13 +207,9 @@ async fn sweep(alarms: &Alarms, roster: &Roster) -> Result<Arc<Roster>> {
     alarms.actors.roster(Freshness::Linearizable).await
 }
 
-async fn send_trial(
-    alarms: Arc<Alarms>,
-    context: Context,
-    NameInput { name }: NameInput,
-) -> Result<AlarmTrial> {
+async fn send_trial(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmTrial> {
     check_is_member(&alarms)?;
-    let roster = alarms.actors.roster(context.read).await?;
+    let (name, roster) = (input.name, alarms.actors.roster(context.read).await?);
     let records = alarms.needs.all(context.read).await?;
     let rule = match records.get(&name) {
         Some(record) => &record.rule,

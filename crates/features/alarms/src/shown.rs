@@ -28,7 +28,7 @@ pub struct Hindrance {
 }
 
 /// An alarm.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct AlarmShown {
     /// Its name.
     pub name: String,
@@ -68,10 +68,11 @@ pub struct AlarmShown {
 }
 
 /// How an alarm is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum AlarmState {
     /// There is no trouble.
+    #[default]
     Quiet,
     /// There is trouble, which has not lasted long enough.
     Waiting,
@@ -201,10 +202,7 @@ impl AlarmShown {
             mqtt: rule.receivers.iter().any(|to| to == receivers::MQTT),
             rule: words::rule(rule),
             set_by: rule.by.clone(),
-            state: AlarmState::Quiet,
-            trouble: None,
-            since_us: None,
-            failing: Vec::new(),
+            ..Self::default()
         }
     }
 }

@@ -63,9 +63,7 @@ pub(crate) fn text(name: &str, firing: &Firing, notice: &Notice) -> String {
             let detail = detail.map(|detail| format!(" ({detail})")).unwrap_or_default();
             return format!("Alarm {name}: {series} is {}{detail}.", cause(condition, *why));
         }
-        Some(End::Back { value }) => {
-            format!("{series} is back at {}", amount(*value, unit))
-        }
+        Some(End::Back { value }) => format!("{series} is back at {}", amount(*value, unit)),
         Some(End::Superseded) => {
             format!("{series} has other trouble now, and another alarm follows")
         }

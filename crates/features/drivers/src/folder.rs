@@ -45,6 +45,7 @@ impl File {
 pub(crate) struct Listing {
     pub(crate) programs: BTreeMap<String, File>,
     pub(crate) settings: BTreeMap<String, PathBuf>,
+    pub(crate) interpreter: Option<File>,
     /// Says for each other file why the node passes over it.
     pub(crate) notices: Vec<String>,
 }
@@ -54,7 +55,8 @@ pub(crate) fn list(dir: &Path) -> io::Result<Listing> {
     let Some(entries) = if_exists(fs::read_dir(dir))? else { return Ok(Listing::default()) };
     let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
     paths.sort();
-    let mut listing = Listing::default();
+    let mut listing =
+        Listing { interpreter: File::at(dir.join(INTERPRETER)), ..Listing::default() };
     for path in paths {
         let whole = path.file_name().unwrap_or_default().to_string_lossy();
         // Editors and copying programs keep their own files under such names.

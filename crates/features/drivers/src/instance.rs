@@ -152,22 +152,22 @@ impl Instance {
 
     fn call<R: Send + 'static>(&self, run: impl Run<InstanceHost, R>) -> Result<Done<R>, Ended> {
         let begun_us = now_us();
-        let done =
-            self.guest.call(self.version.plan.settings.call_max(), move |store, instance| {
-                let begun = Instant::now();
-                let answer = run(&mut *store, instance);
-                let (took, state) = (begun.elapsed(), store.data_mut());
-                if let Err(flood) = count_calls(&mut state.data) {
-                    return Ok(Err(flood));
-                }
-                Ok(Ok(Done {
-                    answer: answer?,
-                    lights: std::mem::take(&mut state.data.lights),
-                    is_simulated: std::mem::take(&mut state.data.is_simulated),
-                    memory_bytes: state.memory_bytes(),
-                    took,
-                }))
-            });
+        let own = self.version.plan.settings.call_ms_max.map(Duration::from_millis);
+        let done = self.guest.call(own.unwrap_or(limits::CALL_MAX), move |store, instance| {
+            let begun = Instant::now();
+            let answer = run(&mut *store, instance);
+            let (took, state) = (begun.elapsed(), store.data_mut());
+            if let Err(flood) = count_calls(&mut state.data) {
+                return Ok(Err(flood));
+            }
+            Ok(Ok(Done {
+                answer: answer?,
+                lights: std::mem::take(&mut state.data.lights),
+                is_simulated: std::mem::take(&mut state.data.is_simulated),
+                memory_bytes: state.memory_bytes(),
+                took,
+            }))
+        });
         let said = self.said_since(begun_us);
         match done {
             Err(Ended::Failed(reason)) => Err(Ended::Failed(last_words(&said).unwrap_or(reason))),

@@ -54,7 +54,6 @@ pub(crate) fn look(dir: &Path, sections: &BTreeMap<String, Settings>) -> io::Res
     let mut listing = folder::list(dir)?;
     let mut plans =
         Plans { plugins: BTreeMap::new(), notices: std::mem::take(&mut listing.notices) };
-    let interpreter = File::at(dir.join(folder::INTERPRETER));
     let names = listing.programs.keys().chain(listing.settings.keys()).chain(sections.keys());
     for rank in names.map(|name| rank(name)).collect::<BTreeSet<_>>() {
         let name = &rank.1;
@@ -64,7 +63,7 @@ pub(crate) fn look(dir: &Path, sections: &BTreeMap<String, Settings>) -> io::Res
             break;
         }
         let section = sections.get(name).cloned().unwrap_or_default();
-        match wanted(name, section, &listing, interpreter.as_ref()) {
+        match wanted(name, section, &listing) {
             Ok(wanted) => plans.plugins.extend(wanted.map(|wanted| (rank, wanted))),
             Err(notice) => plans.notices.push(notice),
         }
@@ -79,12 +78,7 @@ pub fn first_enabled(dir: &Path, sections: &BTreeMap<String, Settings>) -> Optio
 }
 
 /// None for a plugin that is switched off and has no file. The error is a notice.
-fn wanted(
-    name: &str,
-    section: Settings,
-    listing: &Listing,
-    interpreter: Option<&File>,
-) -> Result<Option<Wanted>, String> {
+fn wanted(name: &str, section: Settings, listing: &Listing) -> Result<Option<Wanted>, String> {
     let path = listing.settings.get(name);
     let (beside, mistake) = match path.map(|path| beside(name, path)).transpose() {
         Ok(beside) => (beside.unwrap_or_default(), None),
@@ -107,7 +101,7 @@ fn wanted(
             "{origin}: waits for {stem}.wasm or {stem}.py in the folder of plugins"
         ));
     };
-    let interpreter = interpreter.filter(|_| file.is_python()).cloned();
+    let interpreter = listing.interpreter.clone().filter(|_| file.is_python());
     Ok(Some(Wanted::On(Ok(Box::new(Plan { file, interpreter, settings, foreign_bus })))))
 }
 

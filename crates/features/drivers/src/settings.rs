@@ -5,7 +5,6 @@ use althing_board::Slope;
 use althing_protocol::limits::each_within;
 use althing_readings::transfer::is_name;
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
 
 /// The settings of one plugin. A key that is not set leaves the choice to the next source.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,9 +105,5 @@ impl Settings {
         }
         let pin = self.edge_pin.or(self.pin).ok_or("edge: has no line to watch; set edge_pin")?;
         Ok(Some((pin, self.edge.unwrap_or(Slope::Both))))
-    }
-
-    pub(crate) fn call_max(&self) -> Duration {
-        self.call_ms_max.map_or(limits::CALL_MAX, Duration::from_millis)
     }
 }

@@ -238,13 +238,10 @@ pub(crate) async fn once<F: Future<Output = Result<(), Trouble>>>(
     })
 }
 
-/// Returns when the broker has acknowledged `message`.
-pub(crate) async fn publish(
-    mqtt: &Mqtt,
-    broker: &Broker,
-    message: Message,
-    retain: bool,
-) -> Result<()> {
-    let send = |sender: Sender| async move { sender.send(&[message], retain).await };
-    once(mqtt, broker, send, drop).await
+impl Message {
+    /// Returns when the broker has acknowledged the message.
+    pub(crate) async fn publish(self, mqtt: &Mqtt, broker: &Broker, retain: bool) -> Result<()> {
+        let send = |sender: Sender| async move { sender.send(&[self], retain).await };
+        once(mqtt, broker, send, drop).await
+    }
 }

@@ -91,13 +91,13 @@ impl Inbox {
 }
 
 /// Records the messages, cycle by cycle.
-pub(crate) async fn record(Holder { mqtt, settings, inbox }: &Holder<'_>) -> Infallible {
+pub(crate) async fn record(holder: &Holder<'_>) -> Infallible {
+    let Holder { mqtt, inbox, .. } = holder;
     let recorder = Recorder::under(mqtt.node.realm.clone(), mqtt.node.key.clone(), NODE.into());
     let mut was_told = None;
     loop {
         let _ = timeout(IDLE_CYCLE, inbox.arrived.notified()).await;
-        let inputs = settings.borrow().inputs.clone();
-        let told = cycle(mqtt, &recorder, &inputs, inbox.take()).await.err();
+        let told = cycle(holder, &recorder).await.err();
         if let Some(error) = told.as_ref().filter(|_| told != was_told) {
             tracing::warn!(%error, "messages of the broker are not recorded as they should be");
         }
@@ -106,12 +106,9 @@ pub(crate) async fn record(Holder { mqtt, settings, inbox }: &Holder<'_>) -> Inf
     }
 }
 
-async fn cycle(
-    mqtt: &Mqtt,
-    recorder: &Recorder,
-    inputs: &Inputs,
-    messages: BTreeMap<String, Messages>,
-) -> Result<()> {
+async fn cycle(Holder { mqtt, settings, inbox }: &Holder<'_>, recorder: &Recorder) -> Result<()> {
+    let inputs = settings.borrow().inputs.clone();
+    let messages = inbox.take();
     let prefix = format!("/readings/{NODE}/");
     let below = prefix.clone();
     let read = mqtt

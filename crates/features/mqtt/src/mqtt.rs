@@ -1,10 +1,7 @@
 //! The handle of MQTT on one node.
 
 use crate::{
-    connection::{self, Message},
-    holder, needs, operations,
-    settings::Settings,
-    topic::check_topic,
+    connection::Message, holder, needs, operations, settings::Settings, topic::check_topic,
 };
 use althing_capsules::Capsules;
 use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode};
@@ -36,7 +33,7 @@ impl Mqtt {
         check_topic(topic)?;
         let Settings { broker, .. } = Settings::now(self).await?;
         let (topic, payload) = (format!("{}/{topic}", broker.topic), body.to_string());
-        connection::publish(self, &broker, Message { topic, payload }, false).await
+        Message { topic, payload }.publish(self, &broker, false).await
     }
 
     /// Checks that [`publish`](Self::publish) has a broker. Sends nothing.

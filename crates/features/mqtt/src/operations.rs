@@ -2,7 +2,7 @@
 
 use crate::{
     Broker, Input, Mqtt, api,
-    connection::{self, Message},
+    connection::Message,
     devices, input, parse_broker,
     settings::{BROKER, Settings},
     topic::check_topic,
@@ -171,7 +171,7 @@ async fn publish(mqtt: Arc<Mqtt>, _: Context, input: PublishInput) -> Result<Not
         return Err(Error::invalid(format!("payload: wants at most {MESSAGE_BYTES_MAX} bytes")));
     }
     let Settings { broker, .. } = Settings::now(&mqtt).await?;
-    connection::publish(&mqtt, &broker, Message { topic, payload }, retain).await?;
+    Message { topic, payload }.publish(&mqtt, &broker, retain).await?;
     Ok(Nothing {})
 }
 

@@ -184,17 +184,11 @@ impl Record {
 
     /// Adds an event, unless the need has only waited.
     fn tell(&mut self, open: &OpenNeed, receivers: &[String], end: Option<End>, at_ms: u64) {
-        let Some(firing) = open.firing.clone() else { return };
+        let OpenNeed { firing: Some(firing), need, since_ms, .. } = open.clone() else { return };
         let id = format!("{firing}-{}", if end.is_some() { "off" } else { "on" });
         let owed = |to: &String| Delivery { to: to.clone(), fate: Fate::Owed, reason: None };
         let notice = Notice { id, at_ms, deliveries: receivers.iter().map(owed).collect() };
-        self.events.push(Event {
-            notice,
-            firing,
-            need: open.need.clone(),
-            since_ms: open.since_ms,
-            end,
-        });
+        self.events.push(Event { notice, firing, need, since_ms, end });
         let older = ..self.events.len().saturating_sub(HISTORY_MAX);
         self.events.extract_if(older, |event| event.notice.owed().next().is_none()).for_each(drop);
         if self.events.len() > EVENTS_MAX {

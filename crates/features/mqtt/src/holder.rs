@@ -59,7 +59,7 @@ async fn ttl(mqtt: &Mqtt, settings: &Settings) -> Result<Duration> {
     let first = |_: &_, view: &_| kv::first(view, AUTOMATIONS, AUTOMATIONS.as_bytes());
     let is_urgent = !settings.inputs.is_empty()
         && mqtt.capsules.look(Freshness::Local, first).await?.is_some()
-        && mqtt.node.realm.status()?.voters >= 3;
+        && mqtt.node.realm.standing()?.members.voters.len() >= 3;
     Ok(if is_urgent { usual.min(SHORT_LEASE) } else { usual })
 }
 

@@ -23,15 +23,13 @@ impl TryFrom<String> for Listen {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        match text.as_str() {
-            "" => Ok(Self(None)),
-            text => text.parse().map(|address| Self(Some(address))).map_err(|_| {
-                format!(
-                    "{text:?} is no address to listen on; wants IP:PORT, like 0.0.0.0:3001, or an \
-                     empty text"
-                )
-            }),
-        }
+        let address = (!text.is_empty()).then(|| text.parse()).transpose();
+        address.map(Self).map_err(|_| {
+            format!(
+                "{text:?} is no address to listen on; wants IP:PORT, like 0.0.0.0:3001, or an \
+                 empty text"
+            )
+        })
     }
 }
 

@@ -9,13 +9,10 @@ use althing_client::shell_word;
 use althing_operations::task::{spawn, spawn_blocking};
 use althing_protocol::{Error, Result};
 use althing_realm::{CLOCK_US_MIN, now_us};
-use std::{
-    fs,
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::{fs, path::Path, time::Duration};
 use tokio_util::task::AbortOnDropHandle;
 
+const FILE: &str = "last-run";
 /// A wrong year is caught, and a house that is empty for a winter is not.
 pub(super) const REST_US_MAX: u64 = 270 * DAY_US;
 /// How often a running node notes the time.
@@ -59,21 +56,18 @@ pub(super) fn leap(last_us: Option<u64>, now_us: u64) -> Option<String> {
 
 /// None if the file is missing or has no number: the guard must not keep a node down by its own damage.
 pub(super) fn read(dir: &Path) -> Option<u64> {
-    fs::read_to_string(path(dir)).ok()?.trim().parse().ok()
+    fs::read_to_string(dir.join(FILE)).ok()?.trim().parse().ok()
 }
 
 /// The next start takes any clock.
 pub(super) fn forget(dir: &Path) -> Result<()> {
-    data_dir::remove(&path(dir))
+    data_dir::remove(&dir.join(FILE))
 }
 
 /// A node with a full disk must start, so a failure is only logged.
 fn note(dir: &Path) {
-    if let Err(error) = data_dir::write_private(&path(dir), format!("{}\n", now_us()).as_bytes()) {
+    let text = format!("{}\n", now_us());
+    if let Err(error) = data_dir::write_private(&dir.join(FILE), text.as_bytes()) {
         tracing::warn!(%error, "the time of this run is not noted");
     }
-}
-
-fn path(dir: &Path) -> PathBuf {
-    dir.join("last-run")
 }

@@ -153,15 +153,11 @@ impl Authority {
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
         let domains = HOME_DOMAINS.iter().chain(&["localhost"]);
         let domains = domains.map(|domain| GeneralSubtree::DnsName((*domain).to_owned()));
-        let networks = HOME_NETWORKS.iter().filter_map(|(address, bits)| {
-            let address = address.parse().ok()?;
-            Some(GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(address, *bits)))
-        });
+        let network =
+            |address, bits| GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(address, bits));
+        let networks = home_networks().map(|(address, bits)| network(address, bits));
         let own = self.names.iter().map(|name| match name.parse::<IpAddr>() {
-            Ok(address) => {
-                let bits = if address.is_ipv4() { 32 } else { 128 };
-                GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(address, bits))
-            }
+            Ok(address) => network(address, if address.is_ipv4() { 32 } else { 128 }),
             Err(_) => GeneralSubtree::DnsName(name.clone()),
         });
         params.name_constraints = Some(NameConstraints {
@@ -197,12 +193,14 @@ fn subject(name: &str) -> Result<SanType> {
 /// Whether `name` means a machine at home in every house.
 fn is_home(name: &str) -> bool {
     if let Ok(address) = name.parse::<IpAddr>() {
-        return HOME_NETWORKS.iter().any(|(network, bits)| {
-            network.parse().is_ok_and(|network| is_within(address, network, *bits))
-        });
+        return home_networks().any(|(network, bits)| is_within(address, network, bits));
     }
     let is_under = |domain: &str| name.strip_suffix(domain).is_some_and(|rest| rest.ends_with('.'));
     name == "localhost" || HOME_DOMAINS.into_iter().any(is_under)
+}
+
+fn home_networks() -> impl Iterator<Item = (IpAddr, u8)> {
+    HOME_NETWORKS.into_iter().filter_map(|(network, bits)| Some((network.parse().ok()?, bits)))
 }
 
 fn is_within(address: IpAddr, network: IpAddr, bits: u8) -> bool {

@@ -19,13 +19,15 @@ const LOOK: Duration = Duration::from_secs(3_600);
 /// The certificate of this node.
 pub(crate) struct Tls {
     source: Source,
-    node: SecretKey,
     current: ArcSwap<Current>,
 }
 
-enum Source {
-    Owner { certificate: PathBuf, key: PathBuf },
-    Node { file: PathBuf, names: Vec<String> },
+/// The owner's certificate if `http` names one, or else one in `file` for `names`.
+struct Source {
+    http: Http,
+    file: PathBuf,
+    names: Vec<String>,
+    node: SecretKey,
 }
 
 /// The certificate in use.
@@ -40,22 +42,14 @@ pub(crate) struct Current {
 }
 
 impl Tls {
-    /// The owner's certificate, or one in `file` for `names`.
     pub(super) fn open(
         http: &Http,
         file: PathBuf,
         names: Vec<String>,
         node: SecretKey,
     ) -> Result<Self> {
-        let source = match http.certificate.as_os_str().is_empty() {
-            true => Source::Node { file, names },
-            false => Source::Owner {
-                certificate: http.certificate.clone(),
-                key: http.certificate_key.clone(),
-            },
-        };
-        let current = ArcSwap::from_pointee(source.read(&node)?);
-        Ok(Self { source, node, current })
+        let source = Source { http: http.clone(), file, names, node };
+        Ok(Self { current: ArcSwap::from_pointee(source.read()?), source })
     }
 
     pub(crate) fn current(&self) -> Arc<Current> {
@@ -66,7 +60,7 @@ impl Tls {
     pub(super) async fn renew(self: Arc<Self>) {
         loop {
             tokio::time::sleep(LOOK).await;
-            match self.source.read(&self.node) {
+            match self.source.read() {
                 Ok(found) if found.certificate == self.current.load().certificate => {}
                 Ok(found) => {
                     self.current.store(Arc::new(found));
@@ -79,27 +73,20 @@ impl Tls {
 }
 
 impl Source {
-    fn read(&self, node: &SecretKey) -> Result<Current> {
-        match self {
-            Self::Owner { certificate, key } => {
-                let chain = CertificateDer::pem_file_iter(certificate)
-                    .and_then(Iterator::collect::<std::result::Result<Vec<_>, _>>);
-                let chain = chain.map_err(refused(certificate))?;
-                let secret = PrivateKeyDer::from_pem_file(key).map_err(refused(key))?;
-                Current::new(chain, secret, None, node).map_err(refused(certificate))
-            }
-            Self::Node { file, names } => {
-                let own = Own::load(file, names)?;
-                let certificates = [&own.certificate, &own.authority.certificate];
-                let chain = certificates.map(|pem| CertificateDer::from_pem_slice(pem.as_bytes()));
-                let chain = chain.into_iter().collect::<std::result::Result<_, _>>();
-                let chain = chain.map_err(refused(file))?;
-                let secret = PrivateKeyDer::from_pem_slice(own.key.as_bytes());
-                let secret = secret.map_err(refused(file))?;
-                Current::new(chain, secret, Some(own.authority.certificate), node)
-                    .map_err(refused(file))
-            }
+    fn read(&self) -> Result<Current> {
+        let Self { http: Http { certificate, certificate_key: key, .. }, file, names, node } = self;
+        if !certificate.as_os_str().is_empty() {
+            let chain = CertificateDer::pem_file_iter(certificate).and_then(Iterator::collect);
+            let chain = chain.map_err(refused(certificate))?;
+            let secret = PrivateKeyDer::from_pem_file(key).map_err(refused(key))?;
+            return Current::new(chain, secret, None, node).map_err(refused(certificate));
         }
+        let own = Own::load(file, names)?;
+        let certificates = [&own.certificate, &own.authority.certificate];
+        let chain = certificates.map(|pem| CertificateDer::from_pem_slice(pem.as_bytes()));
+        let chain = chain.into_iter().collect::<Result<_, _>>().map_err(refused(file))?;
+        let secret = PrivateKeyDer::from_pem_slice(own.key.as_bytes()).map_err(refused(file))?;
+        Current::new(chain, secret, Some(own.authority.certificate), node).map_err(refused(file))
     }
 }
 
@@ -109,7 +96,7 @@ impl Current {
         secret: PrivateKeyDer<'static>,
         authority: Option<String>,
         node: &SecretKey,
-    ) -> std::result::Result<Self, rustls::Error> {
+    ) -> Result<Self, rustls::Error> {
         let certificate = chain.first().cloned().ok_or(rustls::Error::NoCertificatesPresented)?;
         #[expect(
             deprecated,
@@ -122,12 +109,8 @@ impl Current {
             .with_single_cert(chain, secret)?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let signature = CertificateClaim(&certificate).sign(node);
-        Ok(Self {
-            acceptor: TlsAcceptor::from(Arc::new(config)),
-            certificate,
-            signature,
-            authority,
-        })
+        let acceptor = TlsAcceptor::from(Arc::new(config));
+        Ok(Self { acceptor, certificate, signature, authority })
     }
 }
 

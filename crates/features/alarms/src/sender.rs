@@ -2,7 +2,6 @@
 //! holds up only its own notices, and gets them in order.
 
 use crate::Alarms;
-use crate::actors::Roster;
 use crate::data::{Delivery, Fate, Firing, Message, Notice, Rule, State};
 use crate::evaluator::REASON_CHARS_MAX;
 use crate::words;
@@ -33,13 +32,6 @@ pub(crate) enum Outbox {
 pub(crate) struct NoticeSenders(BTreeMap<(String, String), AbortOnDropHandle<()>>);
 
 impl NoticeSenders {
-    /// Starts a sender for each receiver that is owed a notice and has no sender.
-    pub(crate) fn dispatch(&mut self, alarms: &Arc<Alarms>, roster: &Roster) {
-        for (name, state) in roster.states() {
-            owed(state).for_each(|(_, _, owed)| self.start(alarms, name, &owed.to, Outbox::Actor));
-        }
-    }
-
     /// Starts a sender from the alarm `name` to the receiver `to`, unless one runs.
     pub(crate) fn start(&mut self, alarms: &Arc<Alarms>, name: &str, to: &str, outbox: Outbox) {
         let key = (name.to_owned(), to.to_owned());

@@ -2,7 +2,7 @@
 
 use crate::actors::Roster;
 use crate::evaluator::{Now, RuleEvaluator, is_beyond};
-use crate::{Alarms, sender::NoticeSenders};
+use crate::{Alarms, sender::NoticeSenders, sender::Outbox, sender::owed};
 use althing_protocol::{Error, Kind, Result};
 use althing_readings::Reading;
 use althing_realm::{Freshness, View, blocking};
@@ -56,7 +56,9 @@ impl WatchState {
             *senders = NoticeSenders::default();
             return Ok(());
         }
-        senders.dispatch(alarms, &roster);
+        for (name, state) in roster.states() {
+            owed(state).for_each(|(_, _, it)| senders.start(alarms, name, &it.to, Outbox::Actor));
+        }
         let (view, watched) = (actors.realm.view(Freshness::Local).await?, Arc::clone(&roster));
         let (readings, seen_us) = blocking(move || readings(&view, &watched, &seen_us)).await?;
         self.seen_us = seen_us;

@@ -221,7 +221,7 @@ impl Plugin {
 
     /// Asks the instance for its state, and keeps it. If `save` traps, the instance is gone afterwards.
     fn save(&mut self) -> Result<(), String> {
-        self.saved.asked();
+        self.saved.asked = Instant::now();
         match self.instance.as_ref().and_then(Instance::save) {
             None => Ok(()),
             Some(Ok(done)) => self.saved.keep(done.answer),

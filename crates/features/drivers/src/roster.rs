@@ -104,7 +104,9 @@ impl Roster {
                 let card = Plugin::spawn(name, shared)
                     .map_err(|error| format!("{name} waits for a thread: {error}"))?;
                 card.order(Order::Change(plan.clone()));
-                self.plugins.insert(rank.clone(), RunningPlugin::new(card));
+                let ((poll, update), rests_until) = (Default::default(), Instant::now());
+                let plugin = RunningPlugin { card, is_leaving: false, poll, update, rests_until };
+                self.plugins.insert(rank.clone(), plugin);
             }
             (Some(Wanted::Off) | None, Some(plugin)) => {
                 tracing::info!(plugin = name, "a plugin is unloaded");
@@ -140,11 +142,6 @@ impl Roster {
 }
 
 impl RunningPlugin {
-    fn new(card: Arc<Card>) -> Self {
-        let (poll, update) = Default::default();
-        Self { card, is_leaving: false, poll, update, rests_until: Instant::now() }
-    }
-
     pub(crate) fn leave(&mut self) {
         self.is_leaving = true;
         self.card.order(Order::End);

@@ -188,7 +188,11 @@ impl Manifest {
             ));
         }
         if let Placement::Labels(labels) = &self.placement {
-            check_placement(labels).map_err(|error| error.at("manifest: placement"))?;
+            if labels.is_empty() {
+                return refuse("placement: has no label; name one, or use \"every-node\"".into());
+            }
+            let checked = check_labels(&v1::Label::list(labels.clone()));
+            checked.map_err(|error| error.at("manifest: placement"))?;
         }
         let is_bare = |it: &Request| it.operations.is_empty() || it.reason.trim().is_empty();
         if self.grants.iter().any(is_bare) {
@@ -198,13 +202,6 @@ impl Manifest {
         }
         Ok(())
     }
-}
-
-fn check_placement(labels: &BTreeMap<String, String>) -> Result<()> {
-    if labels.is_empty() {
-        return Err(Error::invalid("has no label; name one, or use \"every-node\""));
-    }
-    check_labels(&v1::Label::list(labels.clone()))
 }
 
 /// The name is a part of a role and of keys.

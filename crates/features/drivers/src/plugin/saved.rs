@@ -10,7 +10,7 @@ pub(super) struct Saved {
     path: PathBuf,
     /// A state that the disk did not take. Otherwise the file counts, so that the owner can delete it.
     unwritten: Option<String>,
-    asked: Instant,
+    pub(super) asked: Instant,
 }
 
 impl Saved {
@@ -21,10 +21,6 @@ impl Saved {
     /// Whether the plugin should be asked for its state again.
     pub(super) fn is_due(&self) -> bool {
         self.asked.elapsed() >= limits::SAVED_EVERY
-    }
-
-    pub(super) fn asked(&mut self) {
-        self.asked = Instant::now();
     }
 
     pub(super) fn keep(&mut self, state: String) -> Result<(), String> {

@@ -80,7 +80,7 @@ impl<Record: Stored> Store<Record> {
             let revision = found.as_ref().map_or(0, |found| found.modify);
             let old = found.as_ref().and_then(|found| self.record(name, found));
             let new = plan(old.clone()).filter(|record| !record.is_finished());
-            // So two leaders cannot both begin a need.
+            // With this condition, two leaders cannot both begin a need.
             let change = Change::default().expect(&key, Some(revision));
             let change = match new.as_ref().map(stored::encode).transpose()? {
                 value if value == found.map(|found| found.value) => change,

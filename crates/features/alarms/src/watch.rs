@@ -1,8 +1,9 @@
 //! While this node leads: tells the actors the changes of their series, sets their timers, and starts senders.
 
+use crate::Alarms;
 use crate::actors::Roster;
 use crate::evaluator::{Now, RuleEvaluator, is_beyond};
-use crate::{Alarms, sender::NoticeSenders, sender::Outbox, sender::owed};
+use crate::sender::{NoticeSenders, Outbox, owed};
 use althing_protocol::{Error, Kind, Result};
 use althing_readings::Reading;
 use althing_realm::{Freshness, View, blocking};

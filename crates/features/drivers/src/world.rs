@@ -94,10 +94,8 @@ impl gpio::Host for Of {
     fn dht22(&mut self, pin: u8) -> Answer<Option<gpio::Climate>> {
         let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
         let climate = instance_host.measures(&Access::Gpio(pin))?.dht22(pin).map_err(fault)?;
-        Ok(climate.map(|board::Climate { celsius, humidity_percent }| gpio::Climate {
-            celsius,
-            humidity_percent,
-        }))
+        let Some(board::Climate { celsius, humidity_percent }) = climate else { return Ok(None) };
+        Ok(Some(gpio::Climate { celsius, humidity_percent }))
     }
 
     fn pwm(&mut self, pin: u8, frequency_hz: u32, duty: f64) -> Answer<()> {

@@ -93,13 +93,8 @@ impl Signer {
     pub(crate) fn giving(&self, permits: &[Permit]) -> Vec<v1::Instruction> {
         let key = self.key().public();
         let grant = |Permit { program, method, prefix }| {
-            sys::grant(&v1::Grant {
-                subject: format!("key:{key}"),
-                program,
-                method,
-                prefix: prefix.into(),
-                ..v1::Grant::default()
-            })
+            let (subject, prefix) = (format!("key:{key}"), prefix.into_bytes());
+            sys::grant(&v1::Grant { subject, program, method, prefix, ..v1::Grant::default() })
         };
         let role = (!self.has_role(&key)).then(|| sys::role_add(&member(&self.role, &key)));
         role.into_iter().chain(permits.iter().cloned().map(grant)).collect()

@@ -64,9 +64,8 @@ impl Feature for Mail {
     }
 
     fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
-        Box::pin(
-            async move { Ok(needs::all(&status::read(self, Freshness::Local).await?, now_us)) },
-        )
+        let accounts = status::read(self, Freshness::Local);
+        Box::pin(async move { Ok(needs::all(&accounts.await?, now_us)) })
     }
 }
 

@@ -20,10 +20,8 @@ pub(super) fn check(status: Result<Status>, to: &str, is_running: bool, now_us: 
             return notes;
         }
     };
-    notes.see(status.last.as_ref().map_or_else(
-        || "The realm knows of no backup. `althing backup DIR` takes one.".to_owned(),
-        |last| last_good(last, now_us),
-    ));
+    let none = || "The realm knows of no backup. `althing backup DIR` takes one.".to_owned();
+    notes.see(status.last.as_ref().map_or_else(none, |last| last_good(last, now_us)));
     if status.recovery_key.is_none() {
         notes.see("The realm has no recovery key, so backups are not encrypted. `althing key recovery` makes one.");
     }

@@ -78,10 +78,9 @@ pub(super) async fn running(port: u16, members: &Members) -> Notes {
 }
 
 async fn dial(address: &str) -> Result<(), String> {
-    match timeout(DIAL_WAIT, TcpStream::connect(address)).await {
-        Ok(connected) => connected.map(drop).map_err(|error| error.to_string()),
-        Err(_) => Err(format!("no answer within {} seconds", DIAL_WAIT.as_secs())),
-    }
+    let silent = |_| format!("no answer within {} seconds", DIAL_WAIT.as_secs());
+    let connected = timeout(DIAL_WAIT, TcpStream::connect(address)).await.map_err(silent)?;
+    connected.map(drop).map_err(|error| error.to_string())
 }
 
 /// The origin of a certificate, which decides the remedy.

@@ -143,14 +143,12 @@ impl Prompts {
     async fn converse(&self, question: Question) -> Result<Value> {
         let endpoint = self.endpoint.as_ref().ok_or_else(gone)?;
         let Question { text, prompt, schema, .. } = question;
-        let shape = schema.as_ref().map_or_else(
-            || "The answer is one JSON object.".to_owned(),
-            |schema| format!("The answer matches this JSON schema: {schema}"),
-        );
-        let mut messages = vec![
-            message("system", &format!("{prompt}\n\n{RULES} {shape}")),
-            message("user", &text),
-        ];
+        let shape = match &schema {
+            Some(schema) => format!("The answer matches this JSON schema: {schema}"),
+            None => "The answer is one JSON object.".to_owned(),
+        };
+        let system = format!("{prompt}\n\n{RULES} {shape}");
+        let mut messages = vec![message("system", &system), message("user", &text)];
         let mut chat = endpoint::Chat::new(endpoint, &self.outbound, schema.as_ref());
         let first = chat.reply(&messages).await?;
         let fault = match judge(&first, &schema).await? {

@@ -143,13 +143,8 @@ impl Record {
                     open.seen_by.insert(member);
                 } else if self.open.len() < NEEDS_MAX {
                     let (need, seen_by) = (need.clone(), [member].into());
-                    self.open.push(OpenNeed {
-                        need,
-                        since_ms,
-                        seen_by,
-                        firing: None,
-                        told: Vec::new(),
-                    });
+                    let new = OpenNeed { need, since_ms, seen_by, firing: None, told: Vec::new() };
+                    self.open.push(new);
                 }
                 present.entry(need.id.clone()).or_insert(need);
             }

@@ -5,11 +5,12 @@ use crate::{
     files::{self, FILE_BYTES_MAX},
     streams::Stream,
 };
-use althing_capsules::backup::{CHUNK_BYTES_MAX, Refill};
+use althing_capsules::backup::{CHUNK_BYTES_MAX, Refill, leave_keys};
 use althing_protocol::{Error, Kind, Result, SecretKey, limits::IMAGE_BYTES_MAX};
 use althing_realm::{Owner, Rebuild, Recovered, Verified};
+use bytes::{Buf, Bytes};
 use std::{
-    io::{self, Cursor, Read},
+    io::{self, Read},
     path::Path,
 };
 use zeroize::Zeroizing;
@@ -61,9 +62,9 @@ impl Source {
         source.advance().map(|()| source)
     }
 
-    /// The bytes of the present stream. None if a partial restore leaves the stream out.
-    fn bytes(&mut self, bytes_max: usize) -> Result<Option<Vec<u8>>> {
-        match (self.reader.bytes(bytes_max), &mut self.skipped) {
+    /// Reads the present stream. None if a partial restore leaves the stream out.
+    fn salvage<T>(&mut self, read: impl FnOnce(&mut Reader) -> Result<T>) -> Result<Option<T>> {
+        match (read(&mut self.reader), &mut self.skipped) {
             (Err(error), Some(skipped)) if error.kind == Kind::Invalid => {
                 skipped.extend(self.stream.clone());
                 Ok(None)
@@ -87,7 +88,7 @@ impl Source {
     pub fn next_file(&mut self) -> Result<Option<(String, Vec<u8>)>> {
         while let Some(Stream::File(path)) = self.stream.clone() {
             files::check_path(&path)?;
-            let bytes = self.bytes(FILE_BYTES_MAX)?;
+            let bytes = self.salvage(|it| it.bytes(FILE_BYTES_MAX))?;
             self.advance()?;
             if let Some(bytes) = bytes {
                 return Ok(Some((path, bytes)));
@@ -126,27 +127,28 @@ impl Source {
             return Err(damaged(&format!("its state is of realm {id}")));
         }
         let verified = self.read(&Stream::Log, |log| rebuild.log(log))?;
-        let (mut refill, mut keys) = (capsules.map(Refill::new), None);
-        let (mut images, mut chunks) = (0, 0);
+        let refill = capsules.filter(|_| self.backup.header.capsules).map(Refill::begin);
+        let (mut refill, mut keys, mut images, mut chunks) = (refill.transpose()?, None, 0, 0);
+        let list = |reader: &mut Reader| reader.bytes(LIST_BYTES_MAX);
         let gaps = loop {
             match self.stream {
                 Some(Stream::Image(_)) => {
-                    if let Some(image) = self.bytes(IMAGE_BYTES_MAX)? {
+                    if let Some(image) = self.salvage(|it| it.bytes(IMAGE_BYTES_MAX))? {
                         rebuild.image(&image)?;
                         images += 1;
                     }
                 }
-                Some(Stream::Keys) => keys = self.bytes(LIST_BYTES_MAX)?.map(Zeroizing::new),
+                Some(Stream::Keys) => keys = self.salvage(list)?.map(Zeroizing::new),
                 Some(Stream::Chunk(name)) if refill.as_ref().is_some_and(|it| it.has(name)) => {
                     chunks += 1;
                 }
                 Some(Stream::Chunk(name)) => {
-                    if let Some(stored) = self.bytes(CHUNK_BYTES_MAX)? {
-                        refill.as_mut().map_or(Ok(()), |refill| refill.chunk(name, stored))?;
+                    if let Some(pieces) = self.salvage(|it| it.pieces(name, CHUNK_BYTES_MAX))? {
+                        refill.as_mut().map_or(Ok(()), |refill| refill.chunk(name, &pieces))?;
                         chunks += 1;
                     }
                 }
-                Some(Stream::Gaps) => break self.bytes(LIST_BYTES_MAX)?,
+                Some(Stream::Gaps) => break self.salvage(list)?,
                 None if self.skipped.is_some() => break None,
                 _ => return Err(damaged("its end is missing")),
             }
@@ -167,8 +169,8 @@ impl Source {
         }
         gaps.extend(skipped.iter().filter_map(left_out));
         let recovered = rebuild.finish(owner)?;
-        if let Some((refill, keys)) = refill.zip(keys) {
-            refill.keys(&keys, &id, &owner.node)?;
+        if let Some((dir, keys)) = capsules.zip(keys) {
+            leave_keys(dir, &keys, &id, &owner.node)?;
         }
         Ok(Unpacked { verified, recovered, images, chunks, gaps, lost })
     }
@@ -182,8 +184,7 @@ impl Source {
         if self.stream.as_ref() != Some(due) {
             return Err(damaged(&format!("its {due} is missing")));
         }
-        let mut pieces =
-            Pieces { reader: &mut self.reader, piece: Cursor::default(), failure: None };
+        let mut pieces = Pieces { reader: &mut self.reader, piece: Bytes::new(), failure: None };
         let taken = take(&mut pieces);
         // The archive knows the cause better than the parser that found no more bytes.
         let taken = pieces.failure.map_or(taken, Err)?;
@@ -211,24 +212,19 @@ fn damaged(reason: &str) -> Error {
 /// The bytes of one stream.
 struct Pieces<'a> {
     reader: &'a mut Reader,
-    piece: Cursor<Vec<u8>>,
+    piece: Bytes,
     failure: Option<Error>,
 }
 
 impl Read for Pieces<'_> {
     fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
-        loop {
-            let read = self.piece.read(bytes)?;
-            if read > 0 || bytes.is_empty() {
-                return Ok(read);
-            }
+        while self.piece.is_empty() {
             match self.reader.piece() {
-                Ok(Some(piece)) => self.piece = Cursor::new(piece),
-                Ok(None) => return Ok(0),
-                Err(error) => {
-                    return Err(io::Error::other(self.failure.insert(error).message.clone()));
-                }
+                Ok(Some(piece)) => self.piece = piece,
+                Ok(None) => break,
+                Err(error) => return Err(io::Error::other(&*self.failure.insert(error).message)),
             }
         }
+        (&mut self.piece).reader().read(bytes)
     }
 }

@@ -6,19 +6,17 @@ use crate::{
     chunk::{Link, STORED_BYTES_MAX},
     keys::Keys,
     record::Record,
-    store::{Disk, Hold, Part, write_whole},
+    store::{Disk, Hold, write_whole},
 };
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
 use althing_realm::{Freshness, View};
-use bytes::Bytes;
-use std::{collections::BTreeSet, mem, path::Path, sync::Arc};
+use std::{collections::BTreeSet, path::Path, sync::Arc};
 use zeroize::Zeroizing;
+
+pub use crate::store::Refill;
 
 /// A stored chunk, in bytes.
 pub const CHUNK_BYTES_MAX: usize = STORED_BYTES_MAX;
-/// A restore flushes so many bytes at once, or so many chunks.
-const BATCH_BYTES: usize = 16 << 20;
-const BATCH_CHUNKS: usize = 256;
 
 /// The chunks that the records of one state name. No collection deletes them while this value lives.
 pub struct Needed {
@@ -111,56 +109,12 @@ fn root(link: &Link) -> Root {
     Root { name: link.name, is_list: link.is_list }
 }
 
-/// Fills the folder of capsules of a stopped node. Chunks that are there already stay. All functions block.
-pub struct Refill {
-    disk: Disk,
-    batch: Vec<(Part, Bytes)>,
-}
-
-impl Refill {
-    /// `dir` is the node's folder for chunks.
-    pub fn new(dir: &Path) -> Self {
-        Self { disk: Disk::new(dir.to_owned(), 0), batch: Vec::new() }
-    }
-
-    /// Leaves the output of [`Capsules::exposed_keys`] for the node with the key `node`. At its start, the node
-    /// wraps the keys for the members.
-    ///
-    /// # Errors
-    /// When the keys are damaged, or the disk fails.
-    pub fn keys(&self, exposed: &[u8], realm: &RealmId, node: &PublicKey) -> Result<()> {
-        let spare = keys_of(exposed)?.wrap(realm, &[*node])?;
-        write_whole(&self.disk.spare_keys(), &spare)
-    }
-
-    /// Whether the disk has a whole copy of the chunk.
-    pub fn has(&self, name: Hash) -> bool {
-        matches!(self.disk.get(Part::copy(name)), Ok(Some(_)))
-    }
-
-    /// Adds a copy of a chunk. It is on disk after the next [`flush`](Self::flush).
-    ///
-    /// # Errors
-    /// `invalid` when `stored` are not the bytes of `name`; when the disk fails.
-    pub fn chunk(&mut self, name: Hash, stored: Vec<u8>) -> Result<()> {
-        let part = Part::copy(name);
-        if !part.is(&stored) {
-            return Err(Error::invalid(format!(
-                "chunk {name}: has other bytes in the backup; use another backup"
-            )));
-        }
-        self.batch.push((part, stored.into()));
-        let bytes: usize = self.batch.iter().map(|(_, stored)| stored.len()).sum();
-        let is_full = bytes >= BATCH_BYTES || self.batch.len() >= BATCH_CHUNKS;
-        if is_full { self.flush() } else { Ok(()) }
-    }
-
-    /// Makes the added chunks durable.
-    ///
-    /// # Errors
-    /// When the disk fails, or is full.
-    pub fn flush(&mut self) -> Result<()> {
-        let batch = mem::take(&mut self.batch);
-        if batch.is_empty() { Ok(()) } else { self.disk.put(&batch) }
-    }
+/// Leaves the output of [`Capsules::exposed_keys`] in the folder of capsules of the stopped node with the key `node`.
+/// At its start, the node wraps the keys for the members. Blocks.
+///
+/// # Errors
+/// When the keys are damaged, or the disk fails.
+pub fn leave_keys(dir: &Path, exposed: &[u8], realm: &RealmId, node: &PublicKey) -> Result<()> {
+    let spare = keys_of(exposed)?.wrap(realm, &[*node])?;
+    write_whole(&Disk::new(dir.to_owned(), 0).spare_keys(), &spare)
 }

@@ -71,7 +71,8 @@ impl Manifest {
     ) -> Result<Vec<Record>> {
         let fault = |fault| self.fault(medium, block, fault);
         let stored = pack::fetch(medium, block.pack, block.range())?.map_err(fault)?;
-        let plain = block.open(cipher, stored).ok_or_else(|| fault("is altered"))?;
+        let plain = block.decrypt(cipher, stored).filter(|plain| Hash::of(plain) == block.hash);
+        let plain = plain.ok_or_else(|| fault("is altered"))?;
         let (mut records, mut rest) = (Vec::new(), &plain[..]);
         while !rest.is_empty() {
             let record;

@@ -7,6 +7,7 @@ use super::{
     medium::{Group, Medium},
 };
 use althing_protocol::{Error, Hash, Kind, Result};
+use bytes::{Bytes, BytesMut};
 use data_encoding::BASE64;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use serde::{Deserialize, Serialize};
@@ -50,7 +51,7 @@ pub(super) struct Piece {
     pub(super) hash: Hash,
     pub(super) pack: PackId,
     offset: u32,
-    stored_bytes: u32,
+    pub(super) stored_bytes: u32,
     pub(super) plain_bytes: u32,
 }
 
@@ -152,15 +153,14 @@ impl Piece {
         nonce([self.pack.number, self.offset, 0])
     }
 
-    /// The plain bytes, if `stored` is this piece.
-    pub(super) fn open(&self, cipher: &LessSafeKey, mut stored: Vec<u8>) -> Option<Vec<u8>> {
+    /// The plain bytes, if `stored` was encrypted for this place. The caller compares them with a hash.
+    pub(super) fn decrypt(&self, cipher: &LessSafeKey, mut stored: BytesMut) -> Option<Bytes> {
         let length = cipher.open_in_place(self.nonce(), Aad::empty(), &mut stored).ok()?.len();
-        stored.truncate(length);
-        let plain = match length < self.plain_bytes as usize {
-            true => zstd::bulk::decompress(&stored, self.plain_bytes as usize).ok()?,
-            false => stored,
-        };
-        (Hash::of(&plain) == self.hash).then_some(plain)
+        let (mut plain, plain_bytes) = (stored.freeze().slice(..length), self.plain_bytes as usize);
+        if length < plain_bytes {
+            plain = zstd::bulk::decompress(&plain, plain_bytes).ok()?.into();
+        }
+        (plain.len() == plain_bytes).then_some(plain)
     }
 }
 
@@ -220,10 +220,10 @@ pub(super) fn fetch(
     medium: &dyn Medium,
     id: PackId,
     range: Range<u64>,
-) -> Result<Result<Vec<u8>, &'static str>> {
+) -> Result<Result<BytesMut, &'static str>> {
     let is_disk = !matches!(medium.place(), Place::Bucket { .. });
-    match medium.get(Group::Packs, &id.to_string(), range.clone()) {
-        Ok(bytes) if bytes.len() as u64 == range.end - range.start => Ok(Ok(bytes)),
+    match medium.get(Group::Packs, &id.to_string(), range.clone()).map(Bytes::from) {
+        Ok(bytes) if bytes.len() as u64 == range.end - range.start => Ok(Ok(bytes.into())),
         Ok(_) => Ok(Err("is cut")),
         Err(error) if error.kind == Kind::NotFound => Ok(Err("is missing")),
         Err(error) if error.kind == Kind::Unavailable && is_disk => Ok(Err("cannot be read")),

@@ -7,7 +7,8 @@ use super::{
     medium::Medium,
     pack::{self, PackId, Piece, Run},
 };
-use althing_protocol::{Error, Kind, Result, SecretKey};
+use althing_protocol::{Error, Hash, Kind, Result, SecretKey};
+use bytes::{Bytes, BytesMut};
 use ring::aead::LessSafeKey;
 use std::{
     collections::{BTreeMap, HashMap},
@@ -106,7 +107,8 @@ impl Picker {
     pub fn bytes(&self, Located(pieces): &Located, bytes_max: usize) -> Result<Vec<u8>> {
         let mut bytes = Vec::new();
         for piece in pieces {
-            bytes.extend(self.decrypt(piece, self.fetch(piece, piece.range().end)?)?);
+            let plain = self.decrypt(piece, self.fetch(piece, piece.range().end)?)?;
+            bytes.extend_from_slice(&self.verify(piece, plain)?);
             check_size(bytes.len(), bytes_max)?;
         }
         Ok(bytes)
@@ -119,7 +121,7 @@ impl Picker {
     }
 
     /// The stored bytes from the start of `first` to `end`.
-    pub(super) fn fetch(&self, first: &Piece, end: u64) -> Result<Vec<u8>> {
+    pub(super) fn fetch(&self, first: &Piece, end: u64) -> Result<BytesMut> {
         // A bucket would answer a range behind the end with an error of its own.
         let fetched = match self.stored.get(&first.pack) {
             Some(bytes) if *bytes < end => Err("is cut"),
@@ -128,13 +130,19 @@ impl Picker {
         fetched.map_err(|fault| self.manifest.fault(&*self.medium, first, fault))
     }
 
-    pub(super) fn decrypt(&self, piece: &Piece, stored: Vec<u8>) -> Result<Vec<u8>> {
+    pub(super) fn decrypt(&self, piece: &Piece, stored: BytesMut) -> Result<Bytes> {
         let cipher = self.data_ciphers.get(&piece.pack.run);
-        cipher.and_then(|it| piece.open(it, stored)).ok_or_else(|| {
-            // A restore must also work from a place that it cannot write to.
-            drop(pack::mark(&*self.medium, piece.pack));
-            self.manifest.fault(&*self.medium, piece, "is altered")
-        })
+        cipher.and_then(|it| piece.decrypt(it, stored)).ok_or_else(|| self.altered(piece))
+    }
+
+    pub(super) fn verify(&self, piece: &Piece, plain: Bytes) -> Result<Bytes> {
+        if Hash::of(&plain) == piece.hash { Ok(plain) } else { Err(self.altered(piece)) }
+    }
+
+    fn altered(&self, piece: &Piece) -> Error {
+        // A restore must also work from a place that it cannot write to.
+        drop(pack::mark(&*self.medium, piece.pack));
+        self.manifest.fault(&*self.medium, piece, "is altered")
     }
 }
 

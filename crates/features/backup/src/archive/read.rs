@@ -1,39 +1,48 @@
-//! Reads the streams of one backup, in their order.
+//! Reads the streams of one backup, in their order. One thread fetches and decrypts, and the caller's thread hashes.
 
 use super::{
     catalog::Record,
     pack::{Piece, no_thread},
     pick::{Picker, check_size},
 };
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Error, Hash, Kind, Result};
+use bytes::{Bytes, BytesMut};
 use std::{
-    sync::mpsc::{Receiver, SyncSender, sync_channel},
+    iter::Flatten,
+    mem,
+    sync::{Arc, mpsc},
     thread,
 };
 
-/// Pieces that are opened before the caller asks for them.
-const PIECES_AHEAD_MAX: usize = 8;
+/// Items go to the caller in batches of about this size, so that a small piece wakes no thread.
+const BATCH_BYTES: u32 = 1 << 20;
+/// Batches that are decrypted before the caller asks for them.
+const BATCHES_AHEAD_MAX: usize = 4;
 
 enum Item {
-    Stream(String),
-    Bytes(Vec<u8>),
-    End,
+    /// The name of the next stream. None behind the last stream.
+    Stream(Option<String>),
+    Piece(Piece, Bytes),
 }
 
 /// An open backup. It gives only bytes that it has compared with their hash.
 pub struct Reader {
-    items: Receiver<Result<Item>>,
-    /// The item that has ended the present stream.
-    next: Option<Item>,
+    picker: Arc<Picker>,
+    items: Flatten<mpsc::IntoIter<Vec<Result<Item>>>>,
+    /// The [`Item::Stream`] that has ended the present stream.
+    next: Option<Option<String>>,
 }
 
 impl Reader {
     pub(super) fn begin(picker: Picker) -> Result<Self> {
-        let (sender, items) = sync_channel(PIECES_AHEAD_MAX);
+        let (sender, batches) = mpsc::sync_channel(BATCHES_AHEAD_MAX);
+        let (picker, items) = (Arc::new(picker), batches.into_iter().flatten());
+        let reader = Self { picker: Arc::clone(&picker), items, next: None };
         let reading = thread::Builder::new().name("backup-read".into()).spawn(move || {
-            let _ = sender.send(send_all(&picker, &sender).map(|()| Item::End));
+            let send = |batch| sender.send(batch).map_err(|_| ended());
+            let _ = send(vec![send_all(&picker, send).map(|()| Item::Stream(None))]);
         });
-        reading.map(|_| Self { items, next: None }).map_err(no_thread)
+        reading.map(|_| reader).map_err(no_thread)
     }
 
     /// The name of the next stream. The unread rest of the present stream is verified and skipped.
@@ -42,13 +51,7 @@ impl Reader {
     /// `invalid` if the backup is damaged.
     pub fn next_stream(&mut self) -> Result<Option<String>> {
         while self.piece()?.is_some() {}
-        match self.next.take() {
-            Some(Item::Stream(name)) => Ok(Some(name)),
-            end => {
-                self.next = end;
-                Ok(None)
-            }
-        }
+        Ok(self.next.take_if(|name| name.is_some()).flatten())
     }
 
     /// Skips the rest of the present stream, even if it is damaged.
@@ -67,11 +70,15 @@ impl Reader {
     ///
     /// # Errors
     /// `invalid` if the backup is damaged.
-    pub fn piece(&mut self) -> Result<Option<Vec<u8>>> {
+    pub fn piece(&mut self) -> Result<Option<Bytes>> {
+        self.unverified()?.map(|(piece, plain)| self.picker.verify(&piece, plain)).transpose()
+    }
+
+    fn unverified(&mut self) -> Result<Option<(Piece, Bytes)>> {
         if self.next.is_none() {
-            match self.items.recv().map_err(|_| ended())?? {
-                Item::Bytes(bytes) => return Ok(Some(bytes)),
-                other => self.next = Some(other),
+            match self.items.next().ok_or_else(ended)?? {
+                Item::Piece(piece, plain) => return Ok(Some((piece, plain))),
+                Item::Stream(name) => self.next = Some(name),
             }
         }
         Ok(None)
@@ -89,7 +96,26 @@ impl Reader {
             pieces.push(piece);
         }
         // A buffer that grows piece by piece would end with up to twice the size.
-        Ok(<[_; 1]>::try_from(pieces).map_or_else(|several| several.concat(), |[only]| only))
+        Ok(pieces.concat())
+    }
+
+    /// As [`bytes`](Self::bytes), for a stream with a known `hash`. Copies no byte, and hashes each byte once.
+    pub fn pieces(&mut self, hash: Hash, bytes_max: usize) -> Result<Vec<Bytes>> {
+        let (mut pieces, mut hasher) = (Vec::new(), blake3::Hasher::new());
+        while let Some((piece, plain)) = self.unverified()? {
+            check_size(hasher.update(&plain).count() as usize, bytes_max)?;
+            pieces.push((piece, plain));
+        }
+        if hasher.finalize() == hash.0 {
+            return Ok(pieces.into_iter().map(|(_, plain)| plain).collect());
+        }
+        // A wrong piece names and marks its pack.
+        for (piece, plain) in pieces {
+            self.picker.verify(&piece, plain)?;
+        }
+        Err(Error::invalid(format!(
+            "chunk {hash}: has other bytes in the backup; use another backup"
+        )))
     }
 }
 
@@ -98,34 +124,35 @@ fn ended() -> Error {
 }
 
 /// Damage is sent as an error in the place of its bytes. Each other error ends the reading.
-fn send_all(picker: &Picker, sender: &SyncSender<Result<Item>>) -> Result<()> {
-    let send = |item: Result<Item>| match item {
-        Err(error) if error.kind != Kind::Invalid => Err(error),
-        item => sender.send(item).map_err(|_| ended()),
-    };
+fn send_all(picker: &Picker, send: impl Fn(Vec<Result<Item>>) -> Result<()>) -> Result<()> {
+    let damage = |it: Error| if it.kind == Kind::Invalid { Ok(Err(it)) } else { Err(it) };
     for block in picker.blocks() {
-        let records = block.or_else(|error| send(Err(error)).map(|()| Vec::new()))?;
+        let records = block.or_else(|error| send(vec![damage(error)?]).map(|()| Vec::new()))?;
         // The bytes of the next pieces, from one request.
-        let (mut fetched, mut taken) = (Vec::new(), 0);
+        let (mut fetched, mut batch, mut batch_bytes) = (BytesMut::new(), Vec::new(), 0);
         let mut open = |piece: &Piece, later: &[Record]| {
-            let range = piece.range();
-            if taken == fetched.len() {
-                (fetched, taken) = (Vec::new(), 0);
+            if fetched.is_empty() {
                 fetched = match picker.fetch(piece, end_of_row(piece, later)) {
                     // The damage may lie behind this piece.
-                    Err(error) if error.kind == Kind::Invalid => picker.fetch(piece, range.end),
+                    Err(it) if it.kind == Kind::Invalid => picker.fetch(piece, piece.range().end),
                     row => row,
                 }?;
             }
-            let stored = fetched[taken..][..(range.end - range.start) as usize].to_vec();
-            taken += stored.len();
-            picker.decrypt(piece, stored)
+            let plain = picker.decrypt(piece, fetched.split_to(piece.stored_bytes as usize))?;
+            Ok(Ok(Item::Piece(*piece, plain)))
         };
         for (at, record) in records.iter().enumerate() {
-            send(match record {
-                Record::Stream { name, .. } => Ok(Item::Stream(name.clone())),
-                Record::Piece(piece) => open(piece, &records[at + 1..]).map(Item::Bytes),
-            })?;
+            batch.push(match record {
+                Record::Stream { name, .. } => Ok(Item::Stream(Some(name.clone()))),
+                Record::Piece(piece) => {
+                    batch_bytes += piece.plain_bytes;
+                    open(piece, &records[at + 1..]).or_else(damage)?
+                }
+            });
+            if batch_bytes >= BATCH_BYTES || at + 1 == records.len() {
+                send(mem::take(&mut batch))?;
+                batch_bytes = 0;
+            }
         }
     }
     Ok(())

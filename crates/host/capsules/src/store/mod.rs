@@ -25,6 +25,7 @@ mod placement;
 mod pulse;
 mod read;
 mod rebuild;
+mod refill;
 mod room;
 mod shard;
 mod spread;
@@ -43,6 +44,7 @@ pub(crate) use part::Part;
 pub(crate) use placement::Placement;
 pub use placement::{KEEPS, LABEL, PASSES};
 pub(crate) use read::{lost, within};
+pub use refill::Refill;
 pub(crate) use throttle::Throttle;
 pub use write::Content;
 

@@ -44,25 +44,21 @@ pub async fn restore(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restor
     if !is_vacant(dir)? {
         return replace(dir, file, is_dry_run).await;
     }
-    let (runtime, file) = (tokio::runtime::Handle::current(), file.to_owned());
-    let (dir, is_for_good) = (dir.to_owned(), !is_dry_run);
-    let make = move || {
+    let (runtime, dir, file) = (tokio::runtime::Handle::current(), dir.to_owned(), file.to_owned());
+    blocking(move || {
         let build = |building: &Path| {
             let (node, operator) = build_machine(building, &[])?;
             let options = Options::new(data_dir::realm(building));
             let owner = Some(Owner { node, operator });
-            runtime.block_on(with_capsules(
-                building,
-                &file,
-                Realm::restore(options, &file, None, owner),
-            ))
+            let restore = Realm::restore(options, &file, None, owner);
+            runtime.block_on(with_capsules(building, &file, restore))
         };
-        if is_for_good {
-            return make_directory(&dir, build).map(|(_, restored)| restored);
+        if is_dry_run {
+            return build(for_a_try(&dir)?.path());
         }
-        build(for_a_try(&dir)?.path())
-    };
-    blocking(make).await
+        make_directory(&dir, build).map(|(_, restored)| restored)
+    })
+    .await
 }
 
 /// A directory for a dry run. Keys are only kept where nobody else reads.

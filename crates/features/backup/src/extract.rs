@@ -2,7 +2,7 @@
 
 use crate::{
     Source,
-    archive::{Archive, Backup, Located, Picker, Place},
+    archive::{Archive, Backup, Located, Picker, Place, split_damage},
     streams::Stream,
     unpack::LIST_BYTES_MAX,
 };
@@ -48,11 +48,7 @@ impl Extraction {
         let lists = locate(&picker, &capsules)?;
         for capsule in &mut capsules {
             // A damaged list fails only the read of its own capsule.
-            if let Err(error) = capsule.open_lists(|name| stored(&picker, &lists, name))
-                && error.kind != Kind::Invalid
-            {
-                return Err(error);
-            }
+            drop(split_damage(capsule.open_lists(|name| stored(&picker, &lists, name)))?);
         }
         Ok(Self { chunks: locate(&picker, &capsules)?, capsules, picker })
     }

@@ -22,11 +22,9 @@ pub(crate) enum Stream {
 
 impl Stream {
     pub(crate) fn parse(name: &str) -> Result<Self> {
+        let is_named = |stream: &Self| stream.to_string() == name;
         let known = match name.split_once('/') {
-            None if name == "state" => Some(Self::State),
-            None if name == "log" => Some(Self::Log),
-            None if name == "keys" => Some(Self::Keys),
-            None if name == "gaps" => Some(Self::Gaps),
+            None => [Self::State, Self::Log, Self::Keys, Self::Gaps].into_iter().find(is_named),
             Some(("file", path)) => Some(Self::File(path.to_owned())),
             Some(("image", hash)) => hash.parse().ok().map(Self::Image),
             Some(("chunk", hash)) => hash.parse().ok().map(Self::Chunk),

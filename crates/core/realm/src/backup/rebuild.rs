@@ -34,8 +34,7 @@ impl Rebuild {
     /// # Errors
     /// When the state is damaged or too new, or the disk fails.
     pub fn begin(dir: &Path, state: impl Read) -> Result<Self> {
-        let failed = |error| Error::unavailable(format!("{}: {error}", dir.display()));
-        fs::create_dir_all(dir).map_err(failed)?;
+        fs::create_dir_all(dir).map_err(failed(dir))?;
         let store = snapshot::restore(&state_path(dir), state, None, &Default::default());
         let store =
             store.map_err(|error| Error::invalid(format!("the state in the backup: {error}")))?;
@@ -64,27 +63,22 @@ impl Rebuild {
         while let page @ [_, ..] = &read_page(&mut input)?[..] {
             let past = past(walk.chains, page);
             walk.page(page.iter().map(entry).collect()).map_err(|e| damaged(&e.message))?;
-            self.store.past_put(&past).map_err(|error| self.failed(&error))?;
+            self.store.past_put(&past).map_err(failed(&self.dir))?;
             log.append(page.iter().map(Stored::record).collect())?;
         }
-        if walk.next.checked_sub(1) != Some(applied.index)
-            || walk.chains != [applied.entry_chain, applied.result_chain]
-        {
-            let index = applied.index;
-            return Err(damaged(&format_args!(
-                "its chains do not lead to the state at entry {index}"
-            )));
+        let (index, chains) = (applied.index, [applied.entry_chain, applied.result_chain]);
+        if walk.next.checked_sub(1) != Some(index) || walk.chains != chains {
+            return Err(damaged(&format!("its chains do not lead to the state at entry {index}")));
         }
         log.finish()?;
-        Ok(Verified { state_index: applied.index, state_hash: state_hash.to_string(), ..walk.done })
+        Ok(Verified { state_index: index, state_hash: state_hash.to_string(), ..walk.done })
     }
 
     /// Keeps the checkpoints. Gives the one that the log begins behind, if it was cut.
     fn pick_up(&self, start: &Start) -> Result<Option<CheckpointValues>> {
         let checkpoints = start.checkpoints()?;
-        for values in &checkpoints {
-            self.store.checkpoint_put(values).map_err(|error| self.failed(&error))?;
-        }
+        let kept = checkpoints.iter().try_for_each(|values| self.store.checkpoint_put(values));
+        kept.map_err(failed(&self.dir))?;
         let Some(purged) = start.purged else { return Ok(None) };
         let index = purged.index;
         match checkpoints.iter().find(|values| values.index == index) {
@@ -112,10 +106,10 @@ impl Rebuild {
         drop((store, blobs));
         Realm::recover(&dir, owner)
     }
+}
 
-    fn failed(&self, error: &althing_state::StateError) -> Error {
-        Error::unavailable(format!("{}: {error}", self.dir.display()))
-    }
+fn failed<E: std::fmt::Display>(dir: &Path) -> impl Fn(E) -> Error {
+    move |error| Error::unavailable(format!("{}: {error}", dir.display()))
 }
 
 fn read_page(input: &mut impl Read) -> Result<Vec<Stored>> {

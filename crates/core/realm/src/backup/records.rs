@@ -52,8 +52,7 @@ impl Start {
             index: values.index,
             hashes: [values.entry_chain.0, values.result_chain.0, values.state_hash.0].concat(),
         };
-        let checkpoints = checkpoints.iter().map(stored).collect();
-        Self { member, purged, checkpoints }
+        Self { member, purged, checkpoints: checkpoints.iter().map(stored).collect() }
     }
 
     pub(super) fn checkpoints(&self) -> Result<Vec<CheckpointValues>> {

@@ -39,8 +39,7 @@ pub(super) fn check(
         }
     }
     if faults.is_empty() {
-        Ok(read_bytes)
-    } else {
-        Err(damaged(medium, &manifest.backup.id, &faults))
+        return Ok(read_bytes);
     }
+    Err(damaged(medium, &manifest.backup.id, &faults))
 }

@@ -79,11 +79,11 @@ pub(super) fn learn(
 
 /// None if the index is gone, is damaged, or was made for another recovery key.
 fn load(medium: &dyn Medium, plan: &Plan, id: PackId, bytes: u64) -> Result<Option<Index>> {
-    let mut stored =
-        match medium.get(Group::Packs, &format!("{id}{ENDING}"), 0..bytes.min(INDEX_BYTES_MAX)) {
-            Err(error) if error.kind == Kind::NotFound => return Ok(None),
-            stored => stored?,
-        };
+    let (name, range) = (format!("{id}{ENDING}"), 0..bytes.min(INDEX_BYTES_MAX));
+    let mut stored = match medium.get(Group::Packs, &name, range) {
+        Err(error) if error.kind == Kind::NotFound => return Ok(None),
+        stored => stored?,
+    };
     let cipher = pack::cipher(&catalog::key(&plan.secret, plan.recipient.as_ref(), id.run))?;
     let plain = cipher.open_in_place(id.index_nonce(), Aad::empty(), &mut stored);
     Ok(plain.ok().and_then(|plain| serde_json::from_slice(plain).ok()))

@@ -6,12 +6,14 @@ use super::{
     manifest::{Manifest, Pack},
     medium::{Medium, failed},
     pack::{self, PackId, Piece, Run},
+    split_damage,
     table::Table,
 };
-use althing_protocol::{Error, Hash, Kind, Result};
+use althing_protocol::{Error, Hash, Result};
 use std::{
     collections::BTreeMap,
     fs::File,
+    io::Write,
     ops::Range,
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
@@ -60,9 +62,8 @@ impl Known {
         // The version of the stream whose pieces follow, and the start of its list.
         let mut stream = None;
         for block in &base.catalog {
-            let records = match base.block(medium, &cipher, block) {
-                Err(error) if error.kind == Kind::Invalid => return Ok(()),
-                records => records?,
+            let Ok(records) = split_damage(base.block(medium, &cipher, block))? else {
+                return Ok(());
             };
             for record in records {
                 match record {
@@ -76,7 +77,9 @@ impl Known {
                         self.keys.entry(id.run).or_insert_with(|| base.keys[&id.run].clone());
                         self.insert(piece)?;
                         if stream.is_some() {
-                            self.list(piece)?;
+                            let listed = self.lists.write_all(&piece.to_bytes());
+                            listed.map_err(failed(&self.scratch))?;
+                            self.listed += 1;
                         }
                     }
                     Record::Piece(_) => stream = None,
@@ -84,12 +87,6 @@ impl Known {
             }
         }
         self.close(stream)
-    }
-
-    fn list(&mut self, piece: Piece) -> Result<()> {
-        let position = self.listed * Piece::BYTES as u64;
-        self.listed += 1;
-        self.lists.write_all_at(&piece.to_bytes(), position).map_err(failed(&self.scratch))
     }
 
     fn close(&mut self, stream: Option<(Hash, u64)>) -> Result<()> {

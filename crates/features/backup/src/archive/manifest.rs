@@ -130,9 +130,9 @@ impl Manifest {
         serde_json::to_vec(&(&backup, &self.catalog)).unwrap_or_default()
     }
 
-    /// Whether each pack is among the [`sound`](super::pack::sound) ones.
-    pub(super) fn has_packs(&self, sound: &BTreeMap<PackId, u64>) -> bool {
-        self.packs.iter().all(|(id, pack)| sound.get(id) == Some(&pack.bytes))
+    /// The first pack that `sizes` lacks, or has with another size.
+    pub(super) fn missing_pack(&self, sizes: &BTreeMap<PackId, u64>) -> Option<&PackId> {
+        self.packs.iter().find(|(id, pack)| sizes.get(id) != Some(&pack.bytes)).map(|(id, _)| id)
     }
 }
 

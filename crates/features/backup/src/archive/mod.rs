@@ -39,7 +39,7 @@ pub use read::Reader;
 pub use retention::Retention;
 pub use write::{Content, Plan, Writer};
 
-use althing_protocol::{Error, Result, SecretKey};
+use althing_protocol::{Error, Kind, Result, SecretKey};
 use manifest::Manifest;
 use medium::{Group, Medium};
 use std::{collections::HashSet, sync::Arc, time::Duration};
@@ -138,7 +138,7 @@ impl Archive {
     /// Whether a pack of the backup `id` is missing, or is known to be damaged. Reads no pack.
     pub fn is_damaged(&self, id: &str) -> Result<bool> {
         let medium = self.medium()?;
-        Ok(!manifest::find(&*medium, Some(id))?.has_packs(&pack::sound(&*medium)?))
+        Ok(manifest::find(&*medium, Some(id))?.missing_pack(&pack::sound(&*medium)?).is_some())
     }
 
     /// Opens `backup`. An encrypted backup needs the recovery key.
@@ -166,7 +166,7 @@ impl Archive {
         let (sound, mut all, mut damaged) = (pack::sound(&*medium)?, Vec::new(), HashSet::new());
         for object in manifest::list(&*medium)? {
             let manifest = Manifest::load(&*medium, &object)?;
-            if !manifest.has_packs(&sound) {
+            if manifest.missing_pack(&sound).is_some() {
                 damaged.insert(object.name);
             }
             all.push(manifest.backup);
@@ -186,15 +186,20 @@ impl Archive {
             class.retain(|backup| !damaged.contains(&backup.id));
             spare(&class);
         }
-        for id in &expired {
-            medium.remove(Group::Backups, id)?;
-        }
-        sweep::sweep(&*medium)?;
-        Ok(expired)
+        expired.iter().try_for_each(|id| medium.remove(Group::Backups, id))?;
+        sweep::sweep(&*medium).map(|()| expired)
     }
 
     fn medium(&self) -> Result<Arc<dyn Medium>> {
         medium::open(&self.place, &self.retry, None)
+    }
+}
+
+/// Damage becomes the inner error, so that `?` passes on only the other errors.
+pub(crate) fn split_damage<T>(read: Result<T>) -> Result<Result<T>> {
+    match read {
+        Err(error) if error.kind != Kind::Invalid => Err(error),
+        read => Ok(read),
     }
 }
 

@@ -244,9 +244,8 @@ pub(super) struct Packer {
 
 impl Packer {
     pub(super) fn new(medium: Arc<dyn Medium>, run: Run, indexer: Option<Arc<Indexer>>) -> Self {
-        let (id, under_way, written) =
-            (PackId { run, number: 0 }, VecDeque::new(), BTreeMap::new());
-        Self { medium, indexer, id, bytes: Vec::new(), pieces: Vec::new(), under_way, written }
+        let (bytes, pieces, under_way, written) = Default::default();
+        Self { medium, indexer, id: PackId { run, number: 0 }, bytes, pieces, under_way, written }
     }
 
     /// `body` is the plain bytes, or their compressed form if that is shorter.
@@ -304,9 +303,8 @@ impl Packer {
         while self.under_way.len() > under_way_max
             && let Some(oldest) = self.under_way.pop_front()
         {
-            let ended =
-                oldest.join().map_err(|_| Error::internal("backup: a writer of packs failed"));
-            let (id, pack) = ended??;
+            let failed = |_| Error::internal("backup: a writer of packs failed");
+            let (id, pack) = oldest.join().map_err(failed)??;
             self.written.insert(id, pack);
         }
         Ok(())

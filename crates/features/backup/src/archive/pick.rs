@@ -6,8 +6,9 @@ use super::{
     manifest::{self, Manifest},
     medium::Medium,
     pack::{self, PackId, Piece, Run},
+    split_damage,
 };
-use althing_protocol::{Error, Hash, Kind, Result, SecretKey};
+use althing_protocol::{Error, Hash, Result, SecretKey};
 use bytes::{Bytes, BytesMut};
 use ring::aead::LessSafeKey;
 use std::{
@@ -66,13 +67,10 @@ impl Picker {
     pub fn locate(&self, is_wanted: impl Fn(&str) -> bool) -> Result<HashMap<String, Located>> {
         let (mut found, mut open) = (HashMap::new(), None);
         for block in self.blocks() {
-            let records = match block {
+            let Ok(records) = split_damage(block)? else {
                 // The block may have had the end of the open stream.
-                Err(error) if error.kind == Kind::Invalid => {
-                    open = None;
-                    continue;
-                }
-                records => records?,
+                open = None;
+                continue;
             };
             for record in records {
                 match (record, &mut open) {

@@ -4,8 +4,9 @@ use super::{
     catalog::Record,
     pack::{Piece, no_thread},
     pick::{Picker, check_size},
+    split_damage,
 };
-use althing_protocol::{Error, Hash, Kind, Result};
+use althing_protocol::{Error, Hash, Result};
 use bytes::{Bytes, BytesMut};
 use std::{
     iter::Flatten,
@@ -57,11 +58,7 @@ impl Reader {
     /// Skips the rest of the present stream, even if it is damaged.
     pub fn skip(&mut self) -> Result<()> {
         while self.next.is_none() {
-            if let Err(error) = self.piece()
-                && error.kind != Kind::Invalid
-            {
-                return Err(error);
-            }
+            drop(split_damage(self.piece())?);
         }
         Ok(())
     }
@@ -125,28 +122,26 @@ fn ended() -> Error {
 
 /// Damage is sent as an error in the place of its bytes. Each other error ends the reading.
 fn send_all(picker: &Picker, send: impl Fn(Vec<Result<Item>>) -> Result<()>) -> Result<()> {
-    let damage = |it: Error| if it.kind == Kind::Invalid { Ok(Err(it)) } else { Err(it) };
     for block in picker.blocks() {
-        let records = block.or_else(|error| send(vec![damage(error)?]).map(|()| Vec::new()))?;
+        let records =
+            split_damage(block)?.or_else(|it| send(vec![Err(it)]).map(|()| Vec::new()))?;
         // The bytes of the next pieces, from one request.
         let (mut fetched, mut batch, mut batch_bytes) = (BytesMut::new(), Vec::new(), 0);
         let mut open = |piece: &Piece, later: &[Record]| {
             if fetched.is_empty() {
-                fetched = match picker.fetch(piece, end_of_row(piece, later)) {
-                    // The damage may lie behind this piece.
-                    Err(it) if it.kind == Kind::Invalid => picker.fetch(piece, piece.range().end),
-                    row => row,
-                }?;
+                let row = split_damage(picker.fetch(piece, end_of_row(piece, later)))?;
+                // The damage may lie behind this piece.
+                fetched = row.or_else(|_| picker.fetch(piece, piece.range().end))?;
             }
             let plain = picker.decrypt(piece, fetched.split_to(piece.stored_bytes as usize))?;
-            Ok(Ok(Item::Piece(*piece, plain)))
+            Ok(Item::Piece(*piece, plain))
         };
         for (at, record) in records.iter().enumerate() {
             batch.push(match record {
                 Record::Stream { name, .. } => Ok(Item::Stream(Some(name.clone()))),
                 Record::Piece(piece) => {
                     batch_bytes += piece.plain_bytes;
-                    open(piece, &records[at + 1..]).or_else(damage)?
+                    split_damage(open(piece, &records[at + 1..]))?
                 }
             });
             if batch_bytes >= BATCH_BYTES || at + 1 == records.len() {

@@ -256,10 +256,8 @@ impl Writer {
         plain: &[u8],
         content: Content,
     ) -> Result<Piece> {
-        let compressed = match content {
-            Content::Plain => Some(self.compressor.compress(plain).map_err(not_compressed)?),
-            Content::Sealed => None,
-        };
+        let compressed = (content == Content::Plain).then(|| self.compressor.compress(plain));
+        let compressed = compressed.transpose().map_err(not_compressed)?;
         let body = compressed.as_deref().filter(|body| body.len() < plain.len()).unwrap_or(plain);
         self.packer.add(cipher, hash, plain.len(), body)
     }
@@ -305,10 +303,7 @@ impl Writer {
         self.check_is_open()?;
         self.store_block()?;
         let manifest = self.manifest()?;
-        let stored = pack::list(&*self.medium)?.sizes;
-        if let Some((id, _)) =
-            manifest.packs.iter().find(|(id, it)| stored.get(id) != Some(&it.bytes))
-        {
+        if let Some(id) = manifest.missing_pack(&pack::list(&*self.medium)?.sizes) {
             return Err(Error::conflict(format!(
                 "backup to {}: packs/{id} was deleted or changed during the backup; take the backup again",
                 self.medium.place()
@@ -367,13 +362,9 @@ impl Drop for Writer {
 }
 
 fn first_cut(bytes: &[u8], content: Content) -> usize {
-    let longest = bytes.len().min(PIECE_BYTES_MAX);
-    match content {
-        Content::Sealed => longest,
-        Content::Plain => FastCDC::new(bytes, PIECE_BYTES_MIN, PIECE_BYTES_USUAL, PIECE_BYTES_MAX)
-            .next()
-            .map_or(longest, |cut| cut.length),
-    }
+    let cut = || FastCDC::new(bytes, PIECE_BYTES_MIN, PIECE_BYTES_USUAL, PIECE_BYTES_MAX).next();
+    let by_content = (content == Content::Plain).then(cut).flatten();
+    by_content.map_or(bytes.len().min(PIECE_BYTES_MAX), |cut| cut.length)
 }
 
 fn version_hash(name: &str, version: &[u8]) -> Hash {

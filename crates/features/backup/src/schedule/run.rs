@@ -63,10 +63,8 @@ async fn withdraw(schedule: &Schedule) {
     let backups = &schedule.backups;
     let delete = || async {
         let status = schedule.status(Freshness::Linearizable).await?;
-        match status.schedule.is_some_and(|state| state.member == backups.node.realm.me()) {
-            true => commit(backups, Change::default().delete(SCHEDULE)).await,
-            false => Ok(()),
-        }
+        let is_own = status.schedule.is_some_and(|state| state.member == backups.node.realm.me());
+        if is_own { commit(backups, Change::default().delete(SCHEDULE)).await } else { Ok(()) }
     };
     while delete().await.is_err_and(|error| error.kind == Kind::Unavailable) {
         sleep(LOOK).await;

@@ -4,12 +4,10 @@ use super::{Disk, Part, disk_id, failed};
 use althing_protocol::{Hash, Result};
 use bytes::Bytes;
 use rustix::fs::{Advice, fadvise, fstatfs, syncfs};
-use std::{
-    collections::BTreeSet,
-    fs::{self, File},
-    io::{self, Write},
-    path::{Path, PathBuf},
-};
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
 use tempfile::{NamedTempFile, TempPath};
 
 const BATCH_CHUNKS: usize = 4_096;

@@ -92,10 +92,8 @@ impl Bucket {
             }
             let pause = pauses.pause();
             tracing::warn!("bucket {}: {reason}; trying again in {pause:?}", self.place);
-            let pause = async { tokio::time::sleep(pause).await };
-            runtime
-                .block_on(stop.run_until_cancelled(pause))
-                .ok_or_else(|| self.failed(&reason))?;
+            let pause = stop.run_until_cancelled(async { tokio::time::sleep(pause).await });
+            runtime.block_on(pause).ok_or_else(|| self.failed(&reason))?;
         }
     }
 

@@ -71,17 +71,12 @@ impl Medium for Folder {
 
     fn list(&self, group: Group) -> Result<Vec<Object>> {
         let folder = self.path.join(group.name());
-        let mut objects = Vec::new();
-        for entry in
-            if_exists(fs::read_dir(&folder)).map_err(failed(&folder))?.into_iter().flatten()
-        {
-            let entry = entry.map_err(failed(&folder))?;
-            let metadata = if_exists(fs::metadata(entry.path())).map_err(failed(&folder))?;
-            if let (Ok(name), Some(file)) = (entry.file_name().into_string(), metadata)
-                && file.is_file()
-            {
-                objects.push(Object { name, bytes: file.len() });
-            }
+        let (failed, mut objects) = (&failed(&folder), Vec::new());
+        for entry in if_exists(fs::read_dir(&folder)).map_err(failed)?.into_iter().flatten() {
+            let entry = entry.map_err(failed)?;
+            let file = if_exists(fs::metadata(entry.path())).map_err(failed)?;
+            let found = entry.file_name().into_string().ok().zip(file.filter(|it| it.is_file()));
+            objects.extend(found.map(|(name, file)| Object { name, bytes: file.len() }));
         }
         Ok(objects)
     }
@@ -125,10 +120,8 @@ impl Medium for Folder {
 
     fn is_running(&self, run: &str) -> Result<bool> {
         let path = self.file(Group::Running, run);
-        let Some(file) = if_exists(File::open(&path)).map_err(failed(&path))? else {
-            return Ok(false);
-        };
-        match file.try_lock_shared() {
+        let file = if_exists(File::open(&path)).map_err(failed(&path))?;
+        match file.map_or(Ok(()), |file| file.try_lock_shared()) {
             Ok(()) => Ok(false),
             Err(TryLockError::WouldBlock) => Ok(true),
             Err(TryLockError::Error(error)) => Err(failed(&path)(error)),

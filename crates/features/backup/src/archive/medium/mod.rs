@@ -87,13 +87,11 @@ impl Reserve {
             return Ok(());
         }
         let disk = rustix::fs::fstatvfs(file)?;
-        match disk.f_bavail.saturating_mul(disk.f_frsize) < self.0.saturating_add(bytes as u64) {
-            true => Err(io::Error::new(
-                io::ErrorKind::StorageFull,
-                format!("the node needs the last {} MiB of this disk", self.0 >> 20),
-            )),
-            false => Ok(()),
+        if disk.f_bavail.saturating_mul(disk.f_frsize) >= self.0.saturating_add(bytes as u64) {
+            return Ok(());
         }
+        let reason = format!("the node needs the last {} MiB of this disk", self.0 >> 20);
+        Err(io::Error::new(io::ErrorKind::StorageFull, reason))
     }
 }
 

@@ -53,16 +53,16 @@ impl Capsules {
     /// Holds the chunks of all capsules in the view of a [`Moment`](althing_realm::Moment). A collection waits for
     /// the moment, so it sees the hold. Blocks.
     pub fn needed(&self, view: &View) -> Result<Needed> {
-        let mut links = Vec::new();
+        let (mut roots, hold) = (Vec::new(), self.store.ledger.hold(&[]));
         // As in a collection, seals are not checked: a key that is lost now may come back.
-        each_record(view, |_, _, more| {
-            links.extend(more);
+        each_record(view, |_, _, links| {
+            roots.extend(links.iter().map(root));
+            links.into_iter().for_each(|link| hold.add(link));
             Ok(())
         })?;
-        let mut roots: Vec<_> = links.iter().map(root).collect();
         roots.sort_unstable();
         roots.dedup();
-        Ok(Needed { roots, _hold: self.store.ledger.hold(&links) })
+        Ok(Needed { roots, _hold: hold })
     }
 
     /// The names of `root` and of the chunks that it lists. None if no member has the list.

@@ -47,6 +47,7 @@ mod media_type;
 pub mod mount;
 mod notes;
 pub mod operations;
+mod packed;
 pub mod path;
 mod pin;
 mod put;

@@ -14,7 +14,7 @@ use althing_realm::{
     Freshness, View,
     access::{ReadCheck, Visible},
 };
-use std::{ops::Bound, sync::Arc};
+use std::sync::Arc;
 
 const PAGE_ITEMS_DEFAULT: usize = 100;
 
@@ -107,7 +107,7 @@ impl Capsules {
     fn page(&self, context: &Context, view: &View, selection: &Selection) -> Result<Listing> {
         let check = ReadCheck::of_list(&self.realm, context, selection.prefix.as_str())?;
         let after = selection.after.as_deref().unwrap_or_default();
-        let mut start = Bound::Included(after.max(&selection.prefix).to_owned());
+        let mut start = after.max(&selection.prefix).to_owned();
         let mut mounted = Mounted::new(&self.records, view, selection)?;
         let mut ordinary = self.next_ordinary(view, selection, &mut start)?;
         let (mut listing, mut last) = (Listing::default(), None);
@@ -154,22 +154,21 @@ impl Capsules {
         &self,
         view: &View,
         selection: &Selection,
-        start: &mut Bound<String>,
+        start: &mut String,
     ) -> Result<Option<String>> {
         loop {
-            let next =
-                self.records.index().from(start.as_ref().map(String::as_str)).next().cloned();
+            let next = self.records.index().from(start).next();
             let Some(path) = next.filter(|path| path.starts_with(&selection.prefix)) else {
                 return Ok(None);
             };
             // Before the folder is left behind: a sidecar must not hide the capsules that follow it there.
             if attached::split(&path).is_some() {
-                *start = Bound::Excluded(path.to_string());
+                *start = format!("{path}\0");
                 continue;
             }
             // One step leaves the whole folder behind.
             let behind = selection.folder(&path).map(|folder| format!("{folder}{}", char::MAX));
-            *start = Bound::Excluded(behind.unwrap_or_default().max(path.to_string()));
+            *start = behind.unwrap_or_default().max(path.to_string()) + "\0";
             let is_hidden = path::is_reserved(&path) && !selection.prefix.starts_with(RESERVED);
             // A mount hides the keys that were there before.
             if !is_hidden && !mount::is_mounted(view, &path)? {

@@ -5,8 +5,9 @@ use super::{
     queue::Queue,
     row::{Fault, Source},
 };
-use crate::{Layout, record::Record, records::Path, trash::Position};
-use althing_protocol::Hash;
+use crate::{Layout, json, packed::PackedMap, record::Record, records::Path, trash::Position};
+use althing_protocol::{Hash, is_prefix};
+use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     sync::Arc,
@@ -14,19 +15,33 @@ use std::{
 use uuid::Uuid;
 
 /// A place in the state that has a record.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone)]
 pub(crate) struct Name {
     /// For a held capsule, its path at the first hold. For a capsule in the trash, its last path.
     pub(crate) path: Path,
     pub(crate) place: Place,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) enum Place {
     Path,
     /// The hold with this id.
-    Hold(Arc<Hash>),
+    Hold(String),
     Trash(Position),
+}
+
+impl Name {
+    /// The keys of a capsule sort by path.
+    fn key(&self, id: Uuid) -> Vec<u8> {
+        [&id.as_bytes()[..], self.path.as_bytes(), b"\0", &json::encode(&self.place)].concat()
+    }
+
+    fn of_key(key: &[u8]) -> Option<(Uuid, Self)> {
+        let (id, text) = key.split_first_chunk()?;
+        let (path, place) = str::from_utf8(text).ok()?.rsplit_once('\0')?;
+        let place = serde_json::from_str(place).ok()?;
+        Some((Uuid::from_bytes(*id), Self { path: path.into(), place }))
+    }
 }
 
 /// The part of a row that health needs. Many capsules have one shape, so health costs little for a million.
@@ -74,7 +89,7 @@ struct Entry {
     /// The shape of the record. None if the capsule has no name.
     own: Option<Arc<Shape>>,
     /// The shape of the row, and the time since which the row has a next layout.
-    row: Option<(Arc<Shape>, Option<u64>)>,
+    row: Option<Box<(Arc<Shape>, Option<u64>)>>,
 }
 
 impl Entry {
@@ -85,14 +100,14 @@ impl Entry {
 
     fn shape(&self) -> Option<&Arc<Shape>> {
         let own = self.own.as_ref()?;
-        Some(self.row.as_ref().map_or(own, |(shape, _)| shape))
+        Some(self.row.as_ref().map_or(own, |row| &row.0))
     }
 }
 
 #[derive(Default)]
 pub(crate) struct Census {
     entries: BTreeMap<Uuid, Entry>,
-    names: BTreeSet<(Uuid, Name)>,
+    names: PackedMap<()>,
     pub(super) fleet: Fleet,
     /// The number of capsules that have each shape.
     pub(super) tally: HashMap<Arc<Shape>, u64>,
@@ -117,13 +132,13 @@ impl Census {
 
     pub(crate) fn add(&mut self, name: Name, record: &Record) {
         let (id, own) = (record.details.id, self.intern(Shape::of(&Row::of(record))));
-        self.names.insert((id, name));
+        self.names.set(&name.key(id), Some(()));
         self.change(id, |entry| (entry.size, entry.own) = (record.size(), Some(own)));
         self.check(id);
     }
 
     pub(crate) fn remove(&mut self, id: Uuid, name: Name) {
-        self.names.remove(&(id, name));
+        self.names.set(&name.key(id), None);
         if self.names(id).next().is_some() {
             return self.to_decide.push(id, ());
         }
@@ -135,7 +150,7 @@ impl Census {
 
     pub(crate) fn set_row(&mut self, id: Uuid, row: Option<&Row>) {
         let since = |row: &Row| row.next.as_ref().map(|next| next.since_us);
-        let row = row.map(|row| (self.intern(Shape::of(row)), since(row)));
+        let row = row.map(|row| Box::new((self.intern(Shape::of(row)), since(row))));
         let place = |shape: &Arc<Shape>| (shape.layout.clone(), shape.moving_from.clone());
         let before = self.shape(id).map(place);
         self.change(id, |entry| entry.row = row);
@@ -166,7 +181,7 @@ impl Census {
             let others = self.tally.remove_entry(shape).filter(|(_, count)| *count > 1);
             self.tally.extend(others.map(|(shape, count)| (shape, count - 1)));
         }
-        if let Some((_, Some(since_us))) = entry.row {
+        if let Some(&(_, Some(since_us))) = entry.row.as_deref() {
             self.waiting.remove(&(since_us, id));
         }
         self.moving.remove(id);
@@ -178,7 +193,7 @@ impl Census {
                 self.moving.push(id, ());
             }
         }
-        if let Some((_, Some(since_us))) = entry.row {
+        if let Some(&(_, Some(since_us))) = entry.row.as_deref() {
             self.waiting.insert((since_us, id));
         }
         if entry.own.is_some() || entry.row.is_some() {
@@ -264,14 +279,14 @@ impl Census {
     }
 
     /// The names of a capsule, in the order of their paths.
-    pub(super) fn names(&self, id: Uuid) -> impl Iterator<Item = &Name> {
-        let from = self.names.range((id, Name { path: "".into(), place: Place::Path })..);
+    pub(crate) fn names(&self, id: Uuid) -> impl Iterator<Item = Name> {
+        let from = self.names.from(id).filter_map(|(key, ())| Name::of_key(&key));
         from.take_while(move |(found, _)| *found == id).map(|(_, name)| name)
     }
 
     /// The places of a capsule in the trash. None if the capsule still has a path or a hold.
     pub(crate) fn only_in_trash(&self, id: Uuid) -> Option<Vec<Position>> {
-        let position = |name: &Name| match name.place {
+        let position = |name: Name| match name.place {
             Place::Trash(position) => Some(position),
             Place::Path | Place::Hold(_) => None,
         };
@@ -280,10 +295,9 @@ impl Census {
 
     /// The capsules with a name at `prefix` or below it.
     pub(super) fn under(&self, prefix: &str) -> Vec<Uuid> {
-        let is_under =
-            |name: &Name| althing_protocol::is_prefix(prefix.as_bytes(), name.path.as_bytes());
-        let mut ids: Vec<_> =
-            self.names.iter().filter(|(_, name)| is_under(name)).map(|(id, _)| *id).collect();
+        let all = self.names.from(b"").filter_map(|(key, ())| Name::of_key(&key));
+        let under = all.filter(|(_, name)| is_prefix(prefix.as_bytes(), name.path.as_bytes()));
+        let mut ids = Vec::from_iter(under.map(|(id, _)| id));
         ids.dedup();
         ids
     }

@@ -88,14 +88,14 @@ fn records_of(
     keys: &Keys,
     id: Uuid,
 ) -> Result<Vec<(Path, Record)>> {
-    let names: Vec<Name> = records.index().census.names(id).take(NAMES_MAX).cloned().collect();
+    let names: Vec<Name> = records.index().census.names(id).take(NAMES_MAX).collect();
     let mut records = Vec::new();
     for Name { path, place } in names {
         let open = |value: Vec<u8>| Record::open(keys, path.as_bytes(), &value).ok()?;
         let record = match place {
             Place::Path => kv::get(view, &path)?.and_then(|stored| open(stored.value)),
             Place::Hold(id) => {
-                holds::find(view, &id).map_err(halted)?.and_then(|held| open(held.record))
+                holds::find(view, &id.parse()?).map_err(halted)?.and_then(|it| open(it.record))
             }
             Place::Trash(position) => trash::record(view, keys, position)?,
         };

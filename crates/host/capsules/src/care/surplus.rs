@@ -60,6 +60,15 @@ impl Surplus {
         self.parts.lock().new.extend(parts);
     }
 
+    /// Leaves out the parts whose form every layout in force gives this node. A pass costs memory for each part.
+    pub(super) fn doubtful(&self, parts: impl Iterator<Item = Part>) -> Vec<Part> {
+        let (me, census) = (self.records.realm.me(), &self.records.index().census);
+        let layouts = census.tally.keys().map(|it| census.fleet.resolve(it.layout.as_ref()));
+        let own = |layout: Layout| layout.forms(false).find(|(member, _)| *member == me);
+        let places: HashSet<_> = layouts.map(own).collect();
+        parts.filter(|part| places.iter().any(|it| *it != Some((me, part.form)))).collect()
+    }
+
     /// A transfer may take hours, so the parts that wait for one do not count.
     pub(super) fn count(&self) -> u64 {
         let parts = self.parts.lock();

@@ -171,7 +171,7 @@ pub(crate) async fn prune_measures(records: &Arc<Records>) -> Result<()> {
     let unused = records.look(Freshness::Local, |records, view| {
         let all = kv::below(view, RESULTS)?.into_iter();
         let mut unused: HashSet<_> = all.map(|(name, _)| format!("{RESULTS}{name}")).collect();
-        let paths = records.index().under("/");
+        let paths = records.index().transformed("/");
         for path in paths {
             if let Ok(Some(Found { result: Some(result), .. })) = records.find(view, &path) {
                 unused.remove(&key(&result));

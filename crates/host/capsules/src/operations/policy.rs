@@ -162,7 +162,7 @@ fn reach(
     prefix: &str,
 ) -> Result<(u64, Vec<Found>)> {
     let (mut count, mut first) = (0, Vec::new());
-    let paths = capsules.records.index().under(prefix);
+    let paths = Vec::from_iter(capsules.records.index().under(prefix));
     for path in paths.iter().filter(|path| path::has_policy(path)) {
         if Rule::nearest(view, path)?.prefix.len() <= prefix.len() {
             count += 1;

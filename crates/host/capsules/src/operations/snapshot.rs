@@ -21,7 +21,7 @@ use althing_realm::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::{ops::Bound, sync::Arc};
+use std::sync::Arc;
 
 const NAME_BYTES_MAX: usize = 128;
 const KEEP_DEFAULT: usize = 30;
@@ -83,7 +83,7 @@ fn check_folder(capsules: &Capsules, view: &View, folder: &str) -> Result<()> {
             "folder {folder}: lies in a dataset; use `althing zfs snapshot`"
         )));
     }
-    match capsules.records.index().from(Bound::Included(&inside)).next() {
+    match capsules.records.index().from(&inside).next() {
         Some(first) if first.starts_with(&inside) => Ok(()),
         _ => Err(Error::not_found(format!(
             "folder {folder}: has no capsules; `althing capsule list` shows the folders"

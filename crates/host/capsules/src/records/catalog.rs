@@ -4,9 +4,11 @@
 
 use super::Records;
 use crate::{
+    Rule,
     care::{Census, Name, Place, Row, each_held},
     halted,
     keys::Keys,
+    packed::PackedMap,
     path,
     record::Record,
     trash::{Position, Version, Versions},
@@ -15,9 +17,10 @@ use althing_context::{Followed, Follower};
 use althing_machine::capsules as holds;
 use althing_protocol::{Hash, Result, is_prefix};
 use althing_realm::{Freshness, LogEntry, View, blocking_with, changed_keys, kv};
+use althing_transforms::Trigger;
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap},
-    ops::{Bound, ControlFlow},
+    collections::{BTreeSet, HashMap},
+    ops::ControlFlow,
     sync::Arc,
 };
 use uuid::Uuid;
@@ -29,9 +32,11 @@ pub(crate) type Path = Arc<str>;
 #[derive(Default)]
 pub(crate) struct Index {
     /// UUID and size of the capsule at each path.
-    paths: BTreeMap<Path, (Uuid, u64)>,
+    paths: PackedMap<(Uuid, u64)>,
     /// Number and bytes of the capsules outside the reserved path.
     pub(crate) totals: (u64, u64),
+    /// The prefixes whose policies have `on-read` transforms.
+    transforming: BTreeSet<Path>,
     /// Capsules whose results may have no measure yet. Only the leader works on them.
     pub(crate) to_measure: BTreeSet<Path>,
     /// The held capsules, by their ids.
@@ -46,8 +51,11 @@ impl Index {
     fn note(&mut self, keys: &Keys, key: &[u8], value: Option<&[u8]>) {
         let Ok(path) = str::from_utf8(key) else { return };
         if let Some(prefix) = path.strip_prefix(path::POLICIES) {
-            let paths = self.under(prefix).into_iter();
-            self.to_measure.extend(paths.filter(|path| path::has_policy(path)));
+            let rule = value.and_then(|value| Rule::decode(path, value).ok());
+            self.transforming.remove(prefix);
+            self.transforming
+                .extend(rule.filter(|it| it.has(Trigger::OnRead)).map(|_| prefix.into()));
+            self.to_measure.extend(self.transformed(prefix));
         }
         if let Some(id) = Row::id(path) {
             let row = value.and_then(|value| Row::open(keys, path, value));
@@ -58,7 +66,8 @@ impl Index {
             return self.note_trash(position, record);
         }
         let weight = u64::from(!path::is_reserved(path));
-        if let Some((id, size)) = self.paths.remove(path) {
+        if let Some((id, size)) = self.paths.get(key) {
+            self.paths.set(key, None);
             self.totals = (self.totals.0 - weight, self.totals.1 - weight * size);
             self.to_measure.remove(path);
             self.census.remove(id, Name { path: path.into(), place: Place::Path });
@@ -68,8 +77,8 @@ impl Index {
             let path = Path::from(path);
             self.totals = (self.totals.0 + weight, self.totals.1 + weight * record.size());
             self.census.add(Name { path: Arc::clone(&path), place: Place::Path }, &record);
-            self.to_measure.extend(path::has_policy(&path).then(|| Arc::clone(&path)));
-            self.paths.insert(path, (record.details.id, record.size()));
+            self.to_measure.extend(self.is_transformed(&path).then_some(path));
+            self.paths.set(key, Some((record.details.id, record.size())));
         }
     }
 
@@ -94,13 +103,13 @@ impl Index {
     fn note_hold(&mut self, keys: &Keys, held: &holds::Capsule) {
         if let Ok(Some(record)) = Record::open(keys, held.path.as_bytes(), &held.record) {
             let name =
-                Name { path: held.path.as_str().into(), place: Place::Hold(Arc::new(held.id)) };
+                Name { path: held.path.as_str().into(), place: Place::Hold(held.id.to_string()) };
             self.census.add(name.clone(), &record);
             self.holds.insert(held.id, (record.details.id, name));
         }
     }
 
-    fn forget_holds(&mut self, Released { ids, changes }: Released) {
+    fn forget_holds(&mut self, ids: Vec<Hash>, changes: u64) {
         for id in ids {
             if let Some((capsule, name)) = self.holds.remove(&id) {
                 self.census.remove(capsule, name);
@@ -110,26 +119,29 @@ impl Index {
     }
 
     /// The paths from `start` on, in the order of their bytes.
-    pub(crate) fn from(&self, start: Bound<&str>) -> impl Iterator<Item = &Path> + use<'_> {
-        self.paths.range::<str, _>((start, Bound::Unbounded)).map(|(path, _)| path)
+    pub(crate) fn from(&self, start: &str) -> impl Iterator<Item = Path> {
+        self.paths.from(start).map(|(path, _)| String::from_utf8_lossy(&path).into())
     }
 
     /// The path `prefix`, and all paths below it.
-    pub(crate) fn under(&self, prefix: &str) -> Vec<Path> {
-        let alike = self.from(Bound::Included(prefix)).take_while(|path| path.starts_with(prefix));
-        alike.filter(|path| is_prefix(prefix.as_bytes(), path.as_bytes())).cloned().collect()
+    pub(crate) fn under(&self, prefix: &str) -> impl Iterator<Item = Path> {
+        let alike = self.from(prefix).take_while(move |path| path.starts_with(prefix));
+        alike.filter(move |path| is_prefix(prefix.as_bytes(), path.as_bytes()))
+    }
+
+    /// Those of them that may have a result of `on-read` transforms.
+    pub(crate) fn transformed(&self, prefix: &str) -> Vec<Path> {
+        self.under(prefix).filter(|path| self.is_transformed(path)).collect()
+    }
+
+    fn is_transformed(&self, path: &str) -> bool {
+        path::has_policy(path) && path::prefixes(path).any(|it| self.transforming.contains(it))
     }
 
     pub(crate) fn paths_of(&self, id: Uuid) -> Vec<Path> {
-        let paths = self.paths.iter().filter(|(_, (found, _))| *found == id);
-        paths.map(|(path, _)| Arc::clone(path)).collect()
+        let paths = self.census.names(id).filter(|name| matches!(name.place, Place::Path));
+        paths.map(|name| name.path).collect()
     }
-}
-
-/// The capsules that lost their last hold, up to a count of changes of holds.
-struct Released {
-    ids: Vec<Hash>,
-    changes: u64,
 }
 
 impl Records {
@@ -162,9 +174,9 @@ impl Records {
                 Followed::Cut(_) => break,
             }
         }
-        if let Some(released) = released.filter(|_| position.0 >= last) {
+        if let Some((ids, changes)) = released.filter(|_| position.0 >= last) {
             let mut index = self.index();
-            index.forget_holds(released);
+            index.forget_holds(ids, changes);
             index.census.set_fleet(fleet);
         } else {
             *position =
@@ -173,8 +185,8 @@ impl Records {
         Ok(())
     }
 
-    /// Notes the new holds. None if the state no longer says which holds have changed. Blocks.
-    fn follow_holds(&self, view: &View, keys: &Keys) -> Result<Option<Released>> {
+    /// Notes the new holds, and gives the ended ones and the count of changes. None if the state has lost track. Blocks.
+    fn follow_holds(&self, view: &View, keys: &Keys) -> Result<Option<(Vec<Hash>, u64)>> {
         let seen = self.index().hold_changes;
         let Some(changed) = holds::changed_since(view, seen).map_err(halted)? else {
             return Ok(None);
@@ -186,7 +198,7 @@ impl Records {
                 None => ids.push(id),
             }
         }
-        Ok(Some(Released { ids, changes: holds::changes(view).map_err(halted)? }))
+        Ok(Some((ids, holds::changes(view).map_err(halted)?)))
     }
 
     /// Notes the changes of some entries. Blocks.
@@ -201,8 +213,8 @@ impl Records {
     }
 
     fn scan(&self, view: &View, keys: &Keys) -> Result<(u64, usize)> {
-        let mut index =
-            Index { hold_changes: holds::changes(view).map_err(halted)?, ..Index::default() };
+        let hold_changes = holds::changes(view).map_err(halted)?;
+        let mut index = Index { hold_changes, ..Index::default() };
         index.census.set_fleet(self.fleet(view)?);
         kv::each(view, "/", None, |key, stored| {
             index.note(keys, &key, Some(&stored.value));

@@ -7,7 +7,7 @@ use crate::chunk::{Link, Print};
 use althing_protocol::Hash;
 use parking_lot::Mutex;
 use std::{
-    collections::{HashMap, HashSet},
+    collections::{BTreeMap, HashMap, HashSet},
     sync::Arc,
 };
 
@@ -16,7 +16,7 @@ pub(crate) struct Ledger(Arc<Mutex<Pages>>);
 
 #[derive(Default)]
 struct Pages {
-    by_print: HashMap<Print, Hash>,
+    by_print: BTreeMap<Print, Hash>,
     /// Records in a state before this entry may name chunks that a collection deletes.
     collected_at: u64,
     holds: HashMap<u64, Vec<Link>>,
@@ -70,7 +70,7 @@ pub(crate) struct Hold {
 }
 
 impl Hold {
-    pub(super) fn add(&self, link: Link) {
+    pub(crate) fn add(&self, link: Link) {
         self.ledger.0.lock().holds.entry(self.id).or_default().push(link);
     }
 

@@ -45,7 +45,7 @@ pub struct VersionListing {
 impl Trash {
     /// The next older version of `path` that versioning keeps, or else the newest one of the next path.
     pub(super) fn kept_after(&self, path: &str, position: Position) -> Option<Version> {
-        self.records.index().trash.kept_after(path.into(), position).cloned()
+        self.records.index().trash.after(path.into(), position, true)
     }
 
     /// The versions of `path` that versioning keeps, the newest first.

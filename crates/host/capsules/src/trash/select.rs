@@ -36,8 +36,7 @@ impl Trash {
                 .ok_or_else(|| Error::invalid("after: is not the `next` of an earlier answer"))?,
         };
         // The lock is free between two steps, because callers read the disk.
-        let after =
-            |path: Path, position| self.records.index().trash.after(path, position).cloned();
+        let after = |path: Path, position| self.records.index().trash.after(path, position, false);
         let all = iter::successors(after(path.into(), position), move |last| {
             after(Arc::clone(&last.path), last.position)
         });

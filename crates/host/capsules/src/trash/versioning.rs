@@ -5,7 +5,7 @@ use crate::{Capsules, Change, Found, path::is_reserved};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
-use std::{fmt, ops::Bound, str::FromStr};
+use std::{fmt, str::FromStr};
 use uuid::Uuid;
 
 /// The state of each top folder that has versioning lies at this path and the folder's name.
@@ -102,8 +102,8 @@ impl Capsules {
         let first = self.trash.kept_after(&folder, Position::LAST);
         let has_capsules = || {
             let index = self.records.index();
-            let behind = index.from(Bound::Excluded(folder.as_str()));
-            behind.take_while(|it| it.starts_with(&folder)).any(|path| !is_reserved(path))
+            let behind = index.from(&folder).skip_while(|it| **it == *folder);
+            behind.take_while(|it| it.starts_with(&folder)).any(|path| !is_reserved(&path))
         };
         let change = match versioning {
             Some(Versioning::Enabled) => Change::default().put(&key, b"enabled".into()),

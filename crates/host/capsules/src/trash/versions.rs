@@ -90,10 +90,9 @@ impl Versions {
     pub(crate) fn insert(&mut self, version: Version) {
         self.count += u64::from(version.is_file());
         self.bytes += version.size;
-        self.by_path.insert((Arc::clone(&version.path), Reverse(version.position)));
-        if version.is_kept() {
-            self.kept.insert((Arc::clone(&version.path), Reverse(version.position)));
-        }
+        let name = (Arc::clone(&version.path), Reverse(version.position));
+        self.kept.extend(version.is_kept().then(|| name.clone()));
+        self.by_path.insert(name);
         self.by_age.insert(version.position, version);
     }
 
@@ -111,16 +110,10 @@ impl Versions {
     }
 
     /// The next older version of `path`, or else the newest version of the next path.
-    pub(super) fn after(&self, path: Path, position: Position) -> Option<&Version> {
+    pub(super) fn after(&self, path: Path, position: Position, only_kept: bool) -> Option<Version> {
+        let names = if only_kept { &self.kept } else { &self.by_path };
         let start = Bound::Excluded((path, Reverse(position)));
-        let (_, Reverse(position)) = self.by_path.range((start, Bound::Unbounded)).next()?;
-        self.by_age.get(position)
-    }
-
-    /// The same among the versions that versioning keeps.
-    pub(super) fn kept_after(&self, path: Path, position: Position) -> Option<&Version> {
-        let start = Bound::Excluded((path, Reverse(position)));
-        let (_, Reverse(position)) = self.kept.range((start, Bound::Unbounded)).next()?;
-        self.by_age.get(position)
+        let (_, Reverse(position)) = names.range((start, Bound::Unbounded)).next()?;
+        self.by_age.get(position).cloned()
     }
 }

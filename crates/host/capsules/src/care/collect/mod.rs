@@ -12,7 +12,7 @@ use crate::{
     derive::prune_measures,
     record::Record,
     records::Records,
-    store::{Placement, Store},
+    store::{Part, Placement, Store},
     trash::Trash,
 };
 use althing_protocol::{Error, Hash, Result};
@@ -68,10 +68,11 @@ impl Collector {
         if let Err(error) = self.trash.expire().await {
             tracing::debug!(%error, "gc: the trash stays as it is");
         }
-        let here = self.store.local_chunks.list().await?;
+        let mut here = self.store.local_chunks.list().await?;
+        here.sort_unstable();
+        let here = Arc::new(here);
         let placement = self.fresh_placement().await?;
-        let (unused, unrecorded) =
-            self.unused(&placement, here.iter().map(|(part, _)| part.name).collect()).await?;
+        let (unused, unrecorded) = self.unused(&placement, Arc::clone(&here)).await?;
         if self.fresh_placement().await? != placement {
             return Err(Error::unavailable("gc: the members have changed meanwhile; run it again"));
         }
@@ -81,10 +82,10 @@ impl Collector {
         // A part may also be surplus because the last capsule that needed it here is gone.
         let recorded =
             here.iter().map(|(part, _)| *part).filter(|part| !unrecorded.contains(&part.name));
-        let surplus: HashSet<_> =
-            self.surplus.shed(recorded.collect()).await?.into_iter().collect();
+        let doubtful = self.surplus.doubtful(recorded);
+        let surplus: HashSet<_> = self.surplus.shed(doubtful).await?.into_iter().collect();
         let mut collected = Collected::default();
-        for (part, bytes) in here {
+        for &(part, bytes) in here.iter() {
             let name = part.name;
             if unused.contains(&name) || surplus.contains(&part) {
                 self.store.counters.freed_bytes.add(bytes);
@@ -107,11 +108,11 @@ impl Collector {
         self.store.placement()
     }
 
-    /// Those of `names` that nothing needs now, and that no later put can find. Then all of `names` that no record has.
+    /// The chunks `here` that nothing needs now, and that no later put can find. Then all that no record has.
     async fn unused(
         self: &Arc<Self>,
         placement: &Placement,
-        mut names: HashSet<Hash>,
+        here: Arc<Vec<(Part, u64)>>,
     ) -> Result<(HashSet<Hash>, HashSet<Hash>)> {
         let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
         for &member in placement.members.iter().filter(|member| **member != self.records.realm.me())
@@ -119,9 +120,10 @@ impl Collector {
             let line = witness::call(&self.store, member).await;
             others.push((member, line.map_err(silent(member))?));
         }
-        let Recorded { index, links, owners } =
-            self.records.look(Freshness::Linearizable, recorded).await?;
-        let lost = strike(&self.store, &mut names, links).await?;
+        let read = move |records: &Records, view: &View| recorded(records, view, &here);
+        let Recorded { index, mut names, lists, owners } =
+            self.records.look(Freshness::Linearizable, read).await?;
+        let lost = strike(&self.store, &mut names, lists).await?;
         // The list may be on its way back from a backup, and its chunks look unused until then.
         if let Some(path) = lost.iter().find_map(|list| owners.get(list)) {
             return Err(Error::conflict(format!(
@@ -145,24 +147,33 @@ impl Collector {
 struct Recorded {
     /// The last entry of the state.
     index: u64,
-    /// The links of all values that look like records. Seals are not checked: a lost key must not cost chunks.
-    links: HashSet<Link>,
+    /// The chunks on this node that no record links. A list may still name them.
+    names: HashSet<Hash>,
+    lists: HashSet<Link>,
     /// A path for each list of chunks. Forged records and the trash are left out, so that they cannot stop a collection.
     owners: HashMap<Hash, String>,
 }
 
-fn recorded(records: &Records, view: &View) -> Result<Recorded> {
+/// Reads all values that look like records. Seals are not checked: a lost key must not cost chunks. `here` is sorted.
+fn recorded(records: &Records, view: &View, here: &[(Part, u64)]) -> Result<Recorded> {
     let mut recorded = Recorded { index: view.applied().index, ..Recorded::default() };
-    let keys = records.keyring.get(view)?;
+    let (keys, mut is_linked) = (records.keyring.get(view)?, vec![false; here.len()]);
     each_record(view, |path, value, links| {
         let is_sealed = |keys| Record::open(keys, path, value) != Ok(None);
         if links.iter().any(|link| link.is_list) && keys.as_deref().is_some_and(is_sealed) {
             let path = String::from_utf8_lossy(path);
             recorded.owners.extend(links.iter().map(|link| (link.name, path.to_string())));
         }
-        recorded.links.extend(links);
+        recorded.lists.extend(links.iter().filter(|link| link.is_list));
+        for link in links {
+            let first = here.partition_point(|(part, _)| part.name < link.name);
+            let parts = here[first..].iter().take_while(|(part, _)| part.name == link.name);
+            is_linked[first..first + parts.count()].fill(true);
+        }
         Ok(())
     })?;
+    let unlinked = here.iter().zip(is_linked).filter(|(_, is_linked)| !is_linked);
+    recorded.names = unlinked.map(|((part, _), _)| part.name).collect();
     Ok(recorded)
 }
 

@@ -21,6 +21,7 @@
 //!   jobs       q  empty jobs through three nodes and real workers, beside rq on Redis
 //!   placement  r  copies and shards on six nodes, beside SeaweedFS; a repair; zfs, wc, a decision
 //!   backup     s  a backup, an increment and a restore, beside cp and restic
+//!   house      t  a million files and five years of readings, beside a tenth of them
 //! ```
 //!
 //! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
@@ -33,6 +34,7 @@ mod contracts;
 mod drivers;
 mod etcd;
 mod extensions;
+mod house;
 mod ingest;
 mod inside;
 mod jobs;
@@ -67,7 +69,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// Letters and names of the sections.
-const SECTIONS: [(char, &str); 19] = [
+const SECTIONS: [(char, &str); 20] = [
     ('a', "raw"),
     ('b', "puts"),
     ('c', "calls"),
@@ -87,6 +89,7 @@ const SECTIONS: [(char, &str); 19] = [
     ('q', "jobs"),
     ('r', "placement"),
     ('s', "backup"),
+    ('t', "house"),
 ];
 
 /// Measures Althing and prints one table.
@@ -97,7 +100,7 @@ struct Args {
     accuracy: Option<Accuracy>,
     /// The sections to run, by name or as letters like `abh`: raw, puts, calls, inside, ingest,
     /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules, extensions,
-    /// tokens, jobs, placement, backup [default: all]
+    /// tokens, jobs, placement, backup, house [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Everything at a tenth of its size: to look at, not to compare
@@ -234,7 +237,7 @@ fn run(args: &Args) -> Result<()> {
     };
     // What others are compared with comes first; the table is in the order of the letters.
     type Section = fn(&mut Bench) -> Result<()>;
-    let order: [(&str, Section); 18] = [
+    let order: [(&str, Section); 19] = [
         ("a", raw::run),
         ("h", etcd::run),
         ("b", writes::puts),
@@ -254,6 +257,7 @@ fn run(args: &Args) -> Result<()> {
         ("q", jobs::run),
         ("r", capsules::placement::run),
         ("s", backup::run),
+        ("t", house::run),
     ];
     for (letters, section) in order {
         if letters.chars().any(|letter| sections.contains(letter)) {

@@ -1,0 +1,147 @@
+//! Starts the node of a house anew, and does the things that its people do.
+
+use super::contents::{folder, name, series};
+use crate::node::Node;
+use althing_client::{Client, Options};
+use althing_operations::Freshness;
+use anyhow::{Context, Result, ensure};
+use futures::future::try_join_all;
+use serde_json::{Value, json};
+use std::{
+    path::Path,
+    time::{Duration, Instant},
+};
+
+/// A short wait is the median of so many.
+const ROUNDS: usize = 11;
+const PATIENCE: Duration = Duration::from_secs(900);
+
+/// The first three times run from the start of the process.
+pub(super) struct Figures {
+    pub(super) first_answer: Duration,
+    pub(super) first_list: Duration,
+    pub(super) settled: Duration,
+    pub(super) list: Duration,
+    pub(super) first_screen: Duration,
+    pub(super) search: Duration,
+    pub(super) collection: Duration,
+    pub(super) backup: Duration,
+    pub(super) resident_bytes: u64,
+    pub(super) heap_bytes: u64,
+    pub(super) peak_bytes: u64,
+    pub(super) trash_versions: u64,
+}
+
+impl Figures {
+    pub(super) async fn after_a_restart(node: Node, backups: &Path) -> Result<Self> {
+        // A list of the trash waits until all deleted files are in it.
+        call(&node.client(None).await?, "query:trash.list.v1", json!({})).await?;
+        let Node { process, launch, .. } = node;
+        process.stop()?;
+        let begun = Instant::now();
+        let node = launch.start().await?;
+        let options = Options { answer_timeout: PATIENCE, ..Options::default() };
+        let client = Client::connect_with(node.endpoint(), None, options).await?;
+        list(&client).await?;
+        let first_list = begun.elapsed();
+        let trash_versions = settle(&client).await?;
+        let settled = begun.elapsed();
+        let archive = format!("{}/", backups.display());
+        let backup = async || node.althing(&["backup", &archive]);
+        let figures = Self {
+            first_answer: node.started_in,
+            first_list,
+            settled,
+            trash_versions,
+            list: median(async || list(&client).await).await?,
+            first_screen: median(async || first_screen(&client).await).await?,
+            search: timed(search(&client)).await?,
+            resident_bytes: node.process.resident_bytes()?,
+            heap_bytes: node.process.memory_bytes("RssAnon:")?,
+            collection: timed(collect(&client)).await?,
+            backup: {
+                backup().await?;
+                timed(backup()).await?
+            },
+            peak_bytes: node.process.memory_bytes("VmHWM:")?,
+        };
+        node.process.stop().map(|()| figures)
+    }
+}
+
+async fn call(client: &Client, operation: &str, input: Value) -> Result<Value> {
+    client.call(operation, input, Freshness::default()).await.context(operation.to_owned())
+}
+
+/// Waits until the node has looked for the chunks of all files. Gives the number of versions in the trash.
+async fn settle(client: &Client) -> Result<u64> {
+    let begun = Instant::now();
+    loop {
+        let status = call(client, "query:capsule.status.v1", json!({})).await?;
+        let report = &status["members"][0]["answer"];
+        if report["to_fill"] == 0 && report["to_measure"] == 0 {
+            return report["trash_versions"].as_u64().context("the versions in the trash");
+        }
+        ensure!(begun.elapsed() < PATIENCE, "the node does not come to rest: {status}");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
+
+async fn list(client: &Client) -> Result<()> {
+    let input = json!({"prefix": folder(0), "limit": 1_000});
+    let page = call(client, "query:capsule.list.v1", input).await?;
+    ensure!(page["capsules"][0].is_object(), "the first folder is empty: {page}");
+    Ok(())
+}
+
+/// The page makes these calls at once.
+async fn first_screen(client: &Client) -> Result<()> {
+    let plain = [
+        "query:access.key.v1",
+        "query:house.show.v1",
+        "query:name.list.v1",
+        "query:readings.list.v1",
+        "query:backup.status.v1",
+    ];
+    let others = [
+        ("query:readings.history.v1", json!({"series": series(0)})),
+        ("query:kv.list.v1", json!({"prefix": "/page/sensors", "limit": 1})),
+        ("query:log.list.v1", json!({"limit": 1})),
+    ];
+    let calls = plain.map(|operation| (operation, json!({}))).into_iter().chain(others);
+    try_join_all(calls.map(|(operation, input)| call(client, operation, input))).await.map(drop)
+}
+
+/// As on the page, an empty page of results is not the end.
+async fn search(client: &Client) -> Result<()> {
+    let (mut input, mut found) = (json!({"path": "/photos", "text": name(7)}), 0);
+    loop {
+        let page = call(client, "query:vdfs.search.v1", input.clone()).await?;
+        found += page["entries"].as_array().map_or(0, Vec::len);
+        if page["next"].is_null() {
+            ensure!(found == 1, "the search found {found} files");
+            return Ok(());
+        }
+        input["after"] = page["next"].clone();
+    }
+}
+
+async fn collect(client: &Client) -> Result<()> {
+    let collected = call(client, "action:capsule.gc.v1", json!({})).await?;
+    ensure!(collected["members"][0]["answer"]["freed_chunks"] == 0, "gc: {collected}");
+    Ok(())
+}
+
+async fn timed(work: impl Future<Output = Result<()>>) -> Result<Duration> {
+    let begun = Instant::now();
+    work.await.map(|()| begun.elapsed())
+}
+
+async fn median(work: impl AsyncFn() -> Result<()>) -> Result<Duration> {
+    let mut times = Vec::new();
+    for _ in 0..ROUNDS {
+        times.push(timed(work()).await?);
+    }
+    times.sort_unstable();
+    Ok(times[ROUNDS / 2])
+}

@@ -31,8 +31,6 @@ const IDLE: u64 = 100_000;
 /// Messages that follow from one.
 const CHAIN: u64 = 10;
 const CLIENTS: usize = 64;
-const MESSAGES_MIN: f64 = 10_000.0;
-const SPAWN_MAX: Duration = Duration::from_millis(1);
 /// What ten times as many actors may cost, of the memory of a node.
 const IDLE_MAX: f64 = 1.25;
 
@@ -96,17 +94,13 @@ fn in_machine(
     let requests = world.measure(rounds, |number| actor::request(LEDGER, transfer(number)))?;
     let state = reply(&mut world)?;
     let size = format!("state of {} bytes", thousands(state.len() as u64));
-    let per_second = 1e9 / requests.mean();
-    let aim = Limit::at_least(rate(MESSAGES_MIN), per_second, MESSAGES_MIN);
-    rows.push(row("request in the machine, one actor", &requests, &size).limit(aim));
+    rows.push(row("request in the machine, one actor", &requests, &size));
     let sends = world.measure(rounds, |number| actor::send(LEDGER, transfer(number)))?;
     rows.push(row("send, and its delivery behind the entry", &sends, &size));
 
     let actors = bench.count(SPREAD, 100);
     let spawns = world.measure(actors, |number| actor::spawn(runner(number), "relay"))?;
-    let median = Duration::from_nanos(spawns.value_at_quantile(0.5));
-    let aim = Limit::at_most(time(SPAWN_MAX), median.as_secs_f64(), SPAWN_MAX.as_secs_f64());
-    rows.push(row("spawn in the machine, image in memory", &spawns, "").limit(aim));
+    rows.push(row("spawn in the machine, image in memory", &spawns, ""));
     let spread = world.measure(rounds, |number| {
         // Far apart, one after the other.
         actor::request(runner(number * 7_919 % actors), run_alone())

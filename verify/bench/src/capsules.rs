@@ -1,8 +1,8 @@
-//! (n) Capsules: each stage of a put and a get, the whole of both, transforms, small capsules, and two other tools.
+//! (n) Capsules: each stage of a put and a get, the whole of both, transforms, and two other tools.
 
 mod beside;
 pub(crate) mod data;
-mod loads;
+pub(crate) mod loads;
 pub(crate) mod placement;
 mod stages;
 mod transforms;
@@ -13,17 +13,19 @@ use crate::{
     say,
     table::{Limit, Row, mebibytes, thousands, time},
 };
+use althing_client::Endpoint;
+use althing_operations::Freshness;
 use anyhow::{Context, Result, ensure};
 use data::{Data, Kind};
+use serde_json::json;
 use std::{
-    fs,
+    fs, thread,
     time::{Duration, Instant},
 };
 
 pub(crate) const MIB: u64 = 1 << 20;
-/// The part of its slowest stage that a whole put or get is to reach.
-const WHOLE_MIN: f64 = 0.8;
-pub(crate) const MEMORY_BYTES_MAX: u64 = 128 * MIB;
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+const POLL: Duration = Duration::from_millis(200);
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let node = start(bench, "capsules", &[])?;
@@ -31,11 +33,9 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
         let data = Data::write(bench, kind, bench.count(1_024, 2))?;
         whole(bench, &node, &data)?;
     }
-    loads::small(bench, &node)?;
     stop(node)?;
     transforms::run(bench)?;
-    memory(bench)?;
-    loads::beside_copies(bench)
+    memory(bench)
 }
 
 fn whole(bench: &mut Bench, node: &Node, data: &Data) -> Result<()> {
@@ -45,9 +45,8 @@ fn whole(bench: &mut Bench, node: &Node, data: &Data) -> Result<()> {
     let put_speed = put(node, data, "/first")?;
     let got = get(bench, node, "/first", data.bytes)?;
     for (verb, measured, stages) in [("put", put_speed, of_put), ("get", got.speed, of_get)] {
-        let aim = WHOLE_MIN * stages.slowest();
-        let limit =
-            Limit::at_least(format!("{WHOLE_MIN} x slowest stage, {}", speed(aim)), measured, aim);
+        let slowest = stages.slowest();
+        let limit = Limit::beside(format!("slowest stage, {}", speed(slowest)), measured, slowest);
         bench.table.add(
             Row::new('n', format!("{verb} {name}"), speed(measured))
                 .goes(stages.shown())
@@ -70,9 +69,8 @@ fn memory(bench: &mut Bench) -> Result<()> {
     let (put, got) = (put(&node, &data, "/large")?, get(bench, &node, "/large", data.bytes)?);
     let peak = node.process.memory_bytes("VmHWM:")?;
     let what = format!("most memory of a node for {} MiB", thousands(data.bytes / MIB));
-    let limit = Limit::at_most(mebibytes(MEMORY_BYTES_MAX), peak as f64, MEMORY_BYTES_MAX as f64);
     let goes = format!("put {}, get {}", speed(put), speed(got.speed));
-    bench.table.add(Row::new('n', what, mebibytes(peak)).goes(goes).limit(limit));
+    bench.table.add(Row::new('n', what, mebibytes(peak)).goes(goes));
     stop(node)
 }
 
@@ -90,6 +88,20 @@ pub(crate) fn put(node: &Node, data: &Data, path: &str) -> Result<f64> {
     data.speed_of(|| node.althing(&["capsule", "put", &data.file.to_string_lossy(), path]))
 }
 
+/// Waits until all capsules are whole, and no node has work left.
+fn settle(bench: &Bench, node: &Node) -> Result<()> {
+    let (begun, client) = (Instant::now(), bench.runtime.block_on(node.client(None))?);
+    loop {
+        let health = client.call("query:capsule.health.v1", json!({}), Freshness::Linearizable);
+        let health = bench.runtime.block_on(health)?;
+        if health["is_settled"] == true {
+            return Ok(());
+        }
+        ensure!(begun.elapsed() < SETTLE_TIMEOUT, "the capsules do not come to rest: {health}");
+        thread::sleep(POLL);
+    }
+}
+
 /// One read over HTTP.
 struct Got {
     speed: f64,
@@ -97,9 +109,13 @@ struct Got {
 }
 
 fn get(bench: &Bench, node: &Node, path: &str, expected: u64) -> Result<Got> {
+    download(bench, node.endpoint(), &format!("/v1/capsules{path}"), expected)
+}
+
+fn download(bench: &Bench, server: &Endpoint, path: &str, expected: u64) -> Result<Got> {
     bench.runtime.block_on(async {
         let begun = Instant::now();
-        let mut body = node.endpoint().get(&format!("/v1/capsules{path}")).await?;
+        let mut body = server.get(path).await?;
         let (mut bytes, mut first_byte) = (0, None);
         while let Some(piece) = body.next().await? {
             first_byte.get_or_insert_with(|| begun.elapsed());

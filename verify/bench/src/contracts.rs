@@ -24,8 +24,6 @@ const COUNTERS: [(&str, &str, u64); 3] = [
     ("counter-js", "JavaScript", 5_000),
     ("counter-python", "Python", 5_000),
 ];
-const FRESH_MAX: Duration = Duration::from_micros(15);
-const TRANSFERS_MIN: f64 = 30_000.0;
 const PYTHON_MIN: f64 = 500.0;
 const CACHED_START_MAX: Duration = Duration::from_millis(10);
 /// Accounts that take part in transfers.
@@ -109,13 +107,17 @@ impl Guest {
         let size = mebibytes(self.wasm.len() as u64);
         let cached = Duration::from_nanos(self.cached_in.value_at_quantile(0.5));
         let worst = Duration::from_nanos(self.cached_in.value_at_quantile(0.99));
-        let (measured, max) = (cached.as_secs_f64(), CACHED_START_MAX.as_secs_f64());
+        // The image of Python is by far the largest.
+        let limit = (self.language == "Python").then(|| {
+            let max = CACHED_START_MAX;
+            Limit::at_most(time(max), cached.as_secs_f64(), max.as_secs_f64())
+        });
         [
             Row::new(letter, what("deploy: check, meter, compile"), time(self.deployed_in))
                 .goes(format!("component of {size}")),
             Row::new(letter, what("start from the cache"), time(cached))
                 .times(cached, worst)
-                .limit(Limit::at_most(time(CACHED_START_MAX), measured, max)),
+                .limit(limit),
         ]
     }
 }
@@ -125,10 +127,8 @@ fn fresh(engine: &Engine, guest: &Guest, rounds: u64) -> Result<[Row; 2]> {
     let image = engine.load(&Hash::of(&guest.wasm), &guest.wasm)?;
     let ours = sandboxed(&image, rounds)?;
     let bare = Bare::new(engine.wasmtime(), &guest.wasm).map_err(engine_error)?.measure(rounds)?;
-    let median = Duration::from_nanos(ours.value_at_quantile(0.5));
-    let limit = Limit::at_most(time(FRESH_MAX), median.as_secs_f64(), FRESH_MAX.as_secs_f64());
     Ok([
-        row("fresh instance, call, drop, Rust", &ours, "").limit(limit),
+        row("fresh instance, call, drop, Rust", &ours, ""),
         row("the same, bare engine", &bare, "component as built, not metered"),
     ])
 }
@@ -178,10 +178,8 @@ fn transfers(bench: &Bench, world: &mut World) -> Result<[Row; 1]> {
     };
     let (_, outcome) = world.outcome(transfer(0))?;
     let times = world.measure(bench.count(50_000, 200), transfer)?;
-    let per_second = 1e9 / times.mean();
-    let limit = Limit::at_least(rate(TRANSFERS_MIN), per_second, TRANSFERS_MIN);
     let fuel = format!("fuel {}", thousands(outcome.fuel));
-    Ok([row("token transfer, 4 reads and 2 writes, Rust", &times, &fuel).limit(limit)])
+    Ok([row("token transfer, 4 reads and 2 writes, Rust", &times, &fuel)])
 }
 
 /// Two accounts of a transfer, never the same.

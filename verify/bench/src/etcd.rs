@@ -1,20 +1,18 @@
-//! (h) The same writes against etcd, where it is installed: fsync on, the same disk, the same clients
-//! in the same loop, a connection each. One node here; with three it stands beside a cluster.
+//! etcd as a peer: fsync on, the same disk, the same clients in the same loop, a connection each.
 
 use crate::{
     Bench,
     load::{self, Done, Sample, Window},
     process::{Process, free_addresses},
-    say,
-    table::{Limit, Row, rate, time},
-    writes::{Load, pair, people, window},
+    table::{Limit, Row, rate},
+    writes::pair,
 };
 use anyhow::{Context, Result, bail, ensure};
 use std::{
     fs,
     net::SocketAddr,
     path::Path,
-    process::{Command, Stdio},
+    process::Command,
     time::{Duration, Instant},
 };
 use tonic::{
@@ -58,42 +56,24 @@ struct ResponseHeader {
     member_id: u64,
 }
 
-pub(crate) fn run(bench: &mut Bench) -> Result<()> {
-    let Some(name) = name(bench, 'h') else { return Ok(()) };
-    say(format_args!("h: puts to {name}"));
-    for (clients, sample) in bench.clients.into_iter().zip(measure(bench)?) {
-        let what = format!("{name}: puts, {}", people(clients));
-        bench.table.add(Row::load('h', what, &sample).goes(sample.cpu()));
-        bench.loads.insert((Load::Etcd, clients), sample);
-    }
-    Ok(())
-}
-
-/// What it is called; nothing, and a line that says so, where there is none.
-pub(crate) fn name(bench: &Bench, section: char) -> Option<String> {
-    let mut version = Command::new(&bench.etcd);
-    version.arg("--version").stdin(Stdio::null()).stderr(Stdio::null());
-    let Ok(version) = version.output() else {
-        say(format_args!("{section}: etcd is left out, there is no {}", bench.etcd.display()));
+/// Its name and version, if it is installed.
+fn name(bench: &mut Bench) -> Option<String> {
+    if !bench.has_peer(bench.etcd.clone(), "micromamba install -c conda-forge etcd") {
         return None;
-    };
+    }
+    bench.table.note(
+        "etcd flushes its log before it acknowledges. It runs without authentication, and checks no signature.",
+    );
+    let version = Command::new(&bench.etcd).arg("--version").output().ok()?;
     let version = String::from_utf8_lossy(&version.stdout).into_owned();
     let version = version.lines().next().and_then(|line| line.strip_prefix("etcd Version: "));
     Some(format!("etcd {}", version.unwrap_or("of an unknown version")))
 }
 
-/// The aim that a load reaches `factor` times the rate of etcd.
+/// The guard that a load reaches `factor` times the rate of etcd.
 pub(crate) fn times(factor: f64, ours: &Sample, etcd: &Sample) -> Limit {
     let aim = factor * etcd.per_second();
     Limit::at_least(format!("{factor} x etcd, {}", rate(aim)), ours.per_second(), aim)
-}
-
-/// The line with the aim that p99 is no worse than etcd's.
-pub(crate) fn p99(section: char, ours: &Sample, etcd: &Sample) -> Row {
-    let (ours, theirs) = (ours.quantile(0.99), etcd.quantile(0.99));
-    let text = format!("etcd's, {}", time(theirs));
-    let limit = Limit::at_most(text, ours.as_secs_f64(), theirs.as_secs_f64());
-    Row::new(section, "p99 of the line above", time(ours)).limit(limit)
 }
 
 /// The line that counts hops. With one client, each hop wakes a thread, which then sleeps again.
@@ -110,25 +90,23 @@ pub(crate) fn switches(section: char, ours: &Sample, etcd: Option<&Sample>) -> R
         .limit(theirs.map(|theirs| Limit::beside(format!("etcd's, {theirs:.1}"), all, theirs)))
 }
 
-fn measure(bench: &Bench) -> Result<Vec<Sample>> {
-    bench.runtime.block_on(async {
-        let [address] = free_addresses()?;
-        let etcd = Etcd::start(&bench.etcd, &bench.place("etcd"), &[address]).await?;
-        let samples = etcd.loads(0, &bench.clients, window(bench)).await?;
-        etcd.stop()?;
-        Ok(samples)
-    })
-}
-
-/// Members of one cluster.
+/// Members of one cluster, which are killed with this value.
 pub(crate) struct Etcd {
+    pub(crate) name: String,
     processes: Vec<Process>,
     urls: Vec<String>,
 }
 
 impl Etcd {
+    /// Starts `N` members in the directory `place`, if etcd is installed.
+    pub(crate) fn start<const N: usize>(bench: &mut Bench, place: &str) -> Result<Option<Self>> {
+        let Some(name) = name(bench) else { return Ok(None) };
+        let (dir, peers) = (bench.place(place), free_addresses::<N>()?);
+        bench.runtime.block_on(Self::launch(name, &bench.etcd, &dir, &peers)).map(Some)
+    }
+
     /// Starts a member for each of the addresses, at which the others reach it.
-    pub(crate) async fn start(etcd: &Path, dir: &Path, peers: &[SocketAddr]) -> Result<Self> {
+    async fn launch(name: String, etcd: &Path, dir: &Path, peers: &[SocketAddr]) -> Result<Self> {
         fs::create_dir(dir).context("making a directory")?;
         let cluster: Vec<String> =
             peers.iter().enumerate().map(|(at, peer)| format!("m{at}=http://{peer}")).collect();
@@ -152,7 +130,7 @@ impl Etcd {
         for url in &urls {
             connect(url).await?;
         }
-        Ok(Self { processes, urls })
+        Ok(Self { name, processes, urls })
     }
 
     /// The member that leads.
@@ -171,20 +149,7 @@ impl Etcd {
         bail!("no member of etcd leads")
     }
 
-    /// Puts to `member`, for each number of clients.
-    pub(crate) async fn loads(
-        &self,
-        member: usize,
-        clients: &[usize],
-        window: Window,
-    ) -> Result<Vec<Sample>> {
-        let mut samples = Vec::new();
-        for clients in clients {
-            samples.push(self.load(member, *clients, window).await?);
-        }
-        Ok(samples)
-    }
-
+    /// Puts to `member`.
     pub(crate) async fn load(
         &self,
         member: usize,
@@ -206,10 +171,6 @@ impl Etcd {
     /// The ids of the members' processes.
     pub(crate) fn ids(&self) -> Vec<u32> {
         self.processes.iter().map(Process::id).collect()
-    }
-
-    pub(crate) fn stop(self) -> Result<()> {
-        self.processes.into_iter().try_for_each(Process::stop)
     }
 }
 

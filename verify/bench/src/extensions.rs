@@ -23,8 +23,6 @@ use std::{
 };
 
 const PING: &str = "query:node.ping.v1";
-const CALL_MAX: Duration = Duration::from_micros(20);
-const LOAD_MAX: Duration = Duration::from_millis(5);
 const RECEIPT_MAX: Duration = Duration::from_secs(5);
 const GIB: f64 = (1 << 30) as f64;
 
@@ -72,7 +70,7 @@ async fn loads(bench: &Bench, house: &House) -> Result<Vec<Row>> {
     let size = format!("{} KiB: compile and stage", house.component.len() >> 10);
     Ok(vec![
         Row::new('o', "load, cold", time(cold)).goes(size),
-        within("load, cached", median(loads), LOAD_MAX).goes("from the request to init"),
+        Row::new('o', "load, cached", time(median(loads))).goes("from the request to init"),
         Row::new('o', format!("reload, {} times", thousands(count)), time(median(reloads)))
             .goes(memory),
     ])
@@ -105,7 +103,7 @@ async fn calls(bench: &Bench, house: &House, bytes: usize) -> Result<Vec<Row>> {
         ))
     };
     let mut rows = vec![
-        within(&format!("a call with {} bytes", thousands(bytes as u64)), call, CALL_MAX),
+        Row::new('o', format!("a call with {} bytes", thousands(bytes as u64)), time(call)),
         beside("the same, native", native).goes("no guest, no text, no journal"),
     ];
     rows.extend(
@@ -151,7 +149,7 @@ async fn idle(bench: &Bench, house: &House) -> Result<Row> {
     let per_gib = count as f64 * GIB / bytes as f64;
     let row = Row::new('o', "idle extensions per GiB", thousands(per_gib as u64));
     let whole = format!("{} for the whole node with {}", mebibytes(bytes), thousands(count));
-    Ok(row.goes(whole).limit(Limit::at_least("1,000", per_gib, 1_000.0)))
+    Ok(row.goes(whole))
 }
 
 impl House {

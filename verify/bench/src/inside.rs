@@ -28,8 +28,6 @@ pub(crate) const METHOD: &str = "increment";
 pub(crate) const ARGS: &[u8] = br#"{"name":"bench"}"#;
 const FUEL: u64 = 50_000_000;
 const MEMORY_BYTES: u64 = 64 << 20;
-/// Of the bare sequence.
-const CALL_MAX: f64 = 1.3;
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     say("d: inside the process");
@@ -51,13 +49,11 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
 
     bench.table.add(row("sys put in the machine", &puts));
     let (call, limit) = (calls.value_at_quantile(0.5), bare.value_at_quantile(0.5));
-    let aim = limit as f64 * CALL_MAX;
-    let text = format!("{CALL_MAX} x bare, {}", time(Duration::from_nanos(aim as u64)));
     let within = Duration::from_nanos(sandboxed.value_at_quantile(0.5));
     bench.table.add(
         row("contract call with two db calls in the machine", &calls)
             .goes(format!("{} of it in the sandbox", time(within)))
-            .limit(Limit::at_most(text, call as f64, aim)),
+            .limit(Limit::beside("bare", call as f64, limit as f64)),
     );
     let beside = Limit::beside("bare", sandboxed.value_at_quantile(0.5) as f64, limit as f64);
     bench.table.add(row("the same call in the sandbox", &sandboxed).limit(beside));

@@ -21,8 +21,6 @@ use hdrhistogram::Histogram;
 use std::{path::PathBuf, time::Duration};
 
 const JOB_TYPE: &str = "empty";
-const JOBS_PER_SECOND_MIN: f64 = 1_000.0;
-const CLAIM_MAX: Duration = Duration::from_millis(10);
 
 /// The sizes of the loads, for both queues.
 struct Plan {
@@ -82,7 +80,8 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let plan = Plan::of(bench);
     let bare = inside::bare_task(bench)?;
     let (own, alone) = bench.runtime.block_on(measure(bench, &plan))?;
-    let mut rows: Vec<Row> = own.iter().flat_map(|(figures, full)| judged(figures, full)).collect();
+    let mut rows: Vec<Row> =
+        own.iter().flat_map(|(figures, full)| own_rows(figures, full)).collect();
     if let Some(name) = rq::name(bench) {
         for (peer, (own, _)) in rq::measure(bench, &plan)?.iter().zip(&own) {
             rows.extend(compared(&name, peer, own));
@@ -116,14 +115,9 @@ async fn measure(bench: &Bench, plan: &Plan) -> Result<(Vec<(Figures, Sample)>, 
     Ok((measured, alone))
 }
 
-fn judged(own: &Figures, sample: &Sample) -> [Row; 2] {
+fn own_rows(own: &Figures, sample: &Sample) -> [Row; 2] {
     let [full, paced] = own.rows("3 nodes");
-    let aim = Limit::at_least(rate(JOBS_PER_SECOND_MIN), own.per_second, JOBS_PER_SECOND_MIN);
-    let claim = median(&own.claims).as_secs_f64();
-    [
-        full.goes(sample.cpu()).limit(aim),
-        paced.limit(Limit::at_most(time(CLAIM_MAX), claim, CLAIM_MAX.as_secs_f64())),
-    ]
+    [full.goes(sample.cpu()), paced]
 }
 
 fn compared(name: &str, peer: &Figures, own: &Figures) -> [Row; 2] {

@@ -1,10 +1,16 @@
 //! Clients in a closed loop: each does its next request when it has the answer to the last.
 
-use crate::process::{Cpu, Switches, Threads, cpu_of};
+use crate::{
+    process::{Cpu, Switches, Threads, cpu_of},
+    table::cores,
+};
 use anyhow::{Context, Result, ensure};
 use hdrhistogram::Histogram;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
+
+/// Linux delays an ACK so long. A server with Nagle's algorithm holds the end of its answer until then.
+const DELAYED_ACK: Duration = Duration::from_millis(40);
 
 /// What one client does, over and over.
 pub(crate) trait Client: Send + 'static {
@@ -59,6 +65,13 @@ impl Sample {
         let (server, clients) = (each(self.cpu_server), each(self.cpu_clients));
         let servers = if self.servers == 1 { "server" } else { "servers" };
         format!("cpu {server:.0} us {servers}, {clients:.0} us clients")
+    }
+
+    /// Whether a tenth of the requests waited as long as a delayed ACK takes, beside idle processors.
+    /// This shows a stall only in a load that waits for no disk.
+    pub(crate) fn is_stall(&self) -> bool {
+        let busy = (self.cpu_server + self.cpu_clients).div_duration_f64(self.wall);
+        self.quantile(0.9) >= DELAYED_ACK && busy < 0.5 * cores() as f64
     }
 
     /// Writes in a second of one processor that had nothing to do but serve.
@@ -180,6 +193,16 @@ mod tests {
     async fn a_client_that_is_slower_than_the_window_has_one_answer() {
         let slow = vec![Fake(WINDOW.warm_up + WINDOW.measured + Duration::from_millis(30))];
         assert_eq!(run(slow, WINDOW, &[std::process::id()]).await.unwrap().count, 2);
+    }
+
+    #[tokio::test]
+    async fn slow_answers_are_a_stall_only_beside_idle_processors() {
+        let slow = run(vec![Fake(Duration::from_millis(44))], WINDOW, &[]).await.unwrap();
+        let idle = Sample { cpu_clients: Duration::ZERO, ..slow };
+        assert!(idle.is_stall());
+        assert!(!Sample { cpu_server: idle.wall * cores() as u32, ..idle }.is_stall());
+        let quick = run(vec![Fake(Duration::from_millis(5))], WINDOW, &[]).await.unwrap();
+        assert!(!Sample { cpu_clients: Duration::ZERO, ..quick }.is_stall());
     }
 
     #[tokio::test]

@@ -1,15 +1,29 @@
-//! Measures what this project aims at, and prints one table.
+//! Measures what this project aims at. Prints the table of aims, and then all other figures.
 //!
 //! All of it comes from one run on one machine: node, clients and peers share its cores and its
 //! disk. Nothing is left behind. `cargo xtask bench` builds what is needed and starts this.
 //!
+//! The section `aims` has these parts, each of which also runs alone:
+//!
+//! ```text
+//!   keys-3     u  signed puts to three nodes, beside etcd
+//!   keys-1     h  the same to one node
+//!   tokens     p  puts by token over HTTP and gRPC, beside etcd
+//!   s3         v  puts and gets of small objects, beside SeaweedFS and Garage
+//!   get        w  a large file from three copies, beside SeaweedFS
+//!   beside     x  writes of keys beside a put at full speed
+//!   restore    y  a restore, beside restic
+//!   restart    f  a restart on a long history
+//! ```
+//!
+//! The other sections give figures. A few of their lines are guards against a step back.
+//!
 //! ```text
 //!   raw        a  the disk, the log, signatures: what everything else is made of
-//!   writes     b  puts over gRPC       c  calls of a contract over gRPC
+//!   writes     b  streams of puts      c  calls of a contract over gRPC
 //!   inside     d  one instruction inside the process, and the bare engine under it
 //!   ingest     e  a tree of files
-//!   restart    f  a long history       g  memory, start, size
-//!   etcd       h  the same writes against another consensus store
+//!   memory     g  memory, start, size
 //!   contracts  i  calls in each language, and how long an image takes until it runs
 //!   cluster    j  three nodes: writes, reads, a leader that is killed, a node that was away
 //!   actors     k  messages to actors, in the sandbox, the machine and a node
@@ -17,16 +31,16 @@
 //!   watch      m  a thousand watchers; HTTPS beside HTTP; an observer behind a long log
 //!   capsules   n  puts and gets of files, by stage and whole; transforms; restic and rclone
 //!   extensions o  a call beside Extism; loads and reloads; memory; OCR
-//!   tokens     p  puts by token over HTTP and gRPC, beside etcd
 //!   jobs       q  empty jobs through three nodes and real workers, beside rq on Redis
-//!   placement  r  copies and shards on six nodes, beside SeaweedFS; a repair; zfs, wc, a decision
-//!   backup     s  a backup, an increment and a restore, beside cp and restic
+//!   placement  r  copies and shards on six nodes; a repair; zfs, wc, a decision
+//!   backup     s  a backup and an increment, beside cp and restic
 //!   house      t  a million files and five years of readings, beside a tenth of them
 //! ```
 //!
 //! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
 
 mod actors;
+mod aims;
 mod backup;
 mod capsules;
 mod cluster;
@@ -35,15 +49,19 @@ mod drivers;
 mod etcd;
 mod extensions;
 mod house;
+mod http;
 mod ingest;
 mod inside;
 mod jobs;
+mod keys;
 mod load;
 mod node;
 mod process;
 mod raw;
 mod receipts;
 mod restart;
+mod s3;
+mod seaweed;
 mod table;
 mod tokens;
 mod watch;
@@ -54,8 +72,9 @@ use anyhow::{Context, Result, ensure};
 use clap::Parser;
 use std::{
     collections::BTreeMap,
+    fs::File,
     path::{Path, PathBuf},
-    process::ExitCode,
+    process::{Command, ExitCode},
     time::Duration,
 };
 use table::Table;
@@ -68,8 +87,11 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 /// Below this scale nothing is measured, only run.
 const GLIMPSE: f64 = 0.05;
 
+/// The letters of the parts of the section `aims`.
+const AIMS: &str = "uhpvwxyf";
+
 /// Letters and names of the sections.
-const SECTIONS: [(char, &str); 20] = [
+const SECTIONS: &[(char, &str)] = &[
     ('a', "raw"),
     ('b', "puts"),
     ('c', "calls"),
@@ -77,7 +99,7 @@ const SECTIONS: [(char, &str); 20] = [
     ('e', "ingest"),
     ('f', "restart"),
     ('g', "memory"),
-    ('h', "etcd"),
+    ('h', "keys-1"),
     ('i', "contracts"),
     ('j', "cluster"),
     ('k', "actors"),
@@ -90,17 +112,23 @@ const SECTIONS: [(char, &str); 20] = [
     ('r', "placement"),
     ('s', "backup"),
     ('t', "house"),
+    ('u', "keys-3"),
+    ('v', "s3"),
+    ('w', "get"),
+    ('x', "beside"),
+    ('y', "restore"),
 ];
 
-/// Measures Althing and prints one table.
+/// Measures Althing. Prints the table of aims, and then the other figures.
 #[derive(Parser)]
 #[command(name = "cargo xtask bench --", version, about)]
 struct Args {
     #[command(subcommand)]
     accuracy: Option<Accuracy>,
-    /// The sections to run, by name or as letters like `abh`: raw, puts, calls, inside, ingest,
-    /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules, extensions,
-    /// tokens, jobs, placement, backup, house [default: all]
+    /// The sections to run, by name or as letters like `abh`: aims (or its parts keys-3, keys-1,
+    /// tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
+    /// contracts, cluster, actors, drivers, watch, capsules, extensions, jobs, placement, backup,
+    /// house [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Everything at a tenth of its size: to look at, not to compare
@@ -109,7 +137,8 @@ struct Args {
     /// Everything at this part of its size
     #[arg(long, default_value_t = 1.0, conflicts_with = "quick", hide = true)]
     scale: f64,
-    /// The size of the realm in the section backup, in MiB; the disk needs four times as much [default: 10240]
+    /// The size of the realm in MiB; the disk needs four times as much [default: 10240 in the
+    /// section backup, 2048 in restore]
     #[arg(long, value_name = "MIB", value_parser = clap::value_parser!(u64).range(1..=1 << 30))]
     backup_mib: Option<u64>,
     /// The built guests
@@ -118,6 +147,9 @@ struct Args {
     /// The `althing` to measure [default: the one beside this program]
     #[arg(long, global = true)]
     althing: Option<PathBuf>,
+    /// An earlier `althing`, whose restart is to take twice as long [default: the aim is 1 s]
+    #[arg(long, value_name = "ALTHING")]
+    earlier: Option<PathBuf>,
     /// The etcd to compare with
     #[arg(long, default_value = "etcd")]
     etcd: PathBuf,
@@ -141,6 +173,7 @@ enum Accuracy {
 /// What the sections share.
 pub(crate) struct Bench {
     pub(crate) althing: PathBuf,
+    pub(crate) earlier: Option<PathBuf>,
     pub(crate) guests: PathBuf,
     pub(crate) etcd: PathBuf,
     pub(crate) nats: PathBuf,
@@ -149,6 +182,8 @@ pub(crate) struct Bench {
     pub(crate) backup_mebibytes: Option<u64>,
     /// On the disk that everything is measured on; gone at the end.
     pub(crate) dir: TempDir,
+    /// The letters of the sections that run.
+    sections: String,
     scale: f64,
     pub(crate) clients: [usize; 3],
     pub(crate) runtime: Runtime,
@@ -162,6 +197,28 @@ impl Bench {
     /// Whether the sections only show that they run.
     pub(crate) fn is_glimpse(&self) -> bool {
         self.scale < GLIMPSE
+    }
+
+    /// Whether the section with this letter runs.
+    pub(crate) fn runs(&self, letter: char) -> bool {
+        self.sections.contains(letter)
+    }
+
+    /// Whether `program` is installed. If not, a note under the table says how to install it.
+    pub(crate) fn has_peer(&mut self, program: impl AsRef<Path>, install: &str) -> bool {
+        let program = program.as_ref();
+        let is_there = Command::new(program).arg("-h").output().is_ok();
+        if !is_there {
+            let name = program.display();
+            self.table
+                .note(format!("There is no `{name}` to compare with. To install it: `{install}`."));
+        }
+        is_there
+    }
+
+    /// Flushes the disk, so that the next measurement does not pay for the writes of the last one.
+    pub(crate) fn flush_disk(&self) -> Result<()> {
+        rustix::fs::syncfs(File::open(self.dir.path())?).context("flushing the disk")
     }
 
     /// So many at full size, fewer else, but at least `min`.
@@ -221,6 +278,7 @@ fn run(args: &Args) -> Result<()> {
     say("signatures");
     let mut bench = Bench {
         althing,
+        earlier: args.earlier.clone(),
         guests: args.guests.clone(),
         etcd: args.etcd.clone(),
         nats: args.nats.clone(),
@@ -228,6 +286,7 @@ fn run(args: &Args) -> Result<()> {
         python: args.python.clone(),
         backup_mebibytes: args.backup_mib,
         dir,
+        sections,
         scale,
         clients: if scale < GLIMPSE { CLIENTS_FEW } else { CLIENTS },
         runtime,
@@ -237,17 +296,23 @@ fn run(args: &Args) -> Result<()> {
     };
     // What others are compared with comes first; the table is in the order of the letters.
     type Section = fn(&mut Bench) -> Result<()>;
-    let order: [(&str, Section); 19] = [
+    let order: &[(&str, Section)] = &[
+        ("u", keys::three),
+        ("h", keys::one),
+        ("p", tokens::run),
+        ("v", s3::run),
+        ("x", capsules::loads::beside_put),
+        ("y", backup::restore::run),
+        ("f", restart::run),
+        // Both use the same six nodes.
+        ("wr", capsules::placement::run),
         ("a", raw::run),
-        ("h", etcd::run),
         ("b", writes::puts),
         ("c", writes::calls),
-        ("p", tokens::run),
         ("d", inside::run),
         ("i", contracts::run),
         ("e", ingest::run),
-        // Both look at the same long history.
-        ("fg", restart::run),
+        ("g", restart::memory),
         ("j", cluster::run),
         ("k", actors::run),
         ("l", drivers::run),
@@ -255,12 +320,11 @@ fn run(args: &Args) -> Result<()> {
         ("n", capsules::run),
         ("o", extensions::run),
         ("q", jobs::run),
-        ("r", capsules::placement::run),
         ("s", backup::run),
         ("t", house::run),
     ];
     for (letters, section) in order {
-        if letters.chars().any(|letter| sections.contains(letter)) {
+        if letters.chars().any(|letter| bench.runs(letter)) {
             section(&mut bench).with_context(|| format!("section {letters}"))?;
         }
     }
@@ -277,6 +341,7 @@ fn sections(asked: &[String]) -> Result<String> {
     for text in asked {
         match SECTIONS.iter().find(|(_, name)| name == text) {
             Some((letter, _)) => letters.push(*letter),
+            None if text == "aims" => letters.push_str(AIMS),
             None => letters.push_str(text),
         }
     }
@@ -284,7 +349,7 @@ fn sections(asked: &[String]) -> Result<String> {
     let names: Vec<_> = SECTIONS.iter().map(|(_, name)| *name).collect();
     ensure!(
         !letters.is_empty() && letters.chars().all(known),
-        "sections {letters:?}: wants some of {}, or letters like abh",
+        "sections {letters:?}: wants some of aims, {}, or letters like abh",
         names.join(", ")
     );
     Ok(letters)

@@ -194,7 +194,7 @@ pub(crate) fn output(command: &mut Command) -> Result<Vec<u8>> {
 }
 
 /// A text of a JSON document.
-fn text(document: &[u8], name: &str) -> Result<String> {
+pub(crate) fn text(document: &[u8], name: &str) -> Result<String> {
     let document: Value = serde_json::from_slice(document).context("what althing printed")?;
     let text = document[name].as_str().with_context(|| format!("{name} in {document}"))?;
     Ok(text.to_owned())

@@ -19,6 +19,8 @@ const TICKS_PER_SECOND: f64 = 100.0;
 const PORTS: Range<u16> = 20_000..32_000;
 /// Ports that are tried for a few that are free.
 const PORT_TRIES_MAX: usize = 1_000;
+/// How long a peer may take to be ready.
+const READY_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a process may take to stop.
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -109,6 +111,19 @@ impl Drop for Process {
         // It may have ended already, and there is nobody to tell.
         let _ = self.child.kill();
         let _ = self.child.wait();
+    }
+}
+
+/// Tries `request` until the `server`, which has just started, takes it.
+pub(crate) fn patiently<T>(server: &str, mut request: impl FnMut() -> Result<T>) -> Result<T> {
+    let begun = Instant::now();
+    loop {
+        match request() {
+            Err(_) if begun.elapsed() < READY_TIMEOUT => {
+                std::thread::sleep(Duration::from_millis(100))
+            }
+            answer => return answer.with_context(|| format!("{server} does not get ready")),
+        }
     }
 }
 

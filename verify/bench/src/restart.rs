@@ -6,54 +6,102 @@
 
 use crate::{
     Bench,
-    node::Node,
+    aims::{self, Aim, Bound, Figures},
+    node::{Launch, Node, output},
     raw::key,
     say,
-    table::{Limit, Row, mebibytes, thousands, time},
+    table::{Row, mebibytes, thousands, time},
     writes::{KEYS, put_entries},
 };
-use anyhow::{Context, Result};
-use std::{fs, time::Duration};
+use anyhow::{Context, Result, ensure};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::Command,
+    time::Duration,
+};
 use tokio::task::JoinSet;
 
 const HISTORY: u64 = 1_000_000;
 const TO_APPLY: u64 = 100_000;
-const RESTART_MAX: Duration = Duration::from_millis(1_500);
-const FRESH_BYTES_MAX: u64 = 30 << 20;
-const FULL_BYTES_MAX: u64 = 120 << 20;
+const STATE: &str = "realm/state.redb";
+/// The aim: a part of the time of an earlier binary. Without such a binary, a time.
+const OF_EARLIER_MAX: f64 = 0.5;
+const RESTART_MAX: Duration = Duration::from_secs(1);
 /// Entries that a writer keeps in flight.
 const DEPTH: usize = 64;
 /// Longer than the state waits before it flushes an idle realm.
 const IDLE: Duration = Duration::from_secs(8);
 
-/// (f) and (g).
+/// (f) An earlier binary writes the history, so that both binaries run the same bytes.
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
+    let writer = bench.earlier.as_ref().unwrap_or(&bench.althing);
+    let (history, node) = bench.runtime.block_on(History::write(bench, writer, "restart"))?;
+    let launch = history.crash(node)?;
+    // A start changes the directory, so each start gets a copy.
+    let restart = |althing: &Path| -> Result<f64> {
+        let (althing, data) = (althing.to_owned(), bench.place("restart-copy"));
+        output(Command::new("cp").arg("-a").arg(&launch.data).arg(&data))?;
+        bench.flush_disk()?;
+        let copy = Launch { althing, data, ..launch.clone() };
+        let node = bench.runtime.block_on(copy.start())?;
+        let took = node.started_in;
+        let index = bench.runtime.block_on(node.number("index"))?;
+        ensure!(index >= history.entries, "the restart ran {index} of {} entries", history.entries);
+        node.process.kill()?;
+        fs::remove_dir_all(&copy.data).context("removing a directory")?;
+        Ok(took.as_secs_f64())
+    };
+    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+    for _ in aims::rounds(bench) {
+        ours.push(restart(&bench.althing)?);
+        theirs.push(bench.earlier.as_deref().map_or(Ok(RESTART_MAX.as_secs_f64()), restart)?);
+    }
+    let (name, most) = match bench.earlier {
+        Some(_) => ("the earlier binary", OF_EARLIER_MAX),
+        None => ("without --earlier", 1.0),
+    };
+    let (applied, entries) =
+        (thousands(history.entries - history.durable), thousands(history.entries));
+    let work = format!("a restart that runs {applied} of {entries} entries again");
+    let ours = Figures::new("Althing", ours, aims::seconds);
+    bench.table.aim(Aim::new(
+        work,
+        ours,
+        Figures::new(name, theirs, aims::seconds),
+        Bound::AtMost(most),
+    ));
+    fs::remove_dir_all(&launch.data).context("removing a directory")
+}
+
+/// (g)
+pub(crate) fn memory(bench: &mut Bench) -> Result<()> {
     let idle = bench.time(IDLE);
     let fresh = bench.runtime.block_on(fresh(bench, idle))?;
-    let full = bench.runtime.block_on(full(bench, idle))?;
-    let Full { entries, applied, restart, bytes_written, bytes_restarted } = full;
-
-    let what = format!("restart, {} entries, {} run again", thousands(entries), thousands(applied));
-    let seconds = |time: Duration| time.as_secs_f64();
-    let each = restart.as_secs_f64() * 1e6 / applied.max(1) as f64;
-    bench.table.add(
-        Row::new('f', what, time(restart))
-            .goes(format!("{each:.1} us for each that ran again"))
-            .limit(Limit::at_most(time(RESTART_MAX), seconds(restart), seconds(RESTART_MAX))),
-    );
-    let memory = |what: String, bytes: Memory, max: u64| {
-        let limit = Limit::at_most(mebibytes(max), bytes.resident as f64, max as f64);
-        Row::new('g', what, mebibytes(bytes.resident)).goes(bytes.parts()).limit(limit)
+    let at_rest = async |node: &Node| {
+        settle(node).await?;
+        tokio::time::sleep(idle).await;
+        Memory::of(node)
     };
-    let entries = thousands(entries);
-    let rows = [
-        memory("memory, idle, fresh".to_owned(), fresh.bytes, FRESH_BYTES_MAX),
-        memory(format!("memory, idle, {entries} entries written"), bytes_written, FULL_BYTES_MAX),
-        memory("memory, idle, restarted on them".to_owned(), bytes_restarted, FULL_BYTES_MAX),
+    let (entries, written, restarted) = bench.runtime.block_on(async {
+        let (history, node) = History::write(bench, &bench.althing, "history").await?;
+        let written = at_rest(&node).await?;
+        let node = history.crash(node)?.start().await?;
+        let restarted = at_rest(&node).await?;
+        node.process.stop()?;
+        anyhow::Ok((thousands(history.entries), written, restarted))
+    })?;
+    let memory = |what: &str, bytes: Memory| {
+        Row::new('g', what, mebibytes(bytes.resident)).goes(bytes.parts())
+    };
+    let size = mebibytes(fs::metadata(&bench.althing)?.len());
+    bench.table.extend([
+        memory("memory, idle, fresh", fresh.bytes),
+        memory(&format!("memory, idle, {entries} entries written"), written),
+        memory("memory, idle, restarted on them", restarted),
         Row::new('g', "start, fresh realm", time(fresh.start)),
-        Row::new('g', "size of the binary", mebibytes(fs::metadata(&bench.althing)?.len())),
-    ];
-    rows.into_iter().for_each(|row| bench.table.add(row));
+        Row::new('g', "size of the binary", size),
+    ]);
     Ok(())
 }
 
@@ -96,47 +144,41 @@ async fn fresh(bench: &Bench, idle: Duration) -> Result<Fresh> {
     Ok(fresh)
 }
 
-struct Full {
+/// A long log, and a copy of the state from before its last entries.
+struct History {
     entries: u64,
-    /// Entries that were run again.
-    applied: u64,
-    restart: Duration,
-    bytes_written: Memory,
-    bytes_restarted: Memory,
+    /// The entries that the copy holds.
+    durable: u64,
+    copy: PathBuf,
 }
 
-/// A node with a long history.
-async fn full(bench: &Bench, idle: Duration) -> Result<Full> {
-    let (all, last) = (bench.count(HISTORY, 1_000), bench.count(TO_APPLY, 100));
-    say(format_args!("f: a history of {} entries", thousands(all)));
-    let data = bench.place("history");
-    let keep = [format!("log.keep_entries={}", 2 * HISTORY), bench.flush_idle()];
-    let state = data.join("realm").join("state.redb");
-    let copy = bench.place("state");
+impl History {
+    /// Gives the node too, which still runs.
+    async fn write(bench: &Bench, althing: &Path, name: &str) -> Result<(Self, Node)> {
+        // With fewer entries to run again, a restart would show little but the start of a process.
+        let last = if bench.is_glimpse() { 100 } else { TO_APPLY };
+        let all = bench.count(HISTORY, last + 900);
+        say(format_args!("   a history of {} entries", thousands(all)));
+        let (data, copy) = (bench.place(name), bench.place(name).with_extension("state"));
+        let keep = [format!("log.keep_entries={}", 2 * HISTORY), bench.flush_idle()];
 
-    let node = Node::start(&bench.althing, &data, &keep).await?;
-    write(&node, all - last).await?;
-    node.process.stop()?;
-    fs::copy(&state, &copy).context("copying the state")?;
+        let node = Node::start(althing, &data, &keep).await?;
+        write(&node, all - last).await?;
+        node.process.stop()?;
+        fs::copy(data.join(STATE), &copy).context("copying the state")?;
 
-    let node = Node::start(&bench.althing, &data, &keep).await?;
-    let durable = node.number("index").await?;
-    write(&node, last).await?;
-    settle(&node).await?;
-    tokio::time::sleep(idle).await;
-    let bytes_written = Memory::of(&node)?;
-    let entries = node.number("index").await?;
-    node.process.kill()?;
-    fs::copy(&copy, &state).context("putting the state back")?;
+        let node = Node::start(althing, &data, &keep).await?;
+        let durable = node.number("index").await?;
+        write(&node, last).await?;
+        Ok((Self { entries: node.number("index").await?, durable, copy }, node))
+    }
 
-    let node = Node::start(&bench.althing, &data, &keep).await?;
-    let restart = node.started_in;
-    settle(&node).await?;
-    tokio::time::sleep(idle).await;
-    let bytes_restarted = Memory::of(&node)?;
-    node.process.stop()?;
-    let applied = entries - durable;
-    Ok(Full { entries, applied, restart, bytes_written, bytes_restarted })
+    /// Kills the node, and puts the old state back.
+    fn crash(&self, Node { process, launch, .. }: Node) -> Result<Launch> {
+        process.kill()?;
+        fs::rename(&self.copy, launch.data.join(STATE)).context("putting the state back")?;
+        Ok(launch)
+    }
 }
 
 /// Writes `count` entries of one put each.

@@ -1,7 +1,7 @@
-//! The table: what was measured, and how it compares.
+//! The tables: the aims, and all other figures.
 
-use crate::load::Sample;
-use std::{fmt::Write as _, time::Duration};
+use crate::{aims::Aim, load::Sample};
+use std::time::Duration;
 
 /// A line of the table.
 #[derive(Clone, Debug, Default)]
@@ -23,24 +23,24 @@ pub(crate) struct Limit {
     text: String,
     /// Measured by limit.
     ratio: f64,
-    /// Whether the aim is met, where there is one.
+    /// Whether the guard is met, if the line is one.
     is_met: Option<bool>,
 }
 
 impl Limit {
-    /// The aim is at least `limit`.
+    /// A guard: the figure is at least `limit`.
     pub(crate) fn at_least(text: impl Into<String>, measured: f64, limit: f64) -> Self {
         let ratio = measured / limit;
         Self { text: text.into(), ratio, is_met: Some(ratio >= 1.0) }
     }
 
-    /// The aim is at most `limit`.
+    /// A guard: the figure is at most `limit`.
     pub(crate) fn at_most(text: impl Into<String>, measured: f64, limit: f64) -> Self {
         let ratio = measured / limit;
         Self { text: text.into(), ratio, is_met: Some(ratio <= 1.0) }
     }
 
-    /// There is no aim, only something to compare with.
+    /// There is no guard, only something to compare with.
     pub(crate) fn beside(text: impl Into<String>, measured: f64, other: f64) -> Self {
         Self { text: text.into(), ratio: measured / other, is_met: None }
     }
@@ -69,15 +69,10 @@ impl Row {
         Self { limit: limit.into(), ..self }
     }
 
-    /// The cells of the line, the last one with the verdict on its aim.
+    /// The cells of the line, the last one with the verdict on its guard.
     fn cells(&self) -> [String; 9] {
         let time = |t: Option<Duration>| t.map(time).unwrap_or_default();
         let limit = self.limit.as_ref();
-        let verdict = match limit.and_then(|limit| limit.is_met) {
-            Some(true) => "met",
-            Some(false) => "**missed**",
-            None => "",
-        };
         [
             self.letter.to_string(),
             self.what.clone(),
@@ -87,23 +82,23 @@ impl Row {
             self.goes.clone(),
             limit.map(|limit| limit.text.clone()).unwrap_or_default(),
             limit.map(|limit| format!("{:.2}", limit.ratio)).unwrap_or_default(),
-            verdict.to_owned(),
+            verdict(limit.and_then(|limit| limit.is_met)).to_owned(),
         ]
-    }
-
-    fn is_missed(&self) -> bool {
-        self.limit.as_ref().is_some_and(|limit| limit.is_met == Some(false))
     }
 }
 
 /// All lines.
 #[derive(Default)]
 pub(crate) struct Table {
+    aims: Vec<Aim>,
+    /// The settings of the peers, and the peers that are missing.
+    notes: Vec<String>,
     rows: Vec<Row>,
     /// Whether the figures are too small to judge: then no line has a verdict.
     is_glimpse: bool,
 }
 
+const AIMS_HEAD: [&str; 7] = ["work", "peer", "ours", "ratio", "rounds", "aim", ""];
 const HEAD: [&str; 9] =
     ["", "what", "measured", "p50", "p99", "where the time goes", "limit", "ratio", ""];
 
@@ -122,34 +117,71 @@ impl Table {
         self.rows.push(row);
     }
 
-    /// Markdown, its columns aligned for those who read it as text.
-    pub(crate) fn render(&self, scale: f64) -> String {
-        let mut rows: Vec<&Row> = self.rows.iter().collect();
-        rows.sort_by_key(|row| row.letter);
-        let cells: Vec<_> = rows.iter().map(|row| row.cells()).collect();
-        let head = HEAD.map(str::to_owned);
-        let widths: Vec<usize> = (0..HEAD.len())
-            .map(|at| cells.iter().chain([&head]).map(|row| row[at].chars().count()).max())
-            .map(|width| width.unwrap_or(0).max(1))
-            .collect();
-        let line = |row: &[String; 9]| -> String {
-            let padded = row.iter().zip(&widths).map(|(cell, width)| format!(" {cell:<width$} |"));
-            format!("|{}\n", padded.collect::<String>())
-        };
-        let mut text = format!("{}\n\n{}", machine(scale), line(&head));
-        text.push('|');
-        text.extend(widths.iter().map(|width| format!("{:-<w$}|", "", w = width + 2)));
-        text.push('\n');
-        text.extend(cells.iter().map(line));
-        if self.is_glimpse {
-            text.push_str("\nA glimpse: every line measures. No figure is judged.");
-            return text;
-        }
-        let missed = rows.iter().filter(|row| row.is_missed()).count();
-        let aims = rows.iter().filter(|row| row.limit.as_ref().is_some_and(|l| l.is_met.is_some()));
-        let _ = write!(text, "\n{missed} of {} aims missed.", aims.count());
-        text
+    pub(crate) fn extend(&mut self, rows: impl IntoIterator<Item = Row>) {
+        rows.into_iter().for_each(|row| self.add(row));
     }
+
+    /// Adds a line to the table of aims, and says it at once.
+    pub(crate) fn aim(&mut self, aim: Aim) {
+        crate::say(format_args!("  {}", aim.cells(!self.is_glimpse).join("  ").trim_end()));
+        self.aims.push(aim);
+    }
+
+    /// Adds a note under the table of aims, unless it is there.
+    pub(crate) fn note(&mut self, note: impl Into<String>) {
+        let note = note.into();
+        if !self.notes.contains(&note) {
+            self.notes.push(note);
+        }
+    }
+
+    /// Markdown: the aims, the notes, the figures, and the count of misses.
+    pub(crate) fn render(&self, scale: f64) -> String {
+        let aims: Vec<_> = self.aims.iter().map(|aim| aim.cells(!self.is_glimpse)).collect();
+        let notes = self.notes.iter().map(|note| format!("- {note}\n")).collect();
+        let mut rows: Vec<_> = self.rows.iter().map(Row::cells).collect();
+        rows.sort_by(|a, b| a[0].cmp(&b[0]));
+        let end = if self.is_glimpse {
+            "A glimpse: every line measures. No figure is judged.".to_owned()
+        } else {
+            let aims = missed(self.aims.iter().filter_map(Aim::is_met));
+            let guards = missed(self.rows.iter().filter_map(|row| row.limit.as_ref()?.is_met));
+            format!("{aims} aims missed, and {guards} guards.")
+        };
+        let (aims, rows) = (markdown(AIMS_HEAD, &aims), markdown(HEAD, &rows));
+        let parts = [format!("{}\n", machine(scale)), aims, notes, rows, end];
+        Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("\n")
+    }
+}
+
+pub(crate) fn verdict(is_met: Option<bool>) -> &'static str {
+    match is_met {
+        Some(true) => "met",
+        Some(false) => "**missed**",
+        None => "",
+    }
+}
+
+/// `1 of 2`.
+fn missed(verdicts: impl Iterator<Item = bool> + Clone) -> String {
+    format!("{} of {}", verdicts.clone().filter(|is_met| !is_met).count(), verdicts.count())
+}
+
+/// A table whose columns are aligned for those who read it as text. Empty if it has no rows.
+fn markdown<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> String {
+    if rows.is_empty() {
+        return String::new();
+    }
+    let head = head.map(str::to_owned);
+    let widths: [usize; N] = std::array::from_fn(|at| {
+        rows.iter().chain([&head]).map(|row| row[at].chars().count()).fold(1, usize::max)
+    });
+    let line = |row: &[String; N]| -> String {
+        let padded = row.iter().zip(&widths).map(|(cell, width)| format!(" {cell:<width$} |"));
+        format!("|{}\n", padded.collect::<String>())
+    };
+    let rule = widths.map(|width| "-".repeat(width));
+    [&head, &rule].into_iter().chain(rows).map(line).collect()
 }
 
 /// What it was measured on.
@@ -220,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missed_aim_is_printed_so() {
+    fn a_missed_guard_is_printed_so() {
         let mut table = Table::default();
         table.add(Row::new('b', "later", "1").limit(Limit::at_least("2", 1.0, 2.0)));
         table.add(Row::new('a', "first", "1").limit(Limit::at_most("2", 1.0, 2.0)));
@@ -235,7 +267,7 @@ mod tests {
         assert_eq!(ends(2), ("first", "0.50", "met"));
         assert_eq!(ends(3), ("second", "0.50", ""));
         assert_eq!(ends(4), ("later", "0.50", "**missed**"));
-        assert!(text.ends_with("1 of 2 aims missed."), "{text}");
+        assert!(text.ends_with("0 of 0 aims missed, and 1 of 2 guards."), "{text}");
     }
 
     #[test]

@@ -1,19 +1,15 @@
 //! (p) Puts by token: the node signs for its callers. HTTP stands beside etcd's JSON gateway, and
 //! gRPC beside etcd's gRPC. etcd runs without authentication.
-//!
-//! The speed of a shared machine drifts, so each load of etcd runs right before the loads that are
-//! compared with it.
 
 mod http;
 
 use crate::{
     Bench,
+    aims::{self, Aim, Bound, Rounds},
     etcd::{self, Etcd},
     load::{self, Done, Sample, Window},
     node::Node,
-    process::free_addresses,
     say,
-    table::Row,
     writes::{self, VALUE_BYTES, people},
 };
 use althing_client::{Client, Endpoint, Token};
@@ -22,124 +18,137 @@ use anyhow::{Context, Result};
 use futures::future::try_join_all;
 use http::{Api, Putter};
 use serde_json::{Value, json};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 const PUT: &str = "action:kv.put.v1";
-/// The aims for each number of clients, in times etcd.
-const TIMES_ETCD: [f64; 3] = [1.0, 3.0, 3.0];
-/// This section has sixteen loads, and a glimpse needs only one answer for each client.
-const GLIMPSE: Window = Window { warm_up: Duration::ZERO, measured: Duration::from_millis(50) };
+/// For each number of clients, the aims in times etcd: with one token, and with a token each.
+const HTTP_AIMS: [[Option<f64>; 2]; 3] =
+    [[None, None], [Some(3.0), Some(2.0)], [Some(3.0), Some(2.0)]];
+const GRPC_AIMS: [[Option<f64>; 2]; 3] = [[Some(1.0), None], [Some(1.2), None], [Some(1.5), None]];
 
 #[derive(Clone, Copy)]
-enum Protocol {
+pub(crate) enum Protocol {
     Http,
     Grpc,
 }
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     say("p: puts by token");
-    let servers = bench.runtime.block_on(Servers::start(bench))?;
-    for protocol in [Protocol::Http, Protocol::Grpc] {
-        for (clients, aim) in bench.clients.into_iter().zip(TIMES_ETCD) {
-            let rows = bench.runtime.block_on(servers.compare(protocol, clients, aim))?;
-            rows.into_iter().for_each(|row| bench.table.add(row));
+    let node = bench.runtime.block_on(Node::start(&bench.althing, &bench.place("tokens"), &[]))?;
+    let tokens =
+        (0..bench.clients[2]).map(|at| node.token_of_role(&format!("client-{at}"), "writer"));
+    let tokens = tokens.collect::<Result<_>>()?;
+    let servers = Servers { node, tokens, etcd: Etcd::start::<1>(bench, "gateway")? };
+    for (protocol, aims) in [(Protocol::Http, HTTP_AIMS), (Protocol::Grpc, GRPC_AIMS)] {
+        for (clients, aims) in bench.clients.into_iter().zip(aims) {
+            servers.compare(bench, protocol, clients, aims)?;
         }
     }
-    servers.node.process.stop()?;
-    servers.etcd.map_or(Ok(()), |(_, etcd)| etcd.stop())
+    servers.node.process.stop()
 }
 
 struct Servers {
     node: Node,
     /// A token for each client of the largest load.
     tokens: Vec<String>,
-    /// With its name and version.
-    etcd: Option<(String, Etcd)>,
-    window: Window,
+    etcd: Option<Etcd>,
 }
 
 impl Servers {
-    async fn start(bench: &Bench) -> Result<Self> {
-        let node = Node::start(&bench.althing, &bench.place("tokens"), &[]).await?;
-        let most = bench.clients.into_iter().max().unwrap_or(1);
-        let tokens = (0..most).map(|at| node.token_of_role(&format!("client-{at}"), "writer"));
-        let tokens = tokens.collect::<Result<_>>()?;
-        let mut etcd = None;
-        if let Some(name) = etcd::name(bench, 'p') {
-            let (dir, peers) = (bench.place("gateway"), free_addresses::<1>()?);
-            etcd = Some((name, Etcd::start(&bench.etcd, &dir, &peers).await?));
-        }
-        let window = if bench.is_glimpse() { GLIMPSE } else { writes::window(bench) };
-        Ok(Self { node, tokens, etcd, window })
-    }
-
     /// The lines for one protocol and one number of clients.
-    async fn compare(&self, protocol: Protocol, clients: usize, aim: f64) -> Result<Vec<Row>> {
-        let what = match protocol {
+    fn compare(
+        &self,
+        bench: &mut Bench,
+        protocol: Protocol,
+        clients: usize,
+        [one, each]: [Option<f64>; 2],
+    ) -> Result<()> {
+        let mut ways = vec![(1, one, Rounds::new("one token"))];
+        ways.extend((clients > 1).then(|| (clients, each, Rounds::new("a token each"))));
+        // The lines without an aim are measured only along with the other figures of puts.
+        ways.retain(|(_, aim, _)| aim.is_some() || bench.runs('b'));
+        if ways.is_empty() {
+            return Ok(());
+        }
+        let mut theirs = Rounds::new(self.etcd.as_ref().map_or("etcd", |etcd| etcd.name.as_str()));
+        let window = aims::window(bench);
+        for _ in aims::rounds(bench) {
+            for (tokens, _, ours) in &mut ways {
+                let load =
+                    load_node(&self.node, protocol, clients, &self.tokens[..*tokens], window);
+                ours.push(bench.runtime.block_on(load)?);
+            }
+            if let Some(etcd) = &self.etcd {
+                theirs.push(bench.runtime.block_on(load_etcd(etcd, protocol, clients, window))?);
+            }
+        }
+        let work = match protocol {
             Protocol::Http => format!("puts over HTTP, {}", people(clients)),
             Protocol::Grpc => format!("puts over gRPC, {}", people(clients)),
         };
-        let line = |what: String, sample: &Sample| Row::load('p', what, sample).goes(sample.cpu());
-        let (mut rows, mut theirs) = (Vec::new(), None);
-        if let Some((name, etcd)) = &self.etcd {
-            let sample = theirs.insert(self.load_etcd(etcd, protocol, clients).await?);
-            rows.push(line(format!("{name}: {what}"), sample));
-        }
-        let theirs = theirs.as_ref();
-        let each = (clients > 1).then_some((clients, "a token each"));
-        for (tokens, how) in [(1, "one token")].into_iter().chain(each) {
-            let ours = self.load_node(protocol, clients, &self.tokens[..tokens]).await?;
-            let limit = theirs.map(|theirs| etcd::times(aim, &ours, theirs));
-            rows.push(line(format!("{what}, {how}"), &ours).limit(limit));
-            rows.extend(theirs.map(|theirs| etcd::p99('p', &ours, theirs)));
-            rows.extend((clients == 1).then(|| etcd::switches('p', &ours, theirs)));
-        }
-        Ok(rows)
-    }
-
-    async fn load_etcd(&self, etcd: &Etcd, protocol: Protocol, clients: usize) -> Result<Sample> {
-        match protocol {
-            Protocol::Http => {
-                let loops = (0..clients).map(|at| Putter::connect(at, etcd.url(0), Api::Etcd));
-                self.load(loops, &etcd.ids()).await
-            }
-            Protocol::Grpc => etcd.load(0, clients, self.window).await,
-        }
-    }
-
-    async fn load_node(
-        &self,
-        protocol: Protocol,
-        clients: usize,
-        tokens: &[String],
-    ) -> Result<Sample> {
-        let (url, ids) = (&self.node.endpoint().url, [self.node.process.id()]);
-        let tokens = tokens.iter().cycle().take(clients).cloned().enumerate();
-        match protocol {
-            Protocol::Http => {
-                let connect = |(at, token)| Putter::connect(at, url, Api::Althing { token });
-                self.load(tokens.map(connect), &ids).await
-            }
-            Protocol::Grpc => {
-                self.load(tokens.map(|(at, token)| Caller::connect(at, url, token)), &ids).await
+        bench.table.extend(theirs.row('p', &work));
+        for (_, aim, ours) in ways {
+            bench.table.extend(ours.row('p', &work));
+            let lone = ours.middle().filter(|_| clients == 1);
+            bench.table.extend(lone.map(|ours| etcd::switches('p', ours, theirs.middle())));
+            if let Some(aim) = aim {
+                let work = format!("one node, {work}, {}", ours.name);
+                bench.table.aim(Aim::new(work, ours.rates(), theirs.rates(), Bound::AtLeast(aim)));
             }
         }
+        Ok(())
     }
+}
 
-    /// Connects the clients and runs them. The first put of a token opens a session, so that put
-    /// comes before the window.
-    async fn load<C: load::Client>(
-        &self,
-        connecting: impl Iterator<Item = impl Future<Output = Result<C>>>,
-        servers: &[u32],
-    ) -> Result<Sample> {
-        let mut clients = Vec::new();
-        for client in connecting {
-            clients.push(client.await?);
+async fn load_etcd(
+    etcd: &Etcd,
+    protocol: Protocol,
+    clients: usize,
+    window: Window,
+) -> Result<Sample> {
+    match protocol {
+        Protocol::Http => {
+            let loops = (0..clients).map(|at| Putter::connect(at, etcd.url(0), Api::Etcd));
+            connect_and_run(loops, window, &etcd.ids()).await
         }
-        try_join_all(clients.iter_mut().map(C::next)).await?;
-        load::run(clients, self.window, servers).await
+        Protocol::Grpc => etcd.load(0, clients, window).await,
     }
+}
+
+/// Puts of keys by `clients`, who share `tokens`.
+pub(crate) async fn load_node(
+    node: &Node,
+    protocol: Protocol,
+    clients: usize,
+    tokens: &[String],
+    window: Window,
+) -> Result<Sample> {
+    let (url, ids) = (&node.endpoint().url, [node.process.id()]);
+    let tokens = tokens.iter().cycle().take(clients).cloned().enumerate();
+    match protocol {
+        Protocol::Http => {
+            let connect = |(at, token)| Putter::connect(at, url, Api::Althing { token });
+            connect_and_run(tokens.map(connect), window, &ids).await
+        }
+        Protocol::Grpc => {
+            let loops = tokens.map(|(at, token)| Caller::connect(at, url, token));
+            connect_and_run(loops, window, &ids).await
+        }
+    }
+}
+
+/// The first put of a token opens a session, so that put comes before the window.
+async fn connect_and_run<C: load::Client>(
+    connecting: impl Iterator<Item = impl Future<Output = Result<C>>>,
+    window: Window,
+    servers: &[u32],
+) -> Result<Sample> {
+    let mut clients = Vec::new();
+    for client in connecting {
+        clients.push(client.await?);
+    }
+    try_join_all(clients.iter_mut().map(C::next)).await?;
+    load::run(clients, window, servers).await
 }
 
 /// Key and value of a put, as text.

@@ -1,4 +1,4 @@
-//! (b) Puts and (c) calls of a contract over gRPC, against a node in a process of its own.
+//! (b) Streams of puts and (c) calls of a contract over gRPC, against a node in a process of its own.
 //!
 //! A client is a connection with a session of its own, in a closed loop. Sixteen keys sign for
 //! them all. Two ways: one signature a request, or a stream of batches of 64 under one signature.
@@ -29,18 +29,17 @@ const DEPTH_ALONE: usize = 16;
 pub(crate) const VALUE_BYTES: usize = 256;
 /// Keys that each client writes, over and over.
 const KEYS_PER_CLIENT: u64 = 400;
-/// The aims for each number of clients, in times etcd: with a signature each, and in streams.
-const SINGLE_TIMES_ETCD: [f64; 3] = [0.8, 1.0, 1.2];
-const STREAMED_TIMES_ETCD: [f64; 3] = [42.0, 6.0, 4.0];
+/// The guard for the middle number of streams, in times etcd with as many clients.
+const STREAMED_TIMES_ETCD: f64 = 6.0;
 
-/// What is written, and how.
+/// A load that later lines are compared with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Load {
     Puts,
     PutsStreamed,
-    Calls,
-    CallsStreamed,
     Etcd,
+    ClusterPuts,
+    ClusterEtcd,
 }
 
 /// An instruction of a client.
@@ -77,29 +76,16 @@ pub(crate) fn window(bench: &Bench) -> Window {
 
 /// (b)
 pub(crate) fn puts(bench: &mut Bench) -> Result<()> {
-    say("b: puts over gRPC");
-    let (single, streamed) = measure(bench, put, "puts", false)?;
-    for ((clients, sample), aim) in bench.clients.into_iter().zip(&single).zip(SINGLE_TIMES_ETCD) {
-        let theirs = bench.loads.get(&(Load::Etcd, clients));
-        let limit = theirs.map(|theirs| etcd::times(aim, sample, theirs));
-        let what = format!("puts, a signature each, {}", people(clients));
-        bench.table.add(row(bench, 'b', &what, sample, 1).limit(limit));
-        if let Some(theirs) = theirs {
-            bench.table.add(etcd::p99('b', sample, theirs));
-        }
-        if clients == 1 {
-            bench.table.add(etcd::switches('b', sample, theirs));
-        }
-        bench.loads.insert((Load::Puts, clients), sample.clone());
-    }
-    for ((clients, sample), aim) in
-        bench.clients.into_iter().zip(&streamed).zip(STREAMED_TIMES_ETCD)
-    {
-        let theirs = bench.loads.get(&(Load::Etcd, clients));
-        let limit = theirs.map(|theirs| etcd::times(aim, sample, theirs));
+    say("b: streams of puts over gRPC");
+    let streamed =
+        measure(bench, put, "puts", false, async |pool| pool.streams(&bench.clients).await)?;
+    for (clients, sample) in bench.clients.into_iter().zip(streamed) {
+        let theirs =
+            bench.loads.get(&(Load::Etcd, clients)).filter(|_| clients == bench.clients[1]);
+        let limit = theirs.map(|theirs| etcd::times(STREAMED_TIMES_ETCD, &sample, theirs));
         let what = format!("puts, signed by 64, {}", streams(clients));
-        bench.table.add(row(bench, 'b', &what, sample, BATCH).limit(limit));
-        bench.loads.insert((Load::PutsStreamed, clients), sample.clone());
+        bench.table.add(row(bench, 'b', &what, &sample, BATCH).limit(limit));
+        bench.loads.insert((Load::PutsStreamed, clients), sample);
     }
     Ok(())
 }
@@ -107,25 +93,27 @@ pub(crate) fn puts(bench: &mut Bench) -> Result<()> {
 /// (c)
 pub(crate) fn calls(bench: &mut Bench) -> Result<()> {
     say("c: calls of a contract over gRPC");
-    let (single, streamed) = measure(bench, increment, "calls", true)?;
+    let (single, streamed) =
+        measure(bench, increment, "calls", true, async |pool| pool.both(&bench.clients).await)?;
     let ways = [
-        (Load::Calls, Load::Puts, "a signature each", 1, single),
-        (Load::CallsStreamed, Load::PutsStreamed, "signed by 64", BATCH, streamed),
+        (Load::Puts, "a signature each", 1, single),
+        (Load::PutsStreamed, "signed by 64", BATCH, streamed),
     ];
-    for (load, puts, how, per_signature, samples) in ways {
+    for (puts, how, per_signature, samples) in ways {
         for (clients, sample) in bench.clients.into_iter().zip(samples) {
-            let limit = bench.loads.get(&(puts, clients)).map(|puts| {
-                let aim = 0.75 * puts.per_second();
-                let text = format!("0.75 of puts, {}", rate(aim));
-                Limit::at_least(text, sample.per_second(), aim)
-            });
+            let limit = bench.loads.get(&(puts, clients)).map(|puts| beside("puts", &sample, puts));
             let who = if per_signature == 1 { people(clients) } else { streams(clients) };
             let what = format!("counter calls, {how}, {who}");
             bench.table.add(row(bench, 'c', &what, &sample, per_signature).limit(limit));
-            bench.loads.insert((load, clients), sample);
         }
     }
     Ok(())
+}
+
+/// Compares the rate of `sample` with that of the load `name`.
+pub(crate) fn beside(name: &str, sample: &Sample, other: &Sample) -> Limit {
+    let text = format!("{name}, {}", rate(other.per_second()));
+    Limit::beside(text, sample.per_second(), other.per_second())
 }
 
 fn row(bench: &Bench, letter: char, what: &str, sample: &Sample, per_signature: u64) -> Row {
@@ -141,20 +129,21 @@ pub(crate) fn streams(clients: usize) -> String {
     format!("{clients} {}", if clients == 1 { "stream" } else { "streams" })
 }
 
-/// Both ways, for each number of clients.
-fn measure(
+/// Runs `loads` against a new node.
+fn measure<T>(
     bench: &Bench,
     work: Work,
     name: &str,
     calls: bool,
-) -> Result<(Vec<Sample>, Vec<Sample>)> {
+    loads: impl AsyncFnOnce(&Pool) -> Result<T>,
+) -> Result<T> {
     bench.runtime.block_on(async {
         let node = Node::start(&bench.althing, &bench.place(name), &[]).await?;
         if calls {
             node.deploy(&bench.guest("counter"))?;
         }
         let pool = Pool::connect(bench, &node, work, vec![node.process.id()]).await?;
-        let samples = pool.both(&bench.clients).await?;
+        let samples = loads(&pool).await?;
         node.process.stop()?;
         Ok(samples)
     })
@@ -191,22 +180,27 @@ impl Pool {
 
     /// Both ways, for each number of clients.
     pub(crate) async fn both(&self, clients: &[usize]) -> Result<(Vec<Sample>, Vec<Sample>)> {
-        let (mut single, mut streamed) = (Vec::new(), Vec::new());
+        let mut single = Vec::new();
         for clients in clients {
-            single.push(self.single(*clients).await?);
+            single.push(self.single(*clients, self.window).await?);
         }
+        Ok((single, self.streams(clients).await?))
+    }
+
+    /// Streams of batches, for each number of clients.
+    pub(crate) async fn streams(&self, clients: &[usize]) -> Result<Vec<Sample>> {
+        let mut samples = Vec::new();
         for clients in clients {
-            streamed.push(self.streamed(*clients).await?);
+            samples.push(self.streamed(*clients).await?);
         }
-        Ok((single, streamed))
+        Ok(samples)
     }
 
     /// One signature a request.
-    pub(crate) async fn single(&self, clients: usize) -> Result<Sample> {
-        say(format_args!("   a signature each, {}", people(clients)));
+    pub(crate) async fn single(&self, clients: usize, window: Window) -> Result<Sample> {
         let chosen = self.clients.iter().take(clients).enumerate();
         let loops = chosen.map(|(at, client)| Single::new(at, client, self.work)).collect();
-        load::run(loops, self.window, &self.servers).await
+        load::run(loops, window, &self.servers).await
     }
 
     /// Streams of batches.

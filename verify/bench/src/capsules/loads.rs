@@ -1,19 +1,19 @@
-//! Many small capsules, and writes of keys while chunks travel between the same nodes.
+//! (x) Writes of keys while chunks travel between the same nodes.
 
 use super::{
     data::{Data, Kind},
-    put, speed,
+    put, settle, speed,
 };
 use crate::{
     Bench,
+    aims::{self, Aim, Bound, Rounds},
     cluster::members::Cluster,
-    load::{self, Done, Sample},
+    load::{self, Done, Sample, Window},
     node::Node,
     say,
     table::{Limit, Row, time},
-    writes::window,
 };
-use althing_client::{Client, Endpoint};
+use althing_client::Client;
 use althing_operations::Freshness;
 use anyhow::{Context, Result};
 use serde_json::json;
@@ -24,72 +24,77 @@ use std::{
     time::Instant,
 };
 
-const SMALL_BYTES: usize = 4 << 10;
-const CLIENTS: u64 = 16;
+/// The part of their rate that writes are to keep beside a put.
+const RATE_MIN: f64 = 0.7;
 /// By this factor, copies may stretch the p99 of writes.
 const STRETCH_MAX: f64 = 2.0;
 
-pub(super) fn small(bench: &mut Bench, node: &Node) -> Result<()> {
-    say("n: small capsules");
-    let clients: Vec<_> =
-        (0..bench.count(CLIENTS, 2)).map(|_| Putter(node.endpoint().clone())).collect();
-    let what = format!("puts of 4 KiB, {} clients", clients.len());
-    let sample = bench.runtime.block_on(load::run(clients, window(bench), &[node.process.id()]))?;
-    bench.table.add(Row::load('n', what, &sample).goes(sample.cpu()));
-    Ok(())
-}
-
-struct Putter(Endpoint);
-
-impl load::Client for Putter {
-    async fn next(&mut self) -> Result<Done> {
-        let (name, bytes): (u64, [u8; SMALL_BYTES]) = rand::random();
-        let begun = Instant::now();
-        let body = futures::stream::iter([Ok(bytes.to_vec().into())]);
-        self.0.put(&format!("/v1/capsules/small/{name}"), body).await?;
-        Ok(Done { count: 1, took: begun.elapsed() })
-    }
-}
-
-pub(super) fn beside_copies(bench: &mut Bench) -> Result<()> {
-    say("n: writes beside copies");
-    let data = Data::write(bench, Kind::Random, bench.count(256, 2))?;
+pub(crate) fn beside_put(bench: &mut Bench) -> Result<()> {
+    say("x: writes beside a put");
+    let data = Data::write(
+        bench,
+        Kind::Random,
+        if bench.is_glimpse() { 2 } else { bench.count(128, 64) },
+    )?;
     let cluster = bench.runtime.block_on(Cluster::start(bench, "capsules-cluster", &[]))?;
     let (leader, policy) = (bench.runtime.block_on(cluster.leader())?, bench.place("apart.yaml"));
     fs::write(&policy, "dedupe: false")?;
     cluster.founder().althing(&["policy", "set", "/", &policy.to_string_lossy()])?;
-    let write = || write_keys(bench, leader);
-    let (quiet, is_over) = (write()?, AtomicBool::new(false));
-    let (busy, copies) = thread::scope(|scope| {
-        let copies = scope.spawn(|| {
-            let first = put(leader, &data, "/file")?;
-            while !is_over.load(Ordering::Relaxed) {
-                put(leader, &data, "/file")?;
-            }
-            anyhow::Ok(first)
-        });
-        let busy = write();
-        is_over.store(true, Ordering::Relaxed);
-        (busy, copies.join())
-    });
-    let (busy, copies) = (busy?, copies.ok().context("the thread that puts")??);
-    let limit = stretch(&quiet, &busy);
-    bench.table.add(Row::load('n', "three nodes: writes of keys, 1 client", &quiet));
-    let row = Row::load('n', "the same beside a put at full speed", &busy);
-    bench
-        .table
-        .add(row.goes(format!("the put, with three copies: {}", speed(copies))).limit(limit));
+    // One client needs longer for a p99, and the window is to see the end of a put too.
+    let window = aims::window(bench);
+    let window = Window { measured: 2 * window.measured, ..window };
+    let (mut busy, mut alone) = (Rounds::new("beside a put"), Rounds::new("alone"));
+    let mut puts = Vec::new();
+    for _ in aims::rounds(bench) {
+        let (sample, speeds) = while_putting(leader, &data, || write_keys(bench, leader, window))?;
+        busy.push(sample);
+        puts.extend(speeds);
+        settle(bench, leader)?;
+        bench.flush_disk()?;
+        alone.push(write_keys(bench, leader, window)?);
+    }
+    let work = "three nodes, writes of keys, 1 client";
+    bench.table.extend([&busy, &alone].into_iter().filter_map(|rounds| rounds.row('x', work)));
+    // Writes that gain by starving the put would show here.
+    let put =
+        aims::median(puts).map(|put| Row::new('x', "that put, with three copies", speed(put)));
+    bench.table.extend(put);
+    let work = "three nodes, writes of keys beside a put at full speed";
+    bench.table.aim(Aim::new(work, busy.rates(), alone.rates(), Bound::AtLeast(RATE_MIN)));
+    bench.table.aim(Aim::new("their p99", busy.p99(), alone.p99(), Bound::AtMost(STRETCH_MAX)));
     cluster.stop()
 }
 
-/// One client writes a key, again and again.
-pub(super) fn write_keys(bench: &Bench, node: &Node) -> Result<Sample> {
-    bench.runtime.block_on(async {
-        load::run(vec![Writer(node.client(None).await?)], window(bench), &[]).await
+/// Puts `data` again and again until `load` ends. Gives the speed of each put too.
+fn while_putting(
+    node: &Node,
+    data: &Data,
+    load: impl FnOnce() -> Result<Sample>,
+) -> Result<(Sample, Vec<f64>)> {
+    let is_over = AtomicBool::new(false);
+    thread::scope(|scope| {
+        let puts = scope.spawn(|| {
+            let mut speeds = vec![put(node, data, "/file")?];
+            while !is_over.load(Ordering::Relaxed) {
+                speeds.push(put(node, data, "/file")?);
+            }
+            anyhow::Ok(speeds)
+        });
+        let sample = load();
+        is_over.store(true, Ordering::Relaxed);
+        let speeds = puts.join().ok().context("the thread that puts")??;
+        Ok((sample?, speeds))
     })
 }
 
-/// The aim for writes beside other work.
+/// One client writes a key, again and again.
+pub(super) fn write_keys(bench: &Bench, node: &Node, window: Window) -> Result<Sample> {
+    bench
+        .runtime
+        .block_on(async { load::run(vec![Writer(node.client(None).await?)], window, &[]).await })
+}
+
+/// The guard for writes beside other work.
 pub(super) fn stretch(quiet: &Sample, busy: &Sample) -> Limit {
     let aim = quiet.quantile(0.99).mul_f64(STRETCH_MAX);
     Limit::at_most(

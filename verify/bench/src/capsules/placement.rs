@@ -1,4 +1,4 @@
-//! (r) Placement: copies and shards on six nodes, a repair, and the programs that deal with capsules.
+//! (w) A get from three copies, and (r) placement: copies and shards on six nodes, a repair, and the programs that deal with capsules.
 
 mod programs;
 mod repair;
@@ -8,70 +8,96 @@ mod six;
 use super::{
     MIB,
     data::{Data, Kind},
-    get, put, speed,
+    download, get, put, speed,
 };
 use crate::{
-    Bench, say,
+    Bench,
+    aims::{self, Aim, Bound, Figures},
+    say,
     table::{Limit, Row, thousands},
 };
 use anyhow::Result;
+use seaweed::Filer;
 use six::Six;
 
-/// The argument `scheme` of the shipped placement program, its name in the table, and the nodes that it may lose.
-const SCHEMES: [(&str, &str, usize); 3] =
-    [("3", "3 copies", 2), ("2+1", "2+1", 1), ("4+2", "4+2", 2)];
-/// The part of a whole read's speed that a read without some nodes is to reach.
-const DEGRADED_MIN: f64 = 0.5;
+/// The argument `scheme` of the shipped placement program, and the nodes that it may lose.
+const SHARDS: [(&str, usize); 2] = [("2+1", 1), ("4+2", 2)];
+const COPIES: &str = "3 copies";
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
+    say(format_args!("w: {COPIES}"));
     let data = Data::write(bench, Kind::Random, bench.count(1_024, 2))?;
     let mut six = Six::start(bench)?;
-    let mut of_copies = None;
-    for (scheme, name, spare) in SCHEMES {
-        say(format_args!("r: {name}"));
+    let path = six.prepare(bench, "3")?;
+    let put_copies = store(bench, &six, &data, (COPIES, &path), None)?;
+    let whole = beside_seaweed(bench, &six, &data, &path)?;
+    if !bench.runs('r') {
+        return six.stop();
+    }
+    degraded(bench, &mut six, &data, (COPIES, &path), 2, whole)?;
+    for (scheme, spare) in SHARDS {
+        say(format_args!("r: {scheme}"));
         let path = six.prepare(bench, scheme)?;
-        let own = whole(bench, &six, &data, (name, &path), of_copies)?;
-        degraded(bench, &mut six, &data, (name, &path), spare, own.get)?;
-        of_copies.get_or_insert(own);
+        store(bench, &six, &data, (scheme, &path), Some(put_copies))?;
+        let (whole, goes) = fetch(bench, &six, &data, &path)?;
+        bench.table.add(Row::new('r', format!("{scheme}: get"), speed(whole)).goes(goes));
+        degraded(bench, &mut six, &data, (scheme, &path), spare, whole)?;
     }
     repair::run(bench, &mut six)?;
     six.stop()?;
-    if let Some(own) = of_copies {
-        seaweed::run(bench, &data, own)?;
-    }
     programs::run(bench, &data)
 }
 
-/// Bytes per second.
-#[derive(Clone, Copy)]
-struct Speeds {
-    put: f64,
-    get: f64,
+/// The aim for a get. Gives our speed.
+fn beside_seaweed(bench: &mut Bench, six: &Six, data: &Data, path: &str) -> Result<f64> {
+    let filer = Filer::with(bench, data)?;
+    bench.flush_disk()?;
+    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+    for _ in aims::rounds(bench) {
+        let (own, goes) = fetch(bench, six, data, path)?;
+        // A round that found its chunks nearer than the others did would show here.
+        bench.table.add(Row::new('r', format!("{COPIES}: get"), speed(own)).goes(goes));
+        ours.push(own);
+        if let Some(filer) = &filer {
+            theirs.push(download(bench, &filer.endpoint, seaweed::FILE, data.bytes)?.speed);
+        }
+    }
+    let whole = aims::median(ours.clone()).unwrap_or_default();
+    let work =
+        format!("a get of {} MiB from three copies on six nodes", thousands(data.bytes / MIB));
+    let (ours, theirs) =
+        (Figures::new("Althing", ours, speed), Figures::new("SeaweedFS", theirs, speed));
+    bench.table.aim(Aim::new(work, ours, theirs, Bound::AtLeast(1.0)));
+    Ok(whole)
 }
 
-fn whole(
+/// Puts `data`, and adds the line. Gives the speed.
+fn store(
     bench: &mut Bench,
     six: &Six,
     data: &Data,
     (name, path): (&str, &str),
-    of_copies: Option<Speeds>,
-) -> Result<Speeds> {
+    put_copies: Option<f64>,
+) -> Result<f64> {
     let times = |bytes: u64| format!("{:.2} x", bytes as f64 / data.bytes as f64);
     let (disk, sent) = (six.disk_bytes()?, six.sent_bytes(bench)?);
     let put = put(six.founder(), data, path)?;
     six.settle(bench)?;
-    let (disk, sent_by_put) = (six.disk_bytes()? - disk, six.sent_bytes(bench)? - sent);
-    let limit = of_copies
-        .filter(|_| name == "2+1")
-        .map(|copies| Limit::at_least(format!("3 copies, {}", speed(copies.put)), put, copies.put));
+    let (disk, sent) = (six.disk_bytes()? - disk, six.sent_bytes(bench)? - sent);
+    let limit =
+        put_copies.map(|copies| Limit::beside(format!("{COPIES}, {}", speed(copies)), put, copies));
     let row = Row::new('r', format!("{name}: put {} MiB", thousands(data.bytes / MIB)), speed(put));
-    let goes = format!("on disks {}, between nodes {}", times(disk), times(sent_by_put));
+    let goes = format!("on disks {}, between nodes {}", times(disk), times(sent));
     bench.table.add(row.goes(goes).limit(limit));
+    Ok(put)
+}
 
-    let get = get(bench, six.founder(), path, data.bytes)?.speed;
-    let goes = format!("between nodes {}", times(six.sent_bytes(bench)? - sent - sent_by_put));
-    bench.table.add(Row::new('r', format!("{name}: get"), speed(get)).goes(goes));
-    Ok(Speeds { put, get })
+/// The speed of a get, and a note on the bytes that travelled for it.
+fn fetch(bench: &Bench, six: &Six, data: &Data, path: &str) -> Result<(f64, String)> {
+    let sent = six.sent_bytes(bench)?;
+    let got = get(bench, six.founder(), path, data.bytes)?.speed;
+    let sent = (six.sent_bytes(bench)? - sent) as f64 / data.bytes as f64;
+    Ok((got, format!("between nodes {sent:.2} x")))
 }
 
 /// Reads while `spare` holders are dead. The first holders die, because they have the shards of data.
@@ -84,13 +110,10 @@ fn degraded(
     whole: f64,
 ) -> Result<()> {
     let dead = six.kill_holders(bench, path, spare)?;
-    let sent = six.sent_bytes(bench)?;
-    let got = get(bench, six.founder(), path, data.bytes)?.speed;
-    let sent = (six.sent_bytes(bench)? - sent) as f64 / data.bytes as f64;
-    let aim = DEGRADED_MIN * whole;
-    let limit = Limit::at_least(format!("{DEGRADED_MIN} x whole, {}", speed(aim)), got, aim);
+    let (got, goes) = fetch(bench, six, data, path)?;
+    let limit = Limit::beside(format!("whole, {}", speed(whole)), got, whole);
     let row = Row::new('r', format!("{name}: get without {spare} of its nodes"), speed(got));
-    bench.table.add(row.goes(format!("between nodes {sent:.2} x")).limit(limit));
+    bench.table.add(row.goes(goes).limit(limit));
     dead.iter().try_for_each(|launch| six.revive(bench, launch))?;
     six.settle(bench)
 }

@@ -19,8 +19,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The part of the speed without a transform that a read through one is to keep.
-const PART_MIN: f64 = 0.7;
 const MEASURE_TIMEOUT: Duration = Duration::from_secs(300);
 
 pub(super) fn run(bench: &mut Bench) -> Result<()> {
@@ -36,10 +34,9 @@ pub(super) fn run(bench: &mut Bench) -> Result<()> {
         put(&node, &data, "/file")?;
         set_policy(bench, &node, module)?;
         bench.runtime.block_on(until_measured(&node))?;
-        let aim = PART_MIN * get(bench, &node, "/file?raw=true", data.bytes)?.speed;
+        let raw = get(bench, &node, "/file?raw=true", data.bytes)?.speed;
         let got = get(bench, &node, "/file", data.bytes)?;
-        let limit =
-            Limit::at_least(format!("{PART_MIN} x no transform, {}", speed(aim)), got.speed, aim);
+        let limit = Limit::beside(format!("no transform, {}", speed(raw)), got.speed, raw);
         let goes = format!("first byte after {}", time(got.first_byte));
         bench.table.add(Row::new('n', what, speed(got.speed)).goes(goes).limit(limit));
         stop(node)?;

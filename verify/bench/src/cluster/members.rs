@@ -15,7 +15,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-pub(super) const MEMBERS: usize = 3;
+pub(crate) const MEMBERS: usize = 3;
 /// For all of them to vote, and to be level.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(20);

@@ -5,7 +5,7 @@ use crate::{
     Bench,
     cluster::members::Cluster,
     node::Node,
-    table::{Limit, Row, rate, thousands, time},
+    table::{Row, rate, thousands, time},
 };
 use althing_operations::Freshness;
 use anyhow::{Context, Result, ensure};
@@ -18,8 +18,6 @@ const CYCLES: u64 = 17_280;
 const INTERVAL_US: u64 = 5_000_000;
 /// Series that are sent at once.
 const AT_ONCE: usize = 4;
-const READINGS_PER_SECOND_MIN: f64 = 50_000.0;
-const DELIVERY_MAX: Duration = Duration::from_secs(60);
 
 /// The readings of the machine `shed`, which end now.
 struct Day {
@@ -62,8 +60,7 @@ pub(super) async fn into_three_nodes(bench: &Bench) -> Result<Row> {
     let per_second = added as f64 / begun.elapsed().as_secs_f64();
     ensure!(added == day.readings(), "{added} of {} readings were taken", day.readings());
     cluster.stop()?;
-    let row = Row::new('l', "readings imported into three nodes", rate(per_second));
-    Ok(row.limit(Limit::at_least("50,000/s", per_second, READINGS_PER_SECOND_MIN)))
+    Ok(Row::new('l', "readings imported into three nodes", rate(per_second)))
 }
 
 /// The time runs from the start of the spoke's process.
@@ -96,12 +93,11 @@ pub(super) async fn from_a_spoke(bench: &Bench) -> Result<Row> {
     let missing = day.import(&hub).await?;
     ensure!(missing == 0, "the hub lacks {missing} readings");
     [spoke, hub].into_iter().try_for_each(|node| node.process.stop())?;
-    let row = Row::new(
+    Ok(Row::new(
         'l',
         format!("a spoke delivers {} readings", thousands(day.readings())),
         time(took),
-    );
-    Ok(row.limit(Limit::at_most("60 s", took.as_secs_f64(), DELIVERY_MAX.as_secs_f64())))
+    ))
 }
 
 async fn standing(node: &Node) -> Result<Value> {

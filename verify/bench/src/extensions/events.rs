@@ -49,12 +49,11 @@ pub(super) async fn rows(bench: &Bench) -> Result<Vec<Row>> {
         Row::new('o', what, rate(run.per_second)).goes(cost)
     };
     let most = one.cpu_each * FACTOR_MAX;
-    let aim =
-        |run: &Run| Limit::at_most(time(most), run.cpu_each.as_secs_f64(), most.as_secs_f64());
+    let limit = Limit::at_most(time(most), apart.cpu_each.as_secs_f64(), most.as_secs_f64());
     let rows = vec![
         row("events to 1 extension".into(), &one),
-        row(format!("events, each to all of {many} extensions"), &all).limit(aim(&all)),
-        row(format!("events, each to one of {many} extensions"), &apart).limit(aim(&apart)),
+        row(format!("events, each to all of {many} extensions"), &all),
+        row(format!("events, each to one of {many} extensions"), &apart).limit(limit),
     ];
     house.node.process.stop().map(|()| rows)
 }

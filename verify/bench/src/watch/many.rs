@@ -38,7 +38,9 @@ fn busy(bench: &mut Bench, node: &Node) -> Result<()> {
     let heard = watchers.stop(beside.written)?;
 
     let watched = format!("{} watchers", thousands(count));
-    compare(bench, &format!("{puts}, nobody watches"), &watched, &alone, &beside);
+    let (ours, aim) = (beside.sample.per_second(), PART_MIN * alone.sample.per_second());
+    let limit = Limit::at_least(format!("{PART_MIN} x the line above, {}", rate(aim)), ours, aim);
+    compare(bench, &format!("{puts}, nobody watches"), &watched, &alone, &beside, limit);
     let told = rate(beside.sample.per_second() * count as f64);
     let row = Row::new('m', "changes told, from the put to the watcher", told)
         .times(heard.lag(0.5), heard.lag(0.99))
@@ -57,13 +59,20 @@ fn idle(bench: &mut Bench, node: &Node) -> Result<()> {
     watchers.stop(0)?;
     let puts = format!("puts at full speed, signed by {PUTS}, nobody watches");
     let watched = format!("{} idle watchers", thousands(count));
-    compare(bench, &puts, &watched, &alone, &beside);
+    let limit =
+        Limit::beside("the line above", beside.sample.per_second(), alone.sample.per_second());
+    compare(bench, &puts, &watched, &alone, &beside, limit);
     Ok(())
 }
 
-fn compare(bench: &mut Bench, puts: &str, watchers: &str, alone: &Written, beside: &Written) {
-    let (ours, aim) = (beside.sample.per_second(), PART_MIN * alone.sample.per_second());
-    let limit = Limit::at_least(format!("{PART_MIN} x the line above, {}", rate(aim)), ours, aim);
+fn compare(
+    bench: &mut Bench,
+    puts: &str,
+    watchers: &str,
+    alone: &Written,
+    beside: &Written,
+    limit: Limit,
+) {
     let what = format!("the same beside {watchers}");
     bench.table.add(Row::load('m', puts, &alone.sample).goes(alone.sample.cpu()));
     bench.table.add(Row::load('m', what, &beside.sample).goes(beside.sample.cpu()).limit(limit));

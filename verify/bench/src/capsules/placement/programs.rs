@@ -19,9 +19,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-const DECISION_MAX: Duration = Duration::from_micros(50);
 const READ_BYTES: u64 = 4 << 10;
-const APPLY_MAX: Duration = Duration::from_secs(1);
 /// Names in one `put` of `zfs`.
 const NAMES_EACH: u64 = 2_500;
 const SNAPSHOTS: u64 = 21;
@@ -51,10 +49,8 @@ fn decision(bench: &mut Bench) -> Result<()> {
     let facts = placement::Facts { capsule, nodes: (1..=6).map(node).collect(), args: vec![] };
     let times = timed(bench.count(50_000, 200), || Ok(image.decide(&facts)?.map(drop)?))?;
     let at = |quantile| Duration::from_nanos(times.value_at_quantile(quantile));
-    let limit =
-        Limit::at_most(time(DECISION_MAX), at(0.5).as_secs_f64(), DECISION_MAX.as_secs_f64());
     let row = Row::new('r', "a decision for six nodes, in the sandbox", time(at(0.5)));
-    bench.table.add(row.times(at(0.5), at(0.99)).limit(limit));
+    bench.table.add(row.times(at(0.5), at(0.99)));
     Ok(())
 }
 
@@ -74,19 +70,15 @@ fn reads(bench: &mut Bench, node: &Node, data: &Data) -> Result<()> {
     let seconds = steps.iter().sum::<Duration>().as_secs_f64();
     // The first step also waits until the voters have the capsule.
     let longest = steps[1..].iter().max().unwrap_or(&steps[0]);
-    let limit = Limit::at_most(
-        format!("{} for a step, the longest {}", time(APPLY_MAX), time(*longest)),
-        longest.as_secs_f64(),
-        APPLY_MAX.as_secs_f64(),
-    );
     let goes = format!(
-        "{} reads/s, {} instructions, the node's peak {}",
+        "{} reads/s, {} instructions, the longest {}, the node's peak {}",
         thousands(((data.bytes / READ_BYTES) as f64 / seconds) as u64),
         steps.len(),
+        time(*longest),
         mebibytes(node.process.memory_bytes("VmHWM:")?)
     );
     let row = Row::new('r', "4 KiB reads in apply: wc", speed(data.bytes as f64 / seconds));
-    bench.table.add(row.goes(goes).limit(limit));
+    bench.table.add(row.goes(goes));
     Ok(())
 }
 

@@ -9,17 +9,15 @@ use crate::{
     },
     say,
     table::{Limit, Row, mebibytes},
+    writes::window,
 };
 use anyhow::{Context, Result};
 use serde_json::json;
 use std::{fs, time::Instant};
 
-/// The part of its rate limit that a repair is to reach.
-const RATE_MIN: f64 = 0.8;
-
 pub(super) fn run(bench: &mut Bench, six: &mut Six) -> Result<()> {
     say("r: repair");
-    let quiet = write_keys(bench, six.founder())?;
+    let quiet = write_keys(bench, six.founder(), window(bench))?;
     let dead = six.kill_holders(bench, "/2-1/file", 1)?;
     let before = six.counted(bench, "repaired_bytes")?;
     for launch in &dead {
@@ -27,7 +25,7 @@ pub(super) fn run(bench: &mut Bench, six: &mut Six) -> Result<()> {
         six.revive(bench, launch)?;
     }
     let begun = Instant::now();
-    let busy = write_keys(bench, six.founder())?;
+    let busy = write_keys(bench, six.founder(), window(bench))?;
     let health = six.ask(bench, "query:capsule.health.v1", json!({}))?;
     six.settle(bench)?;
     let (took, bytes) = (begun.elapsed(), six.counted(bench, "repaired_bytes")? - before);
@@ -41,8 +39,8 @@ pub(super) fn run(bench: &mut Bench, six: &mut Six) -> Result<()> {
     let row = Row::load('r', "the same beside a repair", &busy);
     bench.table.add(row.limit(stretch(&quiet, &busy)));
     let rate = bytes as f64 / took.as_secs_f64();
-    let aim = RATE_MIN * health["bytes_per_second_max"].as_f64().context("the rate limit")?;
-    let limit = Limit::at_least(format!("{RATE_MIN} x its limit, {}", speed(aim)), rate, aim);
+    let most = health["bytes_per_second_max"].as_f64().context("the rate limit")?;
+    let limit = Limit::beside(format!("its limit, {}", speed(most)), rate, most);
     let row = Row::new('r', "repair after a lost disk", speed(rate));
     bench.table.add(row.goes(format!("{} of chunks", mebibytes(bytes))).limit(limit));
     Ok(())

@@ -2,81 +2,72 @@
 //!
 //! SeaweedFS codes only whole volumes that take no more writes, so it has no put that makes shards.
 
-use super::Speeds;
 use crate::{
     Bench,
     capsules::{data::Data, speed},
     node::output,
-    process::{Process, free_addresses},
+    process::{free_addresses, patiently},
     say,
-    table::{Limit, Row},
+    seaweed::{self, Seaweed},
+    table::Row,
 };
-use anyhow::{Result, ensure};
-use std::{
-    fs,
-    net::SocketAddr,
-    path::Path,
-    process::Command,
-    thread,
-    time::{Duration, Instant},
-};
+use althing_client::{Endpoint, Token};
+use anyhow::Result;
+use std::process::Command;
 
+pub(super) const FILE: &str = "/file";
 const VOLUME_SERVERS: usize = 6;
 /// Two further copies on other servers of the same rack.
 const THREE_COPIES: &str = "002";
-const START_TIMEOUT: Duration = Duration::from_secs(120);
 
-pub(super) fn run(bench: &mut Bench, data: &Data, own: Speeds) -> Result<()> {
-    if ["weed", "curl"].iter().any(|program| Command::new(program).arg("-h").output().is_err()) {
-        say("r: weed or curl is not installed, so the lines of SeaweedFS are left out");
-        return Ok(());
-    }
-    say("r: SeaweedFS");
-    let dir = tempfile::tempdir_in(bench.dir.path())?;
-    let (_servers, filer) = start(dir.path())?;
-    // Like Althing, the servers flush before they acknowledge.
-    let address = format!("http://{filer}/file?fsync=true");
-    let upload = || curl(&["--upload-file", &data.file.to_string_lossy(), &address]);
-    // The first put also makes the volumes, so it does not count.
-    let begun = Instant::now();
-    while let Err(error) = upload() {
-        ensure!(begun.elapsed() < START_TIMEOUT, "SeaweedFS takes no file: {error}");
-        thread::sleep(Duration::from_millis(200));
-    }
-    let put = data.speed_of(upload)?;
-    let get = data.speed_of(|| curl(&[&address]))?;
-    for (verb, theirs, ours) in [("put", put, own.put), ("get", get, own.get)] {
-        let row = Row::new('r', format!("SeaweedFS, 3 copies: {verb}"), speed(theirs));
-        bench.table.add(row.limit(Limit::beside(
-            format!("Althing's {}", speed(ours)),
-            theirs,
-            ours,
-        )));
-    }
-    Ok(())
+/// A master, the volume servers and a filer.
+pub(super) struct Filer {
+    /// The same client reads from the filer and from a node.
+    pub(super) endpoint: Endpoint,
+    _servers: Seaweed,
 }
 
-/// A master, the volume servers and a filer. Gives the address of the filer too.
-fn start(dir: &Path) -> Result<(Vec<Process>, SocketAddr)> {
-    let addresses = free_addresses::<{ 2 * (VOLUME_SERVERS + 2) }>()?;
-    let master = format!("-master={}.{}", addresses[0], addresses[1].port());
-    let copies = format!("-defaultReplication={THREE_COPIES}");
-    let mut roles = vec![vec!["master", "-mdir=.", "-peers=none", "-telemetry=false", &copies]];
-    roles.extend(vec![vec!["volume", "-dir=.", &master]; VOLUME_SERVERS]);
-    roles.push(vec!["filer", "-defaultStoreDir=.", &master]);
-    let mut servers = Vec::new();
-    for (role, ports) in roles.iter().zip(addresses.chunks(2)) {
-        let own = dir.join(ports[0].port().to_string());
-        fs::create_dir(&own)?;
-        let mut weed = Command::new("weed");
-        weed.current_dir(&own).args(role).arg(format!("-ip={}", ports[0].ip()));
-        weed.args([
-            format!("-port={}", ports[0].port()),
-            format!("-port.grpc={}", ports[1].port()),
-        ]);
-        servers.push(Process::start(&mut weed, &own.with_extension("output"))?);
+impl Filer {
+    /// Starts the servers, puts `data` at [`FILE`], and adds the line of that put.
+    pub(super) fn with(bench: &mut Bench, data: &Data) -> Result<Option<Self>> {
+        if !bench.has_peer("weed", seaweed::INSTALL) || !bench.has_peer("curl", "apt install curl")
+        {
+            return Ok(None);
+        }
+        say("w: SeaweedFS");
+        let filer = Self::start(bench)?;
+        // Like Althing, the servers flush before they acknowledge.
+        let address = format!("{}{FILE}?fsync=true", filer.endpoint.url);
+        // The first put also makes the volumes, so it does not count.
+        patiently("SeaweedFS", || curl(&["--request", "PUT", "--data-raw", "first", &address]))?;
+        let put =
+            data.speed_of(|| curl(&["--upload-file", &data.file.to_string_lossy(), &address]))?;
+        bench.table.add(Row::new('r', "SeaweedFS, 3 copies: put", speed(put)));
+        bench.table.note(
+            "A large get passes through SeaweedFS's filer, as ours passes through a node. SeaweedFS does not encrypt.",
+        );
+        Ok(Some(filer))
     }
-    Ok((servers, addresses[addresses.len() - 2]))
+
+    fn start(bench: &Bench) -> Result<Self> {
+        let addresses = free_addresses::<{ 2 * (VOLUME_SERVERS + 2) }>()?;
+        let master = format!("-master={}.{}", addresses[0], addresses[1].port());
+        let copies = format!("-defaultReplication={THREE_COPIES}");
+        let mut roles = vec![vec!["master", "-mdir=.", "-peers=none", "-telemetry=false", &copies]];
+        roles.extend(vec![vec!["volume", "-dir=.", &master]; VOLUME_SERVERS]);
+        roles.push(vec!["filer", "-defaultStoreDir=.", "-localSocket=filer.sock", &master]);
+        let mut servers = Seaweed::new(bench)?;
+        for (role, ports) in roles.iter().zip(addresses.chunks(2)) {
+            let (http, grpc) = (ports[0].port(), ports[1].port());
+            servers.start(
+                Command::new("weed")
+                    .args(role)
+                    .args([format!("-port={http}"), format!("-port.grpc={grpc}")]),
+            )?;
+        }
+        let url = format!("http://{}", addresses[addresses.len() - 2]);
+        Ok(Self { endpoint: Endpoint::new(&url, Token::new("")), _servers: servers })
+    }
 }
 
 fn curl(args: &[&str]) -> Result<()> {

@@ -1,21 +1,16 @@
 //! Six nodes with the shipped placement program.
 
 use crate::{
-    Bench,
+    Bench, capsules,
     cluster::members::Cluster,
     node::{Launch, Node, status},
 };
 use althing_operations::Freshness;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
-use std::{
-    fs, thread,
-    time::{Duration, Instant},
-};
+use std::fs;
 use walkdir::WalkDir;
 
-const SETTLE_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-const POLL: Duration = Duration::from_millis(200);
 const METRICS_BYTES_MAX: usize = 1 << 20;
 
 /// The founder takes all puts and gets, and never dies.
@@ -50,15 +45,7 @@ impl Six {
 
     /// Waits until all capsules are whole, and no node has work left.
     pub(super) fn settle(&self, bench: &Bench) -> Result<()> {
-        let begun = Instant::now();
-        loop {
-            let health = self.ask(bench, "query:capsule.health.v1", json!({}))?;
-            if health["is_settled"] == true {
-                return Ok(());
-            }
-            ensure!(begun.elapsed() < SETTLE_TIMEOUT, "the capsules do not come to rest: {health}");
-            thread::sleep(POLL);
-        }
+        capsules::settle(bench, self.founder())
     }
 
     pub(super) fn disk_bytes(&self) -> Result<u64> {

@@ -1,0 +1,192 @@
+//! An aim: our figure beside that of a peer, in rounds.
+//!
+//! The speed of a shared machine drifts. So the two sides take turns, each round gives one ratio,
+//! and the median of these ratios is judged.
+
+use crate::{
+    Bench,
+    load::{Sample, Window},
+    table::{Row, rate, time, verdict},
+};
+use std::{ops::Range, time::Duration};
+
+const ROUNDS: usize = 3;
+const WARM_UP: Duration = Duration::from_millis(300);
+const MEASURED: Duration = Duration::from_millis(1_500);
+/// The shortest round whose ratio says something.
+const MEASURED_MIN: Duration = Duration::from_millis(500);
+/// A glimpse needs only one answer for each client.
+const GLIMPSE: Window = Window { warm_up: Duration::ZERO, measured: Duration::from_millis(50) };
+
+pub(crate) fn rounds(bench: &Bench) -> Range<usize> {
+    0..if bench.is_glimpse() { 1 } else { ROUNDS }
+}
+
+/// The window of a load in one round.
+pub(crate) fn window(bench: &Bench) -> Window {
+    if bench.is_glimpse() {
+        return GLIMPSE;
+    }
+    Window { warm_up: WARM_UP, measured: bench.time(MEASURED).max(MEASURED_MIN) }
+}
+
+pub(crate) fn median(mut values: Vec<f64>) -> Option<f64> {
+    values.sort_by(f64::total_cmp);
+    values.get(values.len() / 2).copied()
+}
+
+/// `1.95 s`.
+pub(crate) fn seconds(seconds: f64) -> String {
+    time(Duration::from_secs_f64(seconds))
+}
+
+/// The loads of one side, one for each round. A peer that is not installed has none.
+pub(crate) struct Rounds {
+    pub(crate) name: String,
+    samples: Vec<Sample>,
+}
+
+impl Rounds {
+    pub(crate) fn new(name: &str) -> Self {
+        Self { name: name.to_owned(), samples: Vec::new() }
+    }
+
+    pub(crate) fn push(&mut self, sample: Sample) {
+        self.samples.push(sample);
+    }
+
+    /// The round with the median rate.
+    pub(crate) fn middle(&self) -> Option<&Sample> {
+        let mut samples = Vec::from_iter(&self.samples);
+        samples.sort_by_key(|sample| sample.count);
+        samples.get(samples.len() / 2).copied()
+    }
+
+    /// The latencies and costs of that round, for the table of figures.
+    pub(crate) fn row(&self, letter: char, work: &str) -> Option<Row> {
+        let sample = self.middle()?;
+        Some(Row::load(letter, format!("{work}: {}", self.name), sample).goes(sample.cpu()))
+    }
+
+    pub(crate) fn rates(&self) -> Figures {
+        Figures::new(&self.name, self.samples.iter().map(Sample::per_second).collect(), rate)
+    }
+
+    pub(crate) fn p99(&self) -> Figures {
+        let times = self.samples.iter().map(|sample| sample.quantile(0.99).as_secs_f64());
+        Figures::new(&self.name, times.collect(), seconds)
+    }
+}
+
+/// The figures of one side, one for each round.
+pub(crate) struct Figures {
+    name: String,
+    values: Vec<f64>,
+    show: fn(f64) -> String,
+}
+
+impl Figures {
+    pub(crate) fn new(name: &str, values: Vec<f64>, show: fn(f64) -> String) -> Self {
+        Self { name: name.to_owned(), values, show }
+    }
+
+    fn shown(&self) -> String {
+        median(self.values.clone()).map_or_else(|| "no figure".to_owned(), self.show)
+    }
+}
+
+/// The bound for our figure divided by the peer's.
+#[derive(Clone, Copy)]
+pub(crate) enum Bound {
+    AtLeast(f64),
+    AtMost(f64),
+}
+
+/// A line of the table of aims.
+pub(crate) struct Aim {
+    work: String,
+    ours: Figures,
+    peer: Figures,
+    bound: Bound,
+}
+
+impl Aim {
+    pub(crate) fn new(work: impl Into<String>, ours: Figures, peer: Figures, bound: Bound) -> Self {
+        Self { work: work.into(), ours, peer, bound }
+    }
+
+    fn ratios(&self) -> Vec<f64> {
+        self.ours.values.iter().zip(&self.peer.values).map(|(ours, peer)| ours / peer).collect()
+    }
+
+    /// Without a figure of the peer, there is no verdict.
+    pub(crate) fn is_met(&self) -> Option<bool> {
+        median(self.ratios()).map(|ratio| match self.bound {
+            Bound::AtLeast(least) => ratio >= least,
+            Bound::AtMost(most) => ratio <= most,
+        })
+    }
+
+    /// Work, peer, ours, ratio, the ratio of each round, aim and verdict.
+    pub(crate) fn cells(&self, is_judged: bool) -> [String; 7] {
+        let shown = |ratio: f64| format!("{ratio:.2}");
+        [
+            self.work.clone(),
+            format!("{}: {}", self.peer.name, self.peer.shown()),
+            self.ours.shown(),
+            median(self.ratios()).map(shown).unwrap_or_default(),
+            Vec::from_iter(self.ratios().into_iter().map(shown)).join(" "),
+            match self.bound {
+                Bound::AtLeast(least) => format!("at least {least}"),
+                Bound::AtMost(most) => format!("at most {most}"),
+            },
+            verdict(self.is_met().filter(|_| is_judged)).to_owned(),
+        ]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::table::Table;
+
+    fn aim(ours: &[f64], peer: &[f64], bound: Bound) -> Aim {
+        let [ours, peer] = [ours, peer].map(|values| Figures::new("etcd", values.to_vec(), rate));
+        Aim::new("puts", ours, peer, bound)
+    }
+
+    #[test]
+    fn the_median_of_the_rounds_ratios_is_judged() {
+        // The ratio of the medians would be 2, and meet the aim.
+        let (ours, peer) = ([10.0, 40.0, 60.0], [20.0, 10.0, 50.0]);
+        assert_eq!(
+            aim(&ours, &peer, Bound::AtLeast(1.5)).cells(true),
+            [
+                "puts",
+                "etcd: 20 /s",
+                "40 /s",
+                "1.20",
+                "0.50 4.00 1.20",
+                "at least 1.5",
+                "**missed**"
+            ]
+        );
+        assert_eq!(aim(&ours, &peer, Bound::AtMost(1.5)).is_met(), Some(true));
+    }
+
+    #[test]
+    fn aims_come_first_and_one_without_a_peer_is_not_counted() {
+        let mut table = Table::default();
+        table.add(Row::new('a', "a figure", "1"));
+        table.note("a note");
+        table.note("a note");
+        table.aim(aim(&[1.0], &[], Bound::AtLeast(1.0)));
+        table.aim(aim(&[1.0], &[2.0], Bound::AtLeast(1.0)));
+        let text = table.render(1.0);
+        let places =
+            ["etcd: no figure", "**missed**", "- a note", "a figure"].map(|it| text.find(it));
+        assert!(places[0].is_some() && places.is_sorted(), "{text}");
+        assert_eq!(text.matches("a note").count(), 1);
+        assert!(text.ends_with("1 of 1 aims missed, and 0 of 0 guards."), "{text}");
+    }
+}

@@ -1,0 +1,142 @@
+//! (v) Small objects over S3: one node beside one SeaweedFS and one Garage, under the same client.
+
+mod client;
+mod servers;
+
+use crate::{
+    Bench,
+    aims::{self, Aim, Bound, Rounds},
+    capsules::stop,
+    load::{self, Client as _, Sample},
+    node::Node,
+    say,
+    table::time,
+    tokens::{self, Protocol},
+    writes::people,
+};
+use anyhow::Result;
+use client::{Getter, Putter, Server};
+use futures::future::try_join_all;
+use servers::Peers;
+
+const CLIENTS: usize = 16;
+const SMALL_BYTES: usize = 4 << 10;
+const LARGE_BYTES: usize = 256 << 10;
+/// Objects that each client reads in turn.
+const OBJECTS: u64 = 16;
+/// The aims: gets in times the faster peer, and small puts as a part of our puts of keys.
+const GETS_MIN: f64 = 2.0;
+const PUTS_MIN: f64 = 0.33;
+
+pub(crate) fn run(bench: &mut Bench) -> Result<()> {
+    say("v: S3");
+    let (node, ours) = servers::althing(bench)?;
+    let peers = Peers::start(bench)?;
+    let servers = Vec::from_iter([&ours].into_iter().chain(&peers.servers));
+    // Gets come first: the servers go on working for a while after a load of puts.
+    gets(bench, &servers, SMALL_BYTES)?;
+    gets(bench, &servers, LARGE_BYTES)?;
+    small_puts(bench, &servers, &node)?;
+    let mut sides = sides(&servers);
+    for _ in aims::rounds(bench) {
+        round_of_puts(bench, &servers, &mut sides, LARGE_BYTES)?;
+    }
+    add_rows(bench, "puts", LARGE_BYTES, &sides);
+    stop(node)
+}
+
+fn clients(bench: &Bench) -> usize {
+    if bench.is_glimpse() { 2 } else { CLIENTS }
+}
+
+/// A side for each server. Ours is the first.
+fn sides(servers: &[&Server]) -> Vec<Rounds> {
+    servers.iter().map(|server| Rounds::new(server.name)).collect()
+}
+
+/// Adds a line for each side, and gives the name of the work.
+fn add_rows(bench: &mut Bench, verb: &str, bytes: usize, sides: &[Rounds]) -> String {
+    let work = format!("S3 {verb} of {} KiB, {}", bytes >> 10, people(clients(bench)));
+    bench.table.extend(sides.iter().filter_map(|side| side.row('v', &work)));
+    work
+}
+
+fn gets(bench: &mut Bench, servers: &[&Server], bytes: usize) -> Result<()> {
+    let objects = if bench.is_glimpse() { 1 } else { OBJECTS };
+    let mut folders = Vec::new();
+    for server in servers {
+        let fill = async |_| {
+            let mut putter = Putter::connect(server, bytes).await?;
+            for _ in 0..objects {
+                putter.next().await?;
+            }
+            anyhow::Ok(putter.folder)
+        };
+        folders.push(bench.runtime.block_on(try_join_all((0..clients(bench)).map(fill)))?);
+    }
+    bench.flush_disk()?;
+    let mut sides = sides(servers);
+    for _ in aims::rounds(bench) {
+        for ((server, folders), side) in servers.iter().zip(&folders).zip(&mut sides) {
+            let getters =
+                folders.iter().map(|folder| Getter::connect(server, *folder, objects, bytes));
+            side.push(measure(bench, server, getters)?);
+        }
+    }
+    let work = add_rows(bench, "gets", bytes, &sides);
+    let mut peers = Vec::new();
+    for peer in &sides[1..] {
+        match peer.middle().filter(|sample| sample.is_stall()) {
+            None => peers.push(peer),
+            Some(stall) => bench.table.note(format!(
+                "{work}: the figure of {} is a stall, and does not count. A tenth of its answers or more took {} beside idle processors, as under Nagle's algorithm.",
+                peer.name,
+                time(stall.quantile(0.9))
+            )),
+        }
+    }
+    let none = Rounds::new("SeaweedFS or Garage");
+    let faster = peers.into_iter().max_by_key(|peer| peer.middle().map(|sample| sample.count));
+    let theirs = faster.unwrap_or(&none).rates();
+    bench.table.aim(Aim::new(work, sides[0].rates(), theirs, Bound::AtLeast(GETS_MIN)));
+    Ok(())
+}
+
+/// The keys come over HTTP with one token, as the objects come with one access key.
+fn small_puts(bench: &mut Bench, servers: &[&Server], node: &Node) -> Result<()> {
+    let (mut sides, mut keys) = (sides(servers), Rounds::new("our puts of keys"));
+    let (token, window) = ([node.token_of_role("keys", "writer")?], aims::window(bench));
+    for _ in aims::rounds(bench) {
+        let load = tokens::load_node(node, Protocol::Http, clients(bench), &token, window);
+        keys.push(bench.runtime.block_on(load)?);
+        round_of_puts(bench, servers, &mut sides, SMALL_BYTES)?;
+    }
+    let work = add_rows(bench, "puts", SMALL_BYTES, &sides);
+    bench.table.extend(keys.row('v', "beside them, over HTTP with one token"));
+    bench.table.aim(Aim::new(work, sides[0].rates(), keys.rates(), Bound::AtLeast(PUTS_MIN)));
+    Ok(())
+}
+
+fn round_of_puts(
+    bench: &Bench,
+    servers: &[&Server],
+    sides: &mut [Rounds],
+    bytes: usize,
+) -> Result<()> {
+    for (server, side) in servers.iter().zip(sides) {
+        let putters = (0..clients(bench)).map(|_| Putter::connect(server, bytes));
+        side.push(measure(bench, server, putters)?);
+        bench.flush_disk()?;
+    }
+    Ok(())
+}
+
+fn measure<C: load::Client>(
+    bench: &Bench,
+    server: &Server,
+    connecting: impl Iterator<Item = impl Future<Output = Result<C>>>,
+) -> Result<Sample> {
+    bench.runtime.block_on(async {
+        load::run(try_join_all(connecting).await?, aims::window(bench), &[server.process]).await
+    })
+}

@@ -1,0 +1,32 @@
+//! The processes of a SeaweedFS on loopback.
+
+use crate::{Bench, process::Process};
+use anyhow::Result;
+use std::{fs, process::Command};
+use tempfile::TempDir;
+
+pub(crate) const INSTALL: &str = "micromamba install -c conda-forge seaweedfs";
+
+/// Servers that are killed with this value. An orderly stop takes them half a minute.
+pub(crate) struct Seaweed {
+    processes: Vec<Process>,
+    dir: TempDir,
+}
+
+impl Seaweed {
+    pub(crate) fn new(bench: &Bench) -> Result<Self> {
+        Ok(Self { processes: Vec::new(), dir: tempfile::tempdir_in(bench.dir.path())? })
+    }
+
+    /// Starts `weed` in a directory of its own, and gives the id of the process.
+    pub(crate) fn start(&mut self, weed: &mut Command) -> Result<u32> {
+        let own = self.dir.path().join(self.processes.len().to_string());
+        fs::create_dir(&own)?;
+        // It would read the user's settings from the home directory.
+        weed.current_dir(&own).env("HOME", &own).args(["-ip=127.0.0.1", "-ip.bind=127.0.0.1"]);
+        let process = Process::start(weed, &own.with_extension("output"))?;
+        let id = process.id();
+        self.processes.push(process);
+        Ok(id)
+    }
+}

@@ -21,6 +21,8 @@ use hdrhistogram::Histogram;
 use std::{path::PathBuf, time::Duration};
 
 const JOB_TYPE: &str = "empty";
+/// Single requests come at half this rate, or at half the rate of a queue that is slower.
+const PACED_FROM_PER_SECOND: f64 = 1_000.0;
 
 /// The sizes of the loads, for both queues.
 struct Plan {
@@ -42,7 +44,7 @@ impl Plan {
 
     /// Half the aim. A queue that misses the aim gets half its own rate.
     fn pace(&self, full_per_second: f64) -> Pace {
-        let per_second = full_per_second.min(JOBS_PER_SECOND_MIN) / 2.0;
+        let per_second = full_per_second.min(PACED_FROM_PER_SECOND) / 2.0;
         Pace { per_second, jobs: (per_second * self.paced.as_secs_f64()).ceil() as u64 }
     }
 }

@@ -4,7 +4,7 @@
 //! and reads the messages once a cycle.
 
 use crate::{
-    Mqtt, Trouble,
+    Trouble,
     holder::Holder,
     input::{Input, Inputs, NODE},
     payload::{self, Fault, PAYLOAD_BYTES_MAX},

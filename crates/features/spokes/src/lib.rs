@@ -61,7 +61,7 @@ pub struct Options {
 
 /// The hub, the spoke and the commands of one node.
 pub struct Spokes {
-    store: CommandStore,
+    node: NodeContext,
     hub: Option<Arc<Hub>>,
     link: Option<Arc<Mutex<Link>>>,
 }
@@ -88,9 +88,9 @@ impl Spokes {
             if let Some(obey) = obey {
                 node.spawn("obeying commands", commands::serve(store.clone(), name, obey));
             }
-            node.spawn("deleting old commands", commands::sweep(store.clone()));
+            node.spawn("deleting old commands", commands::sweep(store));
         }
-        Arc::new(Self { store, hub, link })
+        Arc::new(Self { node, hub, link })
     }
 
     /// The hub, if this node is one.
@@ -113,7 +113,7 @@ impl Spokes {
     /// # Errors
     /// `unavailable` when the realm has stopped.
     pub async fn standing(&self, read: Freshness) -> Result<SpokeList> {
-        let (realm, view) = (Arc::clone(&self.store.realm), self.store.realm.view(read).await?);
+        let (realm, view) = (Arc::clone(&self.node.realm), self.node.realm.view(read).await?);
         let holders = blocking(move || transfer::holders(&realm, &view)).await?;
         let shown = |holder: transfer::Holder| {
             let noted_us = hub::Note::read(&holder.note?).heard_us;
@@ -122,7 +122,7 @@ impl Spokes {
             Some(SpokeShown { name: holder.name, key, heard_us })
         };
         Ok(SpokeList {
-            key: self.store.secret.public().to_string(),
+            key: self.node.key.public().to_string(),
             is_hub: self.hub.is_some(),
             hub: self.link(),
             spokes: holders.into_iter().filter_map(shown).collect(),
@@ -137,6 +137,8 @@ impl Feature for Spokes {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
+        let store =
+            CommandStore { realm: Arc::clone(&self.node.realm), secret: self.node.key.clone() };
         let list = Operation::needing(
             api::SPOKE_LIST,
             "Lists the spokes of this realm, and tells how this node reaches its own hub.",
@@ -145,7 +147,7 @@ impl Feature for Spokes {
                 spokes.standing(context.read).await
             }),
         );
-        let mut all = commands::operations(&Arc::new(self.store.clone()));
+        let mut all = commands::operations(&Arc::new(store));
         all.push(list.example(serde_json::json!({})));
         all
     }

@@ -2,7 +2,7 @@
 
 use crate::{Audit, Extension, Extensions, Logs, api, peer_service::Question};
 use althing_operations::{Need, Operation, with};
-use althing_protocol::{Result, SYS};
+use althing_protocol::SYS;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

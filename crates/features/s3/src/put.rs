@@ -61,8 +61,7 @@ impl Plan {
         etag: String,
     ) -> Answer<dto::PutObjectOutput> {
         let (place, checksum) = (&write.place, self.notes.checksum(&etag).unwrap_or_default());
-        let (change, is_encrypted) =
-            call.capsules.annotate(change, &place.path, self.notes.encode()).await?;
+        let (change, is_encrypted) = change.annotate(self.notes.encode())?;
         // The policy may have changed since the check.
         if self.must_encrypt && !is_encrypted {
             return Err(in_the_clear(place));

@@ -2,6 +2,7 @@
 
 use crate::{
     Capsules, VersionId, attached,
+    keys::Keys,
     limits::{IDLE_MAX, UNSIGNED_MAX},
     mount,
     store::Hold,
@@ -34,6 +35,14 @@ pub struct Change {
     holds: Vec<Arc<Hold>>,
     /// If the change began as the put or copy of one capsule, the version that it writes.
     pub version_id: VersionId,
+    pub(crate) sealed: Option<Sealed>,
+}
+
+/// The put or copy with which a change began. Its later steps need no further look at the state.
+pub(crate) struct Sealed {
+    pub(crate) path: String,
+    pub(crate) keys: Arc<Keys>,
+    pub(crate) is_mounted: bool,
 }
 
 impl Change {
@@ -231,6 +240,11 @@ impl Capsules {
     async fn is_for_mount(self: &Arc<Self>, change: &Change) -> Result<bool> {
         let expected = change.expected.iter().map(|(path, _)| path);
         let paths: Vec<_> = expected.chain(change.writes.keys()).cloned().collect();
+        if let Some(sealed) = &change.sealed
+            && paths.iter().all(|path| *path == sealed.path)
+        {
+            return Ok(sealed.is_mounted);
+        }
         let any = self.look(Freshness::Local, move |_, view| {
             paths.iter().try_fold(false, |any, path| Ok(any || mount::is_mounted(view, path)?))
         });

@@ -50,8 +50,7 @@ impl Capsules {
             target.announced.size = Some(record.size());
             target.announced.attributes = attributes.clone();
             let received = self.store_for(target, source.original(&self.store, WHOLE)).await?;
-            let sealed = self.seal(context, &received, attributes).await?;
-            self.annotate(sealed, &received.target.path, details.notes).await?.0
+            self.seal(context, &received, attributes).await?.annotate(details.notes)?.0
         } else {
             target.write(&record)?.holding(self.store.ledger.hold(&record.links))
         };

@@ -1,29 +1,27 @@
 //! Writing the [notes](crate::Capsule::notes) of a capsule.
 
-use crate::{Capsules, Change, Found, path::check_is_free, record::Record};
+use crate::{Capsules, Change, Found, change::Sealed, path::check_is_free, record::Record};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
-use althing_realm::Freshness;
 use serde_json::Value;
-use std::sync::Arc;
+
+impl Change {
+    /// Gives `notes` to the record of the put or copy with which the change began. Also tells whether its chunks are
+    /// encrypted.
+    pub fn annotate(mut self, notes: Value) -> Result<(Self, bool)> {
+        let lost = || Error::internal("notes: the change has no record for them");
+        let Sealed { path, keys, .. } = self.sealed.as_ref().ok_or_else(lost)?;
+        let value = self.writes.get_mut(path).and_then(Option::as_mut).ok_or_else(lost)?;
+        let mut record = Record::open(keys, path.as_bytes(), value)?.ok_or_else(lost)?;
+        if record.details.notes != notes {
+            record.details.notes = notes;
+            *value = record.seal(keys, path)?;
+        }
+        Ok((self, record.details.is_encrypted))
+    }
+}
 
 impl Capsules {
-    /// Gives `notes` to the record that `change` writes at `path`. Also tells whether its chunks are encrypted.
-    pub async fn annotate(
-        self: &Arc<Self>,
-        change: Change,
-        path: &str,
-        notes: Value,
-    ) -> Result<(Change, bool)> {
-        let lost = || Error::internal(format!("capsule {path}: the change has no record for it"));
-        let keys = self.look(Freshness::Local, |this, view| this.keyring.get(view)).await?;
-        let (keys, value) =
-            keys.zip(change.writes.get(path).cloned().flatten()).ok_or_else(lost)?;
-        let mut record = Record::open(&keys, path.as_bytes(), &value)?.ok_or_else(lost)?;
-        record.details.notes = notes;
-        Ok((change.put(path, record.seal(&keys, path)?), record.details.is_encrypted))
-    }
-
     /// The change that replaces the notes of `found`. Its UUID, its time and its version id stay.
     pub async fn replace_notes(
         &self,

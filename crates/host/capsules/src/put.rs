@@ -3,6 +3,7 @@
 use crate::{
     Announced, Body, Capsules, Change, Content, Rule, Versioning, WHOLE,
     access::{self, PUT_RAW, need},
+    change::Sealed,
     chunk::Packing,
     decide::Plan,
     keys::Keys,
@@ -14,7 +15,7 @@ use crate::{
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
-use althing_realm::{blocking, now_us};
+use althing_realm::{View, now_us};
 use althing_transforms::{Policy, Trigger};
 use data_encoding::HEXLOWER;
 use futures::{StreamExt, TryStreamExt};
@@ -74,6 +75,7 @@ pub(crate) struct Target {
     pub(crate) rule: Rule,
     /// Whether the bytes have passed the `on-write` transforms already.
     pub(crate) is_raw: bool,
+    pub(crate) is_mounted: bool,
     pub(crate) announced: Announced,
     pub(crate) versioning: Option<Versioning>,
 }
@@ -101,6 +103,8 @@ impl Target {
         let record = Record { links: record.links.clone(), details };
         let mut change = Change::default().put(path, record.seal(&self.keys, path)?);
         change.version_id = version_id;
+        let (path, keys) = (path.clone(), Arc::clone(&self.keys));
+        change.sealed = Some(Sealed { path, keys, is_mounted: self.is_mounted });
         Ok(change)
     }
 }
@@ -222,19 +226,20 @@ impl Capsules {
     ) -> Result<Target> {
         let path = path::parse(path)?;
         access::allow_preparing(&self.realm, context, "put", &path).await?;
-        let (view, keys) = self.keyring.provide().await?;
-        self.store.check_is_known()?;
-        let find = move || {
+        let store = Arc::clone(&self.store);
+        let find = move |view: View, keys| {
+            store.check_is_known()?;
             mount::check_is_writable(&view, &path)?;
             let (rule, announced) = (Rule::of(&view, &path)?, Announced::default());
             let versioning = Versioning::of(&view, &path)?;
-            let target = Target { path, keys, rule, is_raw, announced, versioning };
+            let is_mounted = mount::is_mounted(&view, &path)?;
+            let target = Target { path, keys, rule, is_raw, is_mounted, announced, versioning };
             if target.transforms() {
                 target.rule.check_trust(&view)?;
             }
             Ok(target)
         };
-        let target = blocking(find).await?;
+        let target = self.keyring.provide_to(find).await?;
         if is_raw && target.rule.has(Trigger::OnWrite) {
             context.allow(&need(PUT_RAW, &target.path)).await?;
         }

@@ -74,6 +74,14 @@ impl Keyring {
 
     /// The keys for a write. The first write of a realm makes the first key.
     pub(crate) async fn provide(self: &Arc<Self>) -> Result<(View, Arc<Keys>)> {
+        self.provide_to(|view, keys| Ok((view, keys))).await
+    }
+
+    /// The same for work that reads the view. `look` runs off the reactor, on the thread that has found the keys.
+    pub(crate) async fn provide_to<T: Send + 'static>(
+        self: &Arc<Self>,
+        look: impl FnOnce(View, Arc<Keys>) -> Result<T> + Clone + Send + 'static,
+    ) -> Result<T> {
         // The second round finds the key of the node that was first.
         for _ in 0..2 {
             let view = self.realm.view(Freshness::Linearizable).await?;
@@ -84,9 +92,10 @@ impl Keyring {
                     "capsules: this realm lacks their grants; run: {commands}"
                 )));
             }
-            let at = view.clone();
-            if let Some(keys) = blocking_with(self, move |this| this.get(&at)).await? {
-                return Ok((view, keys));
+            let look = look.clone();
+            let look = move |this: &Self| this.get(&view)?.map(|keys| look(view, keys)).transpose();
+            if let Some(found) = blocking_with(self, look).await? {
+                return Ok(found);
             }
             self.offer(self.replace(0, &Keys::of(Secret::random()))?).await?;
         }

@@ -8,6 +8,8 @@ use std::sync::LazyLock;
 use tokio::sync::oneshot;
 
 const NICENESS: i32 = 10;
+/// Work on this many bytes takes about as long as the way to another thread and back.
+const INLINE_BYTES_MAX: usize = 16 << 10;
 
 /// One thread for each core, from the first put on.
 static POOL: LazyLock<Result<ThreadPool, ThreadPoolBuildError>> = LazyLock::new(|| {
@@ -18,6 +20,14 @@ static POOL: LazyLock<Result<ThreadPool, ThreadPoolBuildError>> = LazyLock::new(
         .panic_handler(drop)
         .build()
 });
+
+/// As [`compute`], for work on `bytes` bytes. Little work runs on the caller's thread.
+pub(super) async fn compute_on<T: Send + 'static>(
+    bytes: usize,
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Result<T> {
+    if bytes <= INLINE_BYTES_MAX { work() } else { compute(work).await }
+}
 
 /// Runs work that waits for nothing.
 pub(super) async fn compute<T: Send + 'static>(

@@ -2,7 +2,7 @@
 
 mod goal;
 
-use super::{Chunk, Part, Store, pulse::until, workers::compute};
+use super::{Chunk, Part, Store, pulse::until, workers::compute_on};
 use crate::{Layout, layout::Form};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
@@ -28,9 +28,11 @@ impl Store {
         let mut forms: Vec<_> = goal.assignments.iter().map(|(_, form)| *form).collect();
         forms.push(Form::Copy);
         forms.dedup();
+        let bytes = chunks.iter().map(|chunk| chunk.bytes.len()).sum();
         let batch = Batch {
             store: self,
-            parts: compute(move || chunks.iter().map(|it| it.parts(&forms)).collect()).await?,
+            parts: compute_on(bytes, move || chunks.iter().map(|it| it.parts(&forms)).collect())
+                .await?,
             sends: FuturesUnordered::new(),
             running: Vec::new(),
             flushed: Vec::new(),

@@ -128,6 +128,28 @@ async fn of_two_writers_of_one_path_one_wins_whole() {
 }
 
 #[tokio::test]
+async fn a_kill_among_many_small_puts_loses_no_acknowledged_one() {
+    let mut node = alone(&[]).await;
+    let http = node.http();
+    let bytes = |number: u64| noise(number, 4 << 10);
+    http.put("/first", &bytes(u64::MAX)).ok();
+    let writers = Vec::from_iter((0..12).map(|first| {
+        let client = http.clone();
+        let put = move |number: &u64| client.put(&format!("/{number}"), &bytes(*number)).status;
+        let acknowledged = (first..).step_by(12).take_while(move |number| put(number) == 200);
+        thread::spawn(|| Vec::from_iter(acknowledged))
+    }));
+    until("40 chunks", async || http.metric("stored_bytes_total") > 40 << 12).await;
+    node.kill();
+    let all = Vec::from_iter(writers.into_iter().flat_map(|writer| writer.join().unwrap()));
+    node.start().await;
+    assert!(!all.is_empty());
+    for number in all {
+        assert!(http.get(&format!("/{number}")).ok() == bytes(number), "{number}");
+    }
+}
+
+#[tokio::test]
 async fn a_kill_at_any_stage_of_puts_and_gc_leaves_the_last_capsule_or_the_next() {
     let mut node = alone(&[]).await;
     let version = |number: u64| noise(number, 7 * MIB);

@@ -8,6 +8,7 @@
 //!   pulse      the members that answer late        room       the free space of the keepers
 //!   placement  the keepers                         ledger     prints for dedupe, and holds
 //!   local_chunks  the parts of this node: disk, or bucket
+//!   group_commit  small parts that arrive together
 //!   ask        questions to the members            throttle   bulk work yields to the log
 //!   workers    the threads that compute for puts   disk_id    a disk that is not mounted
 //! ```
@@ -18,6 +19,7 @@ mod disk;
 mod disk_id;
 mod exchange;
 mod gather;
+mod group_commit;
 mod ledger;
 mod local_chunks;
 mod part;

@@ -50,8 +50,14 @@ fn a_power_cut_tears_no_named_chunk_and_the_next_restore_clears_the_rest() {
     };
     let unnamed = || fs::read_dir(dir.join("scratch")).unwrap().map(|file| file.unwrap().path());
 
+    // A full batch is flushed without a call.
+    let mut failed = Refill::begin(&dir).unwrap();
+    (0..BATCH + 2).for_each(|number| add(&mut failed, number));
+    drop(failed);
+    assert_eq!((named_chunks(&dir), unnamed().count()), (BATCH, 0));
+
     let mut cut = Refill::begin(&dir).unwrap();
-    (0..BATCH + 2).for_each(|number| add(&mut cut, number));
+    (BATCH..BATCH + 2).for_each(|number| add(&mut cut, number));
     // No destructor runs, and the files since the last flush lose their bytes.
     std::mem::forget(cut);
     unnamed().for_each(|file| fs::write(file, "torn").unwrap());
@@ -62,6 +68,5 @@ fn a_power_cut_tears_no_named_chunk_and_the_next_restore_clears_the_rest() {
     assert_eq!(missing, [BATCH, BATCH + 1]);
     missing.into_iter().for_each(|number| add(&mut next, number));
     next.flush().unwrap();
-    drop(next);
     assert_eq!((named_chunks(&dir), unnamed().count()), (BATCH + 2, 0));
 }

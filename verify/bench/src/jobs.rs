@@ -42,7 +42,6 @@ impl Plan {
         Self { workers, batch, open, paced: bench.time(Duration::from_secs(6)) }
     }
 
-    /// Half the aim. A queue that misses the aim gets half its own rate.
     fn pace(&self, full_per_second: f64) -> Pace {
         let per_second = full_per_second.min(PACED_FROM_PER_SECOND) / 2.0;
         Pace { per_second, jobs: (per_second * self.paced.as_secs_f64()).ceil() as u64 }

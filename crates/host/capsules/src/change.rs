@@ -2,9 +2,9 @@
 
 use crate::{
     Capsules, VersionId, attached,
-    keys::Keys,
     limits::{IDLE_MAX, UNSIGNED_MAX},
     mount,
+    put::Target,
     store::Hold,
 };
 use althing_operations::{Context, text::encode_base64};
@@ -35,14 +35,8 @@ pub struct Change {
     holds: Vec<Arc<Hold>>,
     /// If the change began as the put or copy of one capsule, the version that it writes.
     pub version_id: VersionId,
-    pub(crate) sealed: Option<Sealed>,
-}
-
-/// The put or copy with which a change began. Its later steps need no further look at the state.
-pub(crate) struct Sealed {
-    pub(crate) path: String,
-    pub(crate) keys: Arc<Keys>,
-    pub(crate) is_mounted: bool,
+    /// The target of that put or copy. So the later steps need no further look at the state.
+    pub(crate) target: Option<Box<Target>>,
 }
 
 impl Change {
@@ -240,10 +234,10 @@ impl Capsules {
     async fn is_for_mount(self: &Arc<Self>, change: &Change) -> Result<bool> {
         let expected = change.expected.iter().map(|(path, _)| path);
         let paths: Vec<_> = expected.chain(change.writes.keys()).cloned().collect();
-        if let Some(sealed) = &change.sealed
-            && paths.iter().all(|path| *path == sealed.path)
+        if let Some(target) = &change.target
+            && paths.iter().all(|path| *path == target.path)
         {
-            return Ok(sealed.is_mounted);
+            return Ok(target.is_mounted);
         }
         let any = self.look(Freshness::Local, move |_, view| {
             paths.iter().try_fold(false, |any, path| Ok(any || mount::is_mounted(view, path)?))

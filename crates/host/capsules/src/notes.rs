@@ -1,6 +1,6 @@
 //! Writing the [notes](crate::Capsule::notes) of a capsule.
 
-use crate::{Capsules, Change, Found, change::Sealed, path::check_is_free, record::Record};
+use crate::{Capsules, Change, Found, path::check_is_free, put::Target, record::Record};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use serde_json::Value;
@@ -10,7 +10,7 @@ impl Change {
     /// encrypted.
     pub fn annotate(mut self, notes: Value) -> Result<(Self, bool)> {
         let lost = || Error::internal("notes: the change has no record for them");
-        let Sealed { path, keys, .. } = self.sealed.as_ref().ok_or_else(lost)?;
+        let Target { path, keys, .. } = self.target.as_deref().ok_or_else(lost)?;
         let value = self.writes.get_mut(path).and_then(Option::as_mut).ok_or_else(lost)?;
         let mut record = Record::open(keys, path.as_bytes(), value)?.ok_or_else(lost)?;
         if record.details.notes != notes {

@@ -3,7 +3,6 @@
 use crate::{
     Announced, Body, Capsules, Change, Content, Rule, Versioning, WHOLE,
     access::{self, PUT_RAW, need},
-    change::Sealed,
     chunk::Packing,
     decide::Plan,
     keys::Keys,
@@ -103,8 +102,7 @@ impl Target {
         let record = Record { links: record.links.clone(), details };
         let mut change = Change::default().put(path, record.seal(&self.keys, path)?);
         change.version_id = version_id;
-        let (path, keys) = (path.clone(), Arc::clone(&self.keys));
-        change.sealed = Some(Sealed { path, keys, is_mounted: self.is_mounted });
+        change.target = Some(Box::new(self.clone()));
         Ok(change)
     }
 }

@@ -1,6 +1,6 @@
 //! Copies and shards as files: `chunks/AB/NAME` and `shards/FORM/AB/NAME`. All functions block.
 
-use super::{PART_BYTES_MAX, Part, disk_id};
+use super::{PART_BYTES_MAX, Part, disk_id, group_commit::Queue};
 use crate::layout::Form;
 use althing_protocol::{Error, Hash, Result, if_exists};
 use bytes::Bytes;
@@ -16,11 +16,12 @@ use tempfile::NamedTempFile;
 pub(crate) struct Disk {
     pub(super) dir: PathBuf,
     free_bytes_min: u64,
+    pub(super) queue: parking_lot::Mutex<Queue>,
 }
 
 impl Disk {
     pub(crate) fn new(dir: PathBuf, free_bytes_min: u64) -> Self {
-        Self { dir, free_bytes_min }
+        Self { dir, free_bytes_min, queue: Default::default() }
     }
 
     fn root(&self, form: Form) -> PathBuf {

@@ -1,6 +1,6 @@
 //! Requests about parts, both sides of each. A request to this node itself takes no pipe.
 
-use super::{BATCH_BYTES, BATCHES_MAX, Part, Store, workers::compute_on};
+use super::{BATCH_BYTES, BATCHES_MAX, Part, Store, workers::compute};
 use crate::{
     layout::Form,
     wire::{Line, Request, of_member},
@@ -178,5 +178,5 @@ impl Store {
 /// The next frame, if it is this part.
 async fn receive(line: &mut Line, part: Part) -> Result<Option<Bytes>> {
     let bytes = line.frame().await?;
-    compute_on(bytes.len(), move || Ok(part.is(&bytes).then_some(bytes))).await
+    compute(bytes.len(), move || Ok(part.is(&bytes).then_some(bytes))).await
 }

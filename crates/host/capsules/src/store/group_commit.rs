@@ -3,56 +3,54 @@
 use super::{Disk, Part};
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result};
+use althing_realm::blocking_with;
 use bytes::Bytes;
-use parking_lot::Mutex;
 use std::{mem, sync::Arc};
-use tokio::sync::oneshot;
+use tokio::sync::oneshot::{self, Sender};
 
 /// A larger part would hold up the rest of its group.
-pub(super) const GROUPED_BYTES_MAX: usize = 256 << 10;
+const GROUPED_BYTES_MAX: usize = 256 << 10;
 /// While this many threads write, parts wait for the next group.
 const WRITERS_USUAL: usize = 2;
 /// A full group gets a further thread, because some file systems join only flushes that run at once.
 const GROUP_PARTS_MAX: usize = 8;
 
-type Group = Vec<((Part, Bytes), oneshot::Sender<Result<()>>)>;
-
-#[derive(Clone, Default)]
-pub(super) struct GroupCommit(Arc<Mutex<Queue>>);
+type Group = Vec<(Vec<(Part, Bytes)>, Sender<Result<()>>)>;
 
 #[derive(Default)]
-struct Queue {
+pub(super) struct Queue {
     waiting: Group,
     /// A writer ends only when no part waits.
     writers: usize,
 }
 
-impl GroupCommit {
-    /// Returns when `disk` has flushed the part. If the disk fails, it fails for the whole group.
-    pub(super) async fn put(&self, disk: &Arc<Disk>, part: (Part, Bytes)) -> Result<()> {
-        let (answer, flushed) = oneshot::channel();
-        {
-            let mut queue = self.0.lock();
-            queue.waiting.push((part, answer));
-            if queue.writers < WRITERS_USUAL || queue.waiting.len() == GROUP_PARTS_MAX {
-                queue.writers += 1;
-                let (this, disk, group) =
-                    (self.clone(), disk.clone(), mem::take(&mut queue.waiting));
-                drop(queue);
-                spawn_blocking(move || this.write(&disk, group));
-            }
+impl Disk {
+    /// As [`put`](Self::put), off the reactor. If the disk fails, it fails for the whole group.
+    pub(super) async fn put_grouped(self: &Arc<Self>, parts: Vec<(Part, Bytes)>) -> Result<()> {
+        if !matches!(&parts[..], [(_, bytes)] if bytes.len() <= GROUPED_BYTES_MAX) {
+            return blocking_with(self, move |disk| disk.put(&parts)).await;
         }
-        flushed
-            .await
-            .map_err(|_| Error::unavailable("node: is stopping; try again once it is back"))?
+        let (answer, flushed) = oneshot::channel();
+        self.enqueue(parts, answer);
+        flushed.await.map_err(|_| Error::unavailable("node: is stopping; try again"))?
     }
 
-    fn write(&self, disk: &Disk, mut group: Group) {
+    fn enqueue(self: &Arc<Self>, parts: Vec<(Part, Bytes)>, answer: Sender<Result<()>>) {
+        let mut queue = self.queue.lock();
+        queue.waiting.push((parts, answer));
+        if queue.writers < WRITERS_USUAL || queue.waiting.len() == GROUP_PARTS_MAX {
+            queue.writers += 1;
+            let (disk, group) = (Arc::clone(self), mem::take(&mut queue.waiting));
+            spawn_blocking(move || disk.write_groups(group));
+        }
+    }
+
+    fn write_groups(&self, mut group: Group) {
         while !group.is_empty() {
             let (parts, answers): (Vec<_>, Vec<_>) = group.into_iter().unzip();
-            let flushed = disk.put(&parts);
+            let flushed = self.put(&parts.concat());
             answers.into_iter().for_each(|answer| drop(answer.send(flushed.clone())));
-            let mut queue = self.0.lock();
+            let mut queue = self.queue.lock();
             group = mem::take(&mut queue.waiting);
             queue.writers -= usize::from(group.is_empty());
         }

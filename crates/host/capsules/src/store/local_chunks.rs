@@ -2,7 +2,6 @@
 //!
 //! With a bucket, new chunks go there, and the disk still serves the chunks from before.
 
-use super::group_commit::{GROUPED_BYTES_MAX, GroupCommit};
 use super::{Part, bucket::Bucket, disk::Disk, failed, read_file};
 use crate::{Options, layout::Form};
 use althing_protocol::{Hash, RealmId, Result};
@@ -14,7 +13,6 @@ use tokio::sync::Mutex;
 pub(crate) struct LocalChunks {
     pub(crate) disk: Arc<Disk>,
     bucket: Option<Bucket>,
-    groups: GroupCommit,
     /// Surplus parts that may go. Work that begins to rely on a part takes the part out of this set.
     doomed: Mutex<HashSet<Part>>,
 }
@@ -23,20 +21,16 @@ impl LocalChunks {
     pub(crate) fn open(options: &Options, realm: &RealmId, member: u64) -> Result<Self> {
         let bucket = options.bucket.as_ref().map(|bucket| Bucket::open(bucket, realm, member));
         let disk = Arc::new(Disk::new(options.dir.clone(), options.free_bytes_min));
-        let (bucket, groups) = (bucket.transpose()?, GroupCommit::default());
-        Ok(Self { disk, bucket, groups, doomed: Mutex::default() })
+        Ok(Self { disk, bucket: bucket.transpose()?, doomed: Mutex::default() })
     }
 
     /// Stores and flushes `parts`.
     pub(super) async fn put(&self, parts: Vec<(Part, Bytes)>) -> Result<()> {
         self.pardon(parts.iter().map(|(part, _)| *part).collect()).await;
-        match (&self.bucket, &parts[..]) {
-            (_, []) => Ok(()),
-            (Some(bucket), _) => bucket.put(parts).await,
-            (None, [only]) if only.1.len() <= GROUPED_BYTES_MAX => {
-                self.groups.put(&self.disk, only.clone()).await
-            }
-            (None, _) => blocking_with(&self.disk, move |disk| disk.put(&parts)).await,
+        match &self.bucket {
+            _ if parts.is_empty() => Ok(()),
+            Some(bucket) => bucket.put(parts).await,
+            None => self.disk.put_grouped(parts).await,
         }
     }
 

@@ -14,7 +14,7 @@ impl Store {
 
     /// Writes these forms of `chunk` on this node, and gives their size.
     pub(super) async fn mend(&self, chunk: Chunk, forms: Vec<Form>) -> Result<u64> {
-        let parts = compute(move || chunk.parts(&forms)).await?;
+        let parts = compute(chunk.bytes.len(), move || chunk.parts(&forms)).await?;
         let sum = parts.iter().map(|(_, bytes)| bytes.len() as u64).sum();
         self.keep(parts).await?;
         self.counters.mended_chunks.add(1);

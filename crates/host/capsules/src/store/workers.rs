@@ -21,18 +21,14 @@ static POOL: LazyLock<Result<ThreadPool, ThreadPoolBuildError>> = LazyLock::new(
         .build()
 });
 
-/// As [`compute`], for work on `bytes` bytes. Little work runs on the caller's thread.
-pub(super) async fn compute_on<T: Send + 'static>(
+/// Runs work that waits for nothing, on `bytes` bytes. Little work stays on the caller's thread.
+pub(super) async fn compute<T: Send + 'static>(
     bytes: usize,
     work: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
-    if bytes <= INLINE_BYTES_MAX { work() } else { compute(work).await }
-}
-
-/// Runs work that waits for nothing.
-pub(super) async fn compute<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T> + Send + 'static,
-) -> Result<T> {
+    if bytes <= INLINE_BYTES_MAX {
+        return work();
+    }
     let failed =
         |error: &dyn std::fmt::Display| Error::internal(format!("threads for chunks: {error}"));
     let (sender, result) = oneshot::channel();

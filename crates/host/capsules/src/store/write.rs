@@ -1,6 +1,6 @@
 //! From a stream of bytes to flushed chunks. One batch is received and cut while earlier batches are packed and sent.
 
-use super::{BATCH_BYTES, BATCHES_MAX, Chunk, Hold, LABEL, Store, workers::compute_on};
+use super::{BATCH_BYTES, BATCHES_MAX, Chunk, Hold, LABEL, Store, workers::compute};
 use crate::{
     Body, Layout,
     chunk::{self, Link, Packing},
@@ -60,7 +60,7 @@ impl Store {
             };
             let pieces;
             (pieces, cutter) =
-                compute_on(cutter.buffer.len(), move || Ok((cutter.cut(), cutter))).await?;
+                compute(cutter.buffer.len(), move || Ok((cutter.cut(), cutter))).await?;
             let writer = writer.clone();
             batches.push_back(self.tasks.spawn(async move {
                 let _place = place;
@@ -156,8 +156,7 @@ impl Writer {
         let (keys, packing, size) = (Arc::clone(&self.keys), self.packing, piece.len() as u64);
         self.store.counters.put_bytes.add(size);
         let (print, keys, piece) =
-            compute_on(piece.len(), move || Ok((packing.print(&keys, &piece), keys, piece)))
-                .await?;
+            compute(piece.len(), move || Ok((packing.print(&keys, &piece), keys, piece))).await?;
         // The known chunk is read: a new capsule must not inherit damage.
         if let Some(link) = print.and_then(|print| self.hold.find(print, size))
             && let Ok(Some(bytes)) = self.store.get(link.name).await
@@ -166,7 +165,7 @@ impl Writer {
             return Ok((link, Chunk { name: link.name, bytes: bytes.into() }));
         }
         let chunk =
-            compute_on(piece.len(), move || packing.pack(&keys, &piece).map(Chunk::of)).await?;
+            compute(piece.len(), move || packing.pack(&keys, &piece).map(Chunk::of)).await?;
         let link = Link { name: chunk.name, print, size, is_list: false };
         self.hold.add(link);
         Ok((link, chunk))

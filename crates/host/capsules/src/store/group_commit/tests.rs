@@ -6,10 +6,10 @@ use futures::future::join_all;
 use std::fs;
 
 /// Puts more parts at once than the usual writers and one group take. Each answer comes after its file.
-async fn put_many(groups: &GroupCommit, disk: &Arc<Disk>) -> Vec<Result<()>> {
+async fn put_many(disk: &Arc<Disk>) -> Vec<Result<()>> {
     let put = |number: u8| async move {
         let part = Part::copy(Hash::of(&[number]));
-        groups.put(disk, (part, vec![number].into())).await?;
+        disk.put_grouped(vec![(part, vec![number].into())]).await?;
         assert_eq!(disk.get(part), Ok(Some(vec![number])));
         Ok(())
     };
@@ -19,13 +19,13 @@ async fn put_many(groups: &GroupCommit, disk: &Arc<Disk>) -> Vec<Result<()>> {
 #[tokio::test]
 async fn each_put_of_a_group_hears_of_a_failed_disk_and_later_groups_are_written() {
     let dir = tempfile::tempdir().unwrap();
-    let (groups, disk) = (GroupCommit::default(), Arc::new(Disk::new(dir.path().into(), 0)));
+    let disk = Arc::new(Disk::new(dir.path().into(), 0));
     let scratch = dir.path().join("scratch");
     fs::write(&scratch, b"").unwrap();
-    for refused in put_many(&groups, &disk).await {
+    for refused in put_many(&disk).await {
         assert_eq!(refused.unwrap_err().kind, Kind::Unavailable);
     }
     fs::remove_file(&scratch).unwrap();
-    put_many(&groups, &disk).await.into_iter().for_each(Result::unwrap);
+    put_many(&disk).await.into_iter().for_each(Result::unwrap);
     assert_eq!(fs::read_dir(scratch).unwrap().count(), 0);
 }

@@ -2,7 +2,7 @@
 
 mod goal;
 
-use super::{Chunk, Part, Store, pulse::until, workers::compute_on};
+use super::{Chunk, Part, Store, pulse::until, workers::compute};
 use crate::{Layout, layout::Form};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
@@ -31,7 +31,7 @@ impl Store {
         let bytes = chunks.iter().map(|chunk| chunk.bytes.len()).sum();
         let batch = Batch {
             store: self,
-            parts: compute_on(bytes, move || chunks.iter().map(|it| it.parts(&forms)).collect())
+            parts: compute(bytes, move || chunks.iter().map(|it| it.parts(&forms)).collect())
                 .await?,
             sends: FuturesUnordered::new(),
             running: Vec::new(),

@@ -258,8 +258,8 @@ impl Capsules {
         let seen = Arc::clone(&head);
         let body = body.inspect_ok(move |piece| _ = io::Write::write(&mut *seen.lock(), piece));
         let (content, plan) = self.store_placed(&target, body.boxed()).await?;
-        let md5 = HEXLOWER.encode(&made.lock().finalize_reset());
-        let transformed = target.transforms().then(|| (sent.lock().finalize().to_string(), md5));
+        let md5 = || HEXLOWER.encode(&made.lock().finalize_reset());
+        let transformed = target.transforms().then(|| (sent.lock().finalize().to_string(), md5()));
         Ok(Received { target, content, transformed, plan, head: *head.lock().get_ref() })
     }
 

@@ -44,41 +44,30 @@ pub(super) async fn put(
     let metadata = metadata.map_err(|error| {
         Error::invalid(format!("parameter metadata: wants an object of texts: {error}"))
     })?;
-    match given {
-        Parameters { raw, upload: Some(name), offset, if_revision: None, .. } => {
-            // The first request of an upload tells these things to the placement program.
-            let attributes = Attributes { content_type: given.content_type, metadata, etag: None };
-            let announced = Announced { size: given.size, attributes, upload: None };
-            let id = UploadId::new(&context, path, &name)?;
-            let offset = offset.unwrap_or(0);
-            let offset = capsules.append(&context, &id, raw, announced, offset, body).await?;
-            Ok(Json(Uploaded { offset }).into_response())
-        }
-        Parameters {
-            raw,
-            upload: None,
-            offset: None,
-            if_revision,
-            size: None,
-            content_type: None,
-            metadata: None,
-        } => {
-            let given = head.headers.get(header::CONTENT_TYPE).filter(|given| *given != FORM);
-            let content_type =
-                given.map(|given| String::from_utf8_lossy(given.as_bytes()).into_owned());
-            let attributes = Attributes { content_type, ..Attributes::default() };
-            let length = head.headers.get(header::CONTENT_LENGTH);
-            let size = length.and_then(|length| length.to_str().ok()?.parse().ok());
-            let announced = Announced { size, attributes: attributes.clone(), upload: None };
-            let received = capsules.receive(&context, path, raw, announced, body).await?;
-            let change =
-                capsules.seal(&context, &received, attributes).await?.expect(path, if_revision);
-            Ok(Json(capsules.conclude(&context, change, false).await?).into_response())
-        }
-        _ => Err(Error::invalid(
-            "parameters: `offset`, `size`, `type` and `metadata` need `upload`, and `if_revision` excludes it",
-        )),
+    let Parameters { raw, if_revision, offset, size, .. } = given;
+    if let (Some(name), None) = (&given.upload, if_revision) {
+        // The first request of an upload tells these things to the placement program.
+        let attributes = Attributes { content_type: given.content_type, metadata, etag: None };
+        let announced = Announced { size, attributes, upload: None };
+        let (id, offset) = (UploadId::new(&context, path, name)?, offset.unwrap_or(0));
+        let offset = capsules.append(&context, &id, raw, announced, offset, body).await?;
+        return Ok(Json(Uploaded { offset }).into_response());
     }
+    let texts = [given.upload, given.content_type, given.metadata];
+    if offset.is_some() || size.is_some() || texts.iter().any(Option::is_some) {
+        return Err(Error::invalid(
+            "parameters: `offset`, `size`, `type` and `metadata` need `upload`, and `if_revision` excludes it",
+        ));
+    }
+    let given = head.headers.get(header::CONTENT_TYPE).filter(|given| *given != FORM);
+    let content_type = given.map(|given| String::from_utf8_lossy(given.as_bytes()).into_owned());
+    let attributes = Attributes { content_type, ..Attributes::default() };
+    let length = head.headers.get(header::CONTENT_LENGTH);
+    let size = length.and_then(|length| length.to_str().ok()?.parse().ok());
+    let announced = Announced { size, attributes: attributes.clone(), upload: None };
+    let received = capsules.receive(&context, path, raw, announced, body).await?;
+    let change = capsules.seal(&context, &received, attributes).await?.expect(path, if_revision);
+    Ok(Json(capsules.conclude(&context, change, false).await?).into_response())
 }
 
 /// If the node ignored these headers, it would replace a capsule that the client wants to keep.
@@ -88,10 +77,7 @@ fn check_headers(head: &Parts) -> Result<()> {
         (header::IF_MATCH, "?if_revision=REVISION"),
         (header::IF_NONE_MATCH, "?if_revision=0"),
     ];
-    match instead.iter().find(|(name, _)| head.headers.contains_key(name)) {
-        Some((name, remedy)) => {
-            Err(Error::invalid(format!("header {name}: is not for a put; use {remedy}")))
-        }
-        None => Ok(()),
-    }
+    let found = instead.iter().find(|(name, _)| head.headers.contains_key(name));
+    let Some((name, remedy)) = found else { return Ok(()) };
+    Err(Error::invalid(format!("header {name}: is not for a put; use {remedy}")))
 }

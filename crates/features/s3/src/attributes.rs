@@ -24,10 +24,9 @@ const STANDARD: &str = "http:";
 /// The attributes that a put, a copy or an upload names.
 pub(crate) fn of(headers: &HeaderMap, metadata: Option<dto::Metadata>) -> Answer<Attributes> {
     let mut metadata = BTreeMap::from_iter(metadata.unwrap_or_default());
-    for name in KEPT.split(' ').filter(|name| *name != "content-encoding") {
-        metadata
-            .extend(text(headers, name).map(|value| (format!("{STANDARD}{name}"), value.into())));
-    }
+    let standard = |name| Some((format!("{STANDARD}{name}"), text(headers, name)?.to_owned()));
+    metadata
+        .extend(KEPT.split(' ').filter(|name| *name != "content-encoding").filter_map(standard));
     // `aws-chunked` describes the request, not the object.
     let values = headers.get_all("content-encoding").iter().filter_map(|value| value.to_str().ok());
     let codings = values.flat_map(|value| value.split(',')).map(str::trim);

@@ -265,22 +265,20 @@ impl Capsules {
 
     /// Stores `body` as the placement program of `target` says. Without a program, there is no plan.
     async fn store_placed(&self, target: &Target, body: Body) -> Result<(Content, Option<Plan>)> {
-        let keys = Arc::clone(&target.keys);
         // The sender does not know the size of a transform's output.
         let known_size = target.announced.size.filter(|_| !target.transforms());
         // The whole of an upload in parts shares most chunks with its parts.
         let new_bytes = known_size.filter(|_| target.announced.upload.is_none()).unwrap_or(0);
-        if target.rule.policy.placement.is_none() {
-            self.care.collector.make_room_for_put(new_bytes).await?;
-            return Ok((self.store.write(keys, target.packing(), None, body).await?, None));
-        }
-        let (_place, plan, body) = self.decisions.plan(target, known_size, body).await?;
+        let (_place, plan, body) = match target.rule.policy.placement {
+            Some(_) => self.decisions.plan(target, known_size, body).await?,
+            None => (None, None, body),
+        };
         let packing = plan.as_ref().map_or(target.packing(), |plan| plan.packing);
         let layout = plan.as_ref().and_then(|plan| plan.placed.layout.as_ref());
         // A layout has only members with room.
         if layout.is_none() {
             self.care.collector.make_room_for_put(new_bytes).await?;
         }
-        Ok((self.store.write(keys, packing, layout, body).await?, plan))
+        Ok((self.store.write(Arc::clone(&target.keys), packing, layout, body).await?, plan))
     }
 }

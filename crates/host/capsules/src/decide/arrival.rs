@@ -62,7 +62,7 @@ impl Decisions {
         target: &Target,
         known_size: Option<u64>,
         body: Body,
-    ) -> Result<(OwnedSemaphorePermit, Option<Plan>, Body)> {
+    ) -> Result<(Option<OwnedSemaphorePermit>, Option<Plan>, Body)> {
         let place = turn(&self.puts, "puts").await?;
         let (size, body) = match known_size {
             Some(size) => (size, body),
@@ -87,7 +87,7 @@ impl Decisions {
             let packing = decision.map_or(policy, |decision| decision.packing(policy));
             Plan { id, placed, packing }
         });
-        Ok((place, plan, body))
+        Ok((Some(place), plan, body))
     }
 
     /// The members that do not answer now. A wrong list costs only a later move.

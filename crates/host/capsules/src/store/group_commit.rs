@@ -31,18 +31,16 @@ impl Disk {
             return blocking_with(self, move |disk| disk.put(&parts)).await;
         }
         let (answer, flushed) = oneshot::channel();
-        self.enqueue(parts, answer);
-        flushed.await.map_err(|_| Error::unavailable("node: is stopping; try again"))?
-    }
-
-    fn enqueue(self: &Arc<Self>, parts: Vec<(Part, Bytes)>, answer: Sender<Result<()>>) {
-        let mut queue = self.queue.lock();
-        queue.waiting.push((parts, answer));
-        if queue.writers < WRITERS_USUAL || queue.waiting.len() == GROUP_PARTS_MAX {
-            queue.writers += 1;
-            let (disk, group) = (Arc::clone(self), mem::take(&mut queue.waiting));
-            spawn_blocking(move || disk.write_groups(group));
+        {
+            let mut queue = self.queue.lock();
+            queue.waiting.push((parts, answer));
+            if queue.writers < WRITERS_USUAL || queue.waiting.len() == GROUP_PARTS_MAX {
+                queue.writers += 1;
+                let (disk, group) = (Arc::clone(self), mem::take(&mut queue.waiting));
+                spawn_blocking(move || disk.write_groups(group));
+            }
         }
+        flushed.await.map_err(|_| Error::unavailable("node: is stopping; try again"))?
     }
 
     fn write_groups(&self, mut group: Group) {

@@ -14,7 +14,7 @@ use std::{
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 const HEAD_BYTES: usize = 5;
-/// The most bytes reserved for a body of which nothing has arrived.
+/// The most bytes in one read, and the most that are reserved for a body of which nothing has arrived.
 const READ_BYTES: usize = 64 << 10;
 /// A full buffer grows by at most this factor. Each step copies the buffer, and a chunk takes only one step.
 const GROWTH_MAX: usize = 64;
@@ -102,7 +102,8 @@ impl<R: AsyncRead + Unpin> Reader<R> {
             if arrived == self.buffer.capacity() {
                 self.buffer.reserve((len - arrived).min(READ_BYTES.max(GROWTH_MAX * arrived)));
             }
-            if self.io.read_buf(&mut self.buffer).await? == 0 {
+            // The adapter of the stream zeroes all the room that it gets, at each read.
+            if self.io.read_buf(&mut (&mut self.buffer).limit(READ_BYTES)).await? == 0 {
                 return Err(FrameError::Cut);
             }
         }

@@ -6,14 +6,15 @@ use crate::{
     chunk::{self, Link},
     keys::Keys,
 };
+use althing_operations::memory;
 use althing_protocol::{Error, Result};
 use althing_realm::{blocking, blocking_with};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use std::{ops::Range, sync::Arc};
 
-/// Chunks that a read loads at once.
-const AHEAD: usize = 3;
+/// Chunks that a read loads at once: two for each of three members. Where memory is scarce, half as many.
+const AHEAD: usize = 6;
 
 impl Store {
     /// The bytes in `range` of the content that `links` name. Only the chunks in the range are read.
@@ -43,7 +44,7 @@ impl Store {
                 Ok(plain.slice(range.start as usize..range.end as usize))
             })
         });
-        loads.try_buffered(AHEAD).boxed()
+        loads.try_buffered(if memory::is_scarce() { AHEAD / 2 } else { AHEAD }).boxed()
     }
 
     /// The plaintext of a chunk of data. A whole copy on this disk costs only one change of threads.

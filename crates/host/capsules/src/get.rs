@@ -199,8 +199,7 @@ impl Capsules {
         if let Some(live) = live {
             context.allow(&need("get", &live)).await?;
         }
-        let found = found?;
-        if raw { found.raw(context).await } else { Ok(found) }
+        if raw { found?.raw(context).await } else { found }
     }
 
     /// `text` itself, or a path of the capsule whose UUID `text` is.

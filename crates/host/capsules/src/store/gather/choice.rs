@@ -20,8 +20,7 @@ pub(super) fn choose(
     needed: impl Fn(Option<Stripe>) -> usize,
     is_suspect: impl Fn(u64) -> bool,
 ) -> Option<Vec<Offer>> {
-    let mut offers: Vec<_> =
-        offers.iter().map(|offer| (is_suspect(offer.member), *offer)).collect();
+    let mut offers = Vec::from_iter(offers.iter().map(|offer| (is_suspect(offer.member), *offer)));
     offers.sort_by_key(|(is_suspect, offer)| (*is_suspect, offer.form));
     let complete = |stripe: Option<Stripe>| {
         let mut forms: BTreeSet<_> =

@@ -128,16 +128,14 @@ impl<'a> Search<'a> {
             }
             self.ask_for_more()?;
             let deadline = self.prompt.values().min().copied();
-            let answered = tokio::select! {
+            tokio::select! {
                 biased;
-                answered = self.answers.next() => answered,
-                () = until(deadline) => {
-                    self.give_up_on_late();
-                    continue;
-                }
-            };
-            let Some((question, answer)) = answered else { break };
-            self.take(question, answer);
+                answered = self.answers.next() => match answered {
+                    Some((question, answer)) => self.take(question, answer),
+                    None => break,
+                },
+                () = until(deadline) => self.give_up_on_late(),
+            }
         }
         self.failure.map_or(Ok(None), |error| Err(out_of_reach(self.name, error)))
     }
@@ -187,10 +185,9 @@ impl<'a> Search<'a> {
 
     fn leave_trail(&self, trail: &Trail, stripe: Option<Stripe>) {
         let offers = self.parts.iter().map(|(&form, &(member, _))| Offer { member, form });
-        let offers = offers.chain(self.offers.iter().copied().filter(|it| it.form == Form::Copy));
-        let me = self.store.realm.me();
-        let used: Vec<_> =
-            offers.filter(|offer| offer.member != me && offer.form.stripe() == stripe).collect();
+        let mut used = Vec::from_iter(offers);
+        used.extend(self.offers.iter().filter(|offer| offer.form == Form::Copy));
+        used.retain(|it| it.member != self.store.realm.me() && it.form.stripe() == stripe);
         self.store.trail.0.lock().clone_from(&used);
         *trail.0.lock() = used;
     }

@@ -156,7 +156,7 @@ impl Source {
         };
         let gaps = gaps.map(|list| serde_json::from_slice::<Vec<String>>(&list)).transpose();
         let mut gaps = gaps.map_err(|_| damaged("its end is no list"))?.unwrap_or_default();
-        refill.as_mut().map_or(Ok(()), Refill::flush)?;
+        refill.as_mut().map_or(Ok(()), Refill::finish)?;
         let lost = match capsules.filter(|_| self.skipped.is_some()) {
             Some(dir) => althing_capsules::inventory(dir, &rebuild.view())?.incomplete,
             None => Vec::new(),

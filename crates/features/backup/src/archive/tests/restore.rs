@@ -39,34 +39,44 @@ fn named_chunks(dir: &Path) -> usize {
     files.map(|file| file.unwrap().path()).inspect(check).count()
 }
 
+fn add(refill: &mut Refill, number: usize) -> Result<()> {
+    refill.chunk(name(number), &[Bytes::from("chunk "), number.to_string().into()])
+}
+
+fn name(number: usize) -> Hash {
+    Hash::of(format!("chunk {number}").as_bytes())
+}
+
 #[test]
-fn a_power_cut_tears_no_named_chunk_and_the_next_restore_clears_the_rest() {
-    const BATCH: usize = 4_096;
+fn a_chunk_is_whole_whenever_it_has_its_name_and_the_next_restore_clears_the_rest() {
+    const CHUNKS: usize = 500;
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path().join("capsules");
-    let name = |number: usize| Hash::of(format!("chunk {number}").as_bytes());
-    let add = |refill: &mut Refill, number: usize| {
-        refill.chunk(name(number), &[Bytes::from("chunk "), number.to_string().into()]).unwrap();
-    };
-    let unnamed = || fs::read_dir(dir.join("scratch")).unwrap().map(|file| file.unwrap().path());
-
-    // A full batch is flushed without a call.
     let mut failed = Refill::begin(&dir).unwrap();
-    (0..BATCH + 2).for_each(|number| add(&mut failed, number));
+    for number in 0..CHUNKS {
+        add(&mut failed, number).unwrap();
+        // A kill at this moment would leave these files.
+        assert!(number % 50 != 0 || named_chunks(&dir) <= number + 1);
+    }
     drop(failed);
-    assert_eq!((named_chunks(&dir), unnamed().count()), (BATCH, 0));
+    assert_eq!(named_chunks(&dir), CHUNKS, "no thread outlives the restore");
 
-    let mut cut = Refill::begin(&dir).unwrap();
-    (BATCH..BATCH + 2).for_each(|number| add(&mut cut, number));
-    // No destructor runs, and the files since the last flush lose their bytes.
-    std::mem::forget(cut);
-    unnamed().for_each(|file| fs::write(file, "torn").unwrap());
-    assert_eq!(named_chunks(&dir), BATCH);
-
+    // A power cut tears the files without a name.
+    fs::write(dir.join("scratch/.tmp1"), "torn").unwrap();
     let mut next = Refill::begin(&dir).unwrap();
-    let missing = Vec::from_iter((0..BATCH + 2).filter(|number| !next.has(name(*number))));
-    assert_eq!(missing, [BATCH, BATCH + 1]);
-    missing.into_iter().for_each(|number| add(&mut next, number));
-    next.flush().unwrap();
-    assert_eq!((named_chunks(&dir), unnamed().count()), (BATCH + 2, 0));
+    assert!((0..CHUNKS).all(|number| next.has(name(number))) && !next.has(name(CHUNKS)));
+    add(&mut next, CHUNKS).unwrap();
+    next.finish().unwrap();
+    assert_eq!(named_chunks(&dir), CHUNKS + 1);
+    assert_eq!(fs::read_dir(dir.join("scratch")).unwrap().count(), 0);
+}
+
+#[test]
+fn a_failed_flush_fails_the_restore() {
+    let dir = tempfile::tempdir().unwrap();
+    fs::write(dir.path().join("chunks"), "no folder").unwrap();
+    let mut refill = Refill::begin(dir.path()).unwrap();
+    let added = (0..100).try_for_each(|number| add(&mut refill, number));
+    assert!(refusal(added.and_then(|()| refill.finish())).contains("check this disk"));
+    assert!(add(&mut refill, 100).is_err() && refill.finish().is_err());
 }

@@ -48,26 +48,20 @@ pub fn restore_backup(dir: &Path, source: Source, is_dry_run: bool) -> Result<Re
 
 /// A realm that was used is never replaced by another realm.
 fn check_fits(dir: &Path, realm: &str) -> Result<()> {
-    let refused = |reason: String| {
-        Err(Error::conflict(format!(
-            "data directory {}: {reason}; name an empty directory with --data DIR",
-            dir.display()
-        )))
-    };
-    if !dir.join(format!("{NODE_KEY}.key")).exists() {
-        return refused("is not empty, and belongs to no node".into());
-    }
-    if data_dir::observed(dir).exists() {
-        return refused("belongs to an observer".into());
-    }
     let folder = data_dir::realm(dir);
     // A realm that no longer says its id is damaged, and a restore is the remedy.
-    match Realm::found_in(&folder) {
-        Ok(Some(found)) if found.to_string() != realm && folder.join("log").exists() => {
-            refused(format!("holds realm {found}, but the backup is of realm {realm}"))
-        }
-        _ => Ok(()),
-    }
+    let used = || Realm::found_in(&folder).ok().flatten().filter(|_| folder.join("log").exists());
+    let reason = if !dir.join(format!("{NODE_KEY}.key")).exists() {
+        "is not empty, and belongs to no node".into()
+    } else if data_dir::observed(dir).exists() {
+        "belongs to an observer".into()
+    } else if let Some(found) = used().filter(|found| found.to_string() != realm) {
+        format!("holds realm {found}, but the backup is of realm {realm}")
+    } else {
+        return Ok(());
+    };
+    let remedy = "name an empty directory with --data DIR";
+    Err(Error::conflict(format!("data directory {}: {reason}; {remedy}", dir.display())))
 }
 
 /// Fills the empty directory `dir`. The keys in the backup, if there are any, take the place of the new ones.

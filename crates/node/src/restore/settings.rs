@@ -3,7 +3,7 @@
 use crate::config::{Config, Overrides};
 use crate::data_dir;
 use althing_backup::files::without;
-use althing_protocol::Result;
+use althing_protocol::{Error, Result};
 use std::net::SocketAddr;
 use std::path::Path;
 use toml::Value;
@@ -24,11 +24,10 @@ pub(super) fn restore(dir: &Path, original: Vec<u8>) -> Result<Option<String>> {
         Ok(gone) => {
             format!("these settings belong to the old machine, and are off: {}", gone.join(", "))
         }
-        Err(error) => {
+        Err(Error { message, .. }) => {
             data_dir::write_private(&file, &defaults)?;
             format!(
-                "the node has the default settings, because it refuses the old ones ({})",
-                error.message
+                "the node has the default settings, because it refuses the old ones ({message})"
             )
         }
     };

@@ -102,9 +102,8 @@ impl Rebuild {
         let kept = KeptImages::open(&self.store)?;
         kept.look(self.store.durable().index, &images, 0);
         kept.save(&self.store).map_err(internal)?;
-        let Self { dir, store, blobs } = self;
-        drop((store, blobs));
-        Realm::recover(&dir, owner)
+        drop((self.store, self.blobs));
+        Realm::recover(&self.dir, owner)
     }
 }
 

@@ -107,10 +107,8 @@ impl Known {
     /// The numbers of a stream's pieces, for [`Self::listed`].
     pub(super) fn stream(&self, version: &Hash) -> Result<Option<Range<u64>>> {
         let slot = self.versions.get(version).map_err(failed(&self.scratch))?;
-        Ok(slot.map(|slot| {
-            let numbers = slot[version.0.len()..].as_chunks().0;
-            u64::from_le_bytes(numbers[0])..u64::from_le_bytes(numbers[1])
-        }))
+        let numbers = slot.as_ref().map(|slot| slot[version.0.len()..].as_chunks::<8>().0);
+        Ok(numbers.map(|numbers| u64::from_le_bytes(numbers[0])..u64::from_le_bytes(numbers[1])))
     }
 
     pub(super) fn listed(&self, number: u64) -> Result<Piece> {

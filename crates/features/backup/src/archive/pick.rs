@@ -38,20 +38,16 @@ impl Picker {
         let id = &manifest.backup.id;
         let refused =
             |why: String| Error::denied(format!("backup {id} in {}: {why}", medium.place()));
-        let key = match (&manifest.backup.recipient, key) {
-            (None, _) => None,
-            (Some(wanted), Some(key)) if *wanted == key.public().to_string() => Some(key),
-            (Some(wanted), Some(key)) => {
-                return Err(refused(format!(
-                    "is encrypted to the recovery key {wanted}, but these words are the key {}; give the words \
-                     that the realm had at the time of the backup",
-                    key.public()
-                )));
-            }
-            (Some(_), None) => {
-                return Err(refused("is encrypted; give the words of the recovery key".into()));
-            }
+        let fitting = |wanted: &String| match key {
+            Some(key) if *wanted == key.public().to_string() => Ok(key),
+            Some(key) => Err(refused(format!(
+                "is encrypted to the recovery key {wanted}, but these words are the key {}; give the words \
+                 that the realm had at the time of the backup",
+                key.public()
+            ))),
+            None => Err(refused("is encrypted; give the words of the recovery key".into())),
         };
+        let key = manifest.backup.recipient.as_ref().map(fitting).transpose()?;
         let open = |context: &[u8], wrap: &str| match manifest::unwrap(key, context, wrap) {
             Some(key) => pack::cipher(&key),
             None => Err(damaged(&*medium, id, &[format!("backups/{id} is altered")])),

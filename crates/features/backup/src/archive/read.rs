@@ -8,12 +8,8 @@ use super::{
 };
 use althing_protocol::{Error, Hash, Result};
 use bytes::{Bytes, BytesMut};
-use std::{
-    iter::Flatten,
-    mem,
-    sync::{Arc, mpsc},
-    thread,
-};
+use std::sync::{Arc, mpsc};
+use std::{iter::Flatten, mem, thread};
 
 /// Items go to the caller in batches of about this size, so that a small piece wakes no thread.
 const BATCH_BYTES: u32 = 1 << 20;

@@ -125,9 +125,8 @@ impl Bucket {
     }
 
     fn written_at_seconds(&self, name: &str) -> Result<Option<i64>> {
-        let object =
-            self.ask(0, async || self.client.head(&self.object(Group::Running, name)).await)?;
-        Ok(object.map(|object| object.last_modified.timestamp()))
+        let head = async || self.client.head(&self.object(Group::Running, name)).await;
+        Ok(self.ask(0, head)?.map(|object| object.last_modified.timestamp()))
     }
 }
 

@@ -118,13 +118,11 @@ impl OneFile {
 }
 
 fn check_is_free(path: &Path) -> Result<()> {
-    match fs::symlink_metadata(path) {
-        Ok(_) => Err(Error::conflict(format!(
-            "backup {}: the file exists; choose another name, or a folder for several backups",
-            path.display()
-        ))),
-        Err(_) => Ok(()),
+    if fs::symlink_metadata(path).is_err() {
+        return Ok(());
     }
+    let remedy = "choose another name, or a folder for several backups";
+    Err(Error::conflict(format!("backup {}: the file exists; {remedy}", path.display())))
 }
 
 fn table_of(file: &File, file_bytes: u64) -> io::Result<Option<BTreeMap<String, (u64, u64)>>> {

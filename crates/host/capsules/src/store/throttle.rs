@@ -27,6 +27,7 @@ pub(crate) struct Throttle {
 
 /// Lasts until it is dropped.
 pub(crate) struct Step {
+    pub(super) is_alone: bool,
     begun: Instant,
     rest_ends: Arc<Mutex<Instant>>,
     _places: [Option<OwnedSemaphorePermit>; 2],
@@ -66,15 +67,26 @@ impl Throttle {
         };
         // A put that fails, or a part of an upload, never writes its entry.
         *expected = (*expected + u64::from(announces)).min(log().1 + PUTS_MAX as u64);
-        let rest_ends = Arc::clone(&self.rest_ends);
-        Step { begun: Instant::now(), rest_ends, _places: [place, others] }
+        let (is_alone, rest_ends) = (others.is_some(), Arc::clone(&self.rest_ends));
+        Step { is_alone, begun: Instant::now(), rest_ends, _places: [place, others] }
+    }
+}
+
+impl Step {
+    /// Takes the rest that is due for the work so far.
+    pub(super) async fn rest(&mut self) {
+        sleep(self.rest_due()).await;
+        self.begun = Instant::now();
+    }
+
+    fn rest_due(&self) -> Duration {
+        REST_MAX.min(REST_PER_STEP * self.begun.elapsed())
     }
 }
 
 impl Drop for Step {
     fn drop(&mut self) {
-        let rest = REST_MAX.min(REST_PER_STEP * self.begun.elapsed());
-        *self.rest_ends.lock() = Instant::now() + rest;
+        *self.rest_ends.lock() = Instant::now() + self.rest_due();
     }
 }
 

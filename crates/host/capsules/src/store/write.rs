@@ -1,6 +1,8 @@
 //! From a stream of bytes to flushed chunks. One batch is received and cut while earlier batches are packed and sent.
 
-use super::{BATCH_BYTES, BATCHES_MAX, Chunk, Hold, LABEL, Store, workers::compute};
+use super::{
+    BATCH_BYTES, BATCHES_MAX, Chunk, Hold, LABEL, Store, throttle::Step, workers::compute,
+};
 use crate::{
     Body, Layout,
     chunk::{self, Link, Packing},
@@ -54,18 +56,14 @@ impl Store {
         while !cutter.has_ended {
             cutter.fill(&mut body).await?;
             let is_first = batches.is_empty();
-            let place = match cutter.buffer.len() > CHUNK_BYTES_MIN {
+            let step = match cutter.buffer.len() > CHUNK_BYTES_MIN {
                 true => Some(self.batches.step(|| self.realm.log_ends(), is_first).await),
                 false => None,
             };
             let pieces;
             (pieces, cutter) =
                 compute(cutter.buffer.len(), move || Ok((cutter.cut(), cutter))).await?;
-            let writer = writer.clone();
-            batches.push_back(self.tasks.spawn(async move {
-                let _place = place;
-                writer.store_batch(pieces).await
-            }));
+            batches.push_back(self.tasks.spawn(writer.clone().store_batch(pieces, step)));
             let ahead = if cutter.has_ended { 0 } else { BATCHES_MAX - 1 };
             for batch in batches.drain(..batches.len().saturating_sub(ahead)) {
                 links.extend(batch.await?);
@@ -138,9 +136,14 @@ struct Writer {
 }
 
 impl Writer {
-    async fn store_batch(self, pieces: Vec<Bytes>) -> Result<Vec<Link>> {
+    async fn store_batch(self, pieces: Vec<Bytes>, mut step: Option<Step>) -> Result<Vec<Link>> {
         let (mut links, mut chunks) = (Vec::new(), Vec::new());
         for piece in pieces {
+            // Beside a steady load, the log waits behind one chunk, and not behind a batch.
+            if let Some(step) = step.as_mut().filter(|step| step.is_alone && !chunks.is_empty()) {
+                self.store.spread(self.layout.as_ref(), false, mem::take(&mut chunks)).await?;
+                step.rest().await;
+            }
             let (link, chunk) = self.chunk(piece).await?;
             if !links.contains(&link) {
                 chunks.push(chunk);

@@ -93,3 +93,21 @@ async fn neither_a_stuck_log_nor_a_stuck_step_stops_the_work() {
     throttle.step(|| (0, 1), false).await;
     assert_eq!(begun.elapsed(), REST_MAX);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_rest_within_a_step_is_not_taken_again() {
+    let (throttle, log) = (Throttle::new(STEPS_MAX), writes(ms(1), ms(1)));
+    let first = throttle.step(&log, false).await;
+    assert!(!first.is_alone);
+    sleep(ms(30)).await;
+    drop(first);
+    let mut step = throttle.step(&log, false).await;
+    assert!(step.is_alone);
+    let begun = Instant::now();
+    sleep(ms(20)).await;
+    step.rest().await;
+    sleep(ms(10)).await;
+    drop(step);
+    throttle.step(&log, false).await;
+    assert_eq!(begun.elapsed(), ms(3 * (20 + 10)));
+}

@@ -1,6 +1,9 @@
 //! Apply: the only writer of the state.
 
 mod in_place;
+mod read;
+
+pub(crate) use read::batch_of;
 
 use crate::{
     audit,
@@ -13,10 +16,11 @@ use crate::{
 };
 use althing_log::{Committed, Halt, SnapshotFile};
 use althing_machine::{self as machine, EntryAt};
-use althing_protocol::{Batch, decode, limits, next_entry_chain, next_result_chain, v1, verify};
+use althing_protocol::{limits, next_entry_chain, next_result_chain, v1};
 use althing_state::{Applied, Tip, snapshot};
 use bytes::Bytes;
 use prost::Message;
+use read::Read;
 use std::{
     cell::Cell,
     fs::File,
@@ -106,10 +110,13 @@ impl Applier {
         self.check_runs()?;
         let more_follows = entries.len() >= REPLAY_BATCH;
         let mut ran = Vec::with_capacity(entries.len());
-        for committed in entries {
-            ran.extend(self.entry(committed)?);
-            if committed.index.is_multiple_of(limits::CHECKPOINT_INTERVAL) {
-                self.checkpoint_boundary()?;
+        // A change of the voters decides whether the signatures behind it need a check.
+        for entries in entries.split_inclusive(|committed| committed.membership.is_some()) {
+            for (committed, read) in entries.iter().zip(self.read(entries)) {
+                ran.extend(self.entry(committed, read)?);
+                if committed.index.is_multiple_of(limits::CHECKPOINT_INTERVAL) {
+                    self.checkpoint_boundary()?;
+                }
             }
         }
         if !(more_follows && self.core.progress.may_hide(self.tip.applied().index)) {
@@ -191,7 +198,7 @@ impl Applier {
         }
     }
 
-    fn entry(&mut self, committed: &Committed) -> Result<Option<Outcomes>, Halt> {
+    fn entry(&mut self, committed: &Committed, read: Read) -> Result<Option<Outcomes>, Halt> {
         let Some(bytes) = &committed.bytes else {
             if let Some(membership) = &committed.membership
                 && !self.core.cluster.votes_alone(membership).map_err(|e| Halt(e.message))?
@@ -208,8 +215,8 @@ impl Applier {
         let halt = |what: &str, e: &dyn std::fmt::Display| {
             Halt(format!("entry {}: {what}: {e}", committed.index))
         };
-        let entry: v1::Entry = decode("entry", bytes).map_err(|e| halt("malformed", &e))?;
-        let is_verified = self.is_verified(committed.index, &entry);
+        let Read { entry, is_verified } = read;
+        let entry = entry.map_err(|e| halt("malformed", &e))?;
         if is_verified {
             self.checked.add(committed.index);
         }
@@ -267,20 +274,6 @@ impl Applier {
         let mut told = light.apply(&self.tip.view(), at, bytes, result)?;
         core.machine.follow_switch(&self.tip.view(), at.entry, &mut told)?;
         Ok(told)
-    }
-
-    /// Whether the entry has a good signature, or needs none. Otherwise the machine names the fault in the outcome.
-    fn is_verified(&self, index: u64, entry: &v1::Entry) -> bool {
-        let Some(v1::entry::Kind::Signed(signed)) = &entry.kind else { return true };
-        let is_good = |envelope| {
-            Batch::decode(envelope).and_then(|batch| verify(envelope, &batch.author)).is_ok()
-        };
-        self.core.verified.needs_no_check(index)
-            || self.checked.has(index)
-            || signed.envelope.as_ref().is_some_and(|envelope| {
-                self.core.verified.take(index, envelope)
-                    || (self.core.observer.light().is_none() && is_good(envelope))
-            })
     }
 
     /// Hands everything to the flusher. Every node does it at the same indices, so every node knows

@@ -9,8 +9,8 @@
 //! ```
 //!
 //! The intake runs the checks of apply on the current state, and proposes no envelope that fails them. The verdict of
-//! apply is final. Slow work stays off the reactor: the intake checks large groups on a blocking thread, and the verifier
-//! (signatures), apply (guests) and the flusher (disk) have threads of their own.
+//! apply is final. Slow work stays off the reactor: the intake checks large groups on a blocking thread, and apply
+//! (guests) and the flusher (disk) have threads of their own.
 
 pub mod access;
 pub mod api;

@@ -113,7 +113,6 @@ impl Opening {
 /// The threads and tasks that a shutdown ends in turn.
 pub(crate) struct Running {
     pub(crate) apply: JoinHandle<()>,
-    pub(crate) verifier: JoinHandle<()>,
     pub(crate) flusher: JoinHandle<()>,
     pub(crate) queries: Vec<JoinHandle<()>>,
     pub(crate) proposer: tokio::task::JoinHandle<()>,
@@ -252,8 +251,6 @@ impl Realm {
         // The task holds the log and the store until it has ended.
         let _ = running.housekeeping.await;
         let log = self.log.shutdown().await;
-        self.replica.appended.store(None);
-        join(running.verifier).await?;
         self.replica.work.store(None);
         join(running.apply).await?;
         self.core.flusher.close();

@@ -1,6 +1,6 @@
 //! How the log drives the realm.
 
-use crate::{apply, cluster, realm::Core, transfer, verifier};
+use crate::{apply, cluster, realm::Core, transfer};
 use althing_log::{Committed, Halt, Log, Position, Replica, SnapshotFile};
 use althing_protocol::{Error, v1};
 use althing_state::Applied;
@@ -33,8 +33,6 @@ pub(crate) struct LogReplica {
     pub(crate) work: ArcSwapOption<std::sync::mpsc::Sender<Work>>,
     /// Entries that may stage an image, when they come into the log.
     pub(crate) staged: mpsc::Sender<Bytes>,
-    /// Entries of other leaders, when they come into the log.
-    pub(crate) appended: ArcSwapOption<verifier::Appended>,
 }
 
 impl Replica for LogReplica {
@@ -51,16 +49,10 @@ impl Replica for LogReplica {
         }
     }
 
-    fn appended(&self, index: u64, bytes: &Bytes) {
+    fn appended(&self, _: u64, bytes: &Bytes) {
         if cluster::may_stage(bytes) {
             // If the queue is full, the image is loaded only when apply needs it.
             self.staged.try_send(bytes.clone()).ok();
-        }
-        // The intake has already checked the entries that this node proposed.
-        if !self.core.cluster.leads()
-            && let Some(appended) = &*self.appended.load()
-        {
-            appended.check(index, bytes);
         }
     }
 

@@ -22,7 +22,7 @@ use crate::{
     supply::NodeContents,
     tasks::spawn_thread,
     transfer::Outbox,
-    verifier::{self, Verified},
+    verifier::Verified,
 };
 use althing_blobs::Blobs;
 use althing_log::LogConfig;
@@ -135,15 +135,11 @@ impl Opening {
             apply::run(c, &shared, &work)
         })?;
         let (staged_in, staged) = mpsc::channel(cluster::APPENDED_MAX);
-        let (appended, waiting) = verifier::channel();
-        let verifier =
-            spawn("althing-verify", 2 << 20, &core, move |c| verifier::run(c, &waiting))?;
         let replica = Arc::new(LogReplica {
             core: Arc::clone(&core),
             applier,
             work: ArcSwapOption::from_pointee(work_in),
             staged: staged_in,
-            appended: ArcSwapOption::from_pointee(appended),
         });
         cluster::meet(&core).await?;
         cluster::fetch_images(&core);
@@ -167,8 +163,7 @@ impl Opening {
             true => Vec::new(),
             false => cluster::spawn_tasks(&realm, staged),
         };
-        let running =
-            Running { apply, verifier, flusher, queries, proposer, housekeeping, cluster };
+        let running = Running { apply, flusher, queries, proposer, housekeeping, cluster };
         *realm.running.lock() = Some(running);
         Ok(realm)
     }

@@ -138,7 +138,6 @@ impl Follower {
             applier,
             work: ArcSwapOption::from_pointee(work_in),
             staged: tokio::sync::mpsc::channel(1).0,
-            appended: ArcSwapOption::from_pointee(crate::verifier::channel().0),
         };
         Self { core, replica, apply, flusher }
     }

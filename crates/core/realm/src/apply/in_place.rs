@@ -3,11 +3,10 @@
 //! For a lone writer, the way to the apply thread and back takes several times as long as the put. An entry that may
 //! run a guest, or may wait for the flusher, always goes to the thread.
 
-use super::{Applier, Shared};
+use super::{Applier, Shared, batch_of};
 use crate::{checked::Checked, replica::Outcomes};
 use althing_log::{Committed, Halt};
-use althing_protocol::{Batch, limits, v1};
-use prost::Message;
+use althing_protocol::{limits, v1};
 
 const ENTRY_BYTES_MAX: usize = 4 << 10;
 
@@ -47,7 +46,6 @@ impl Applier {
 
 fn only_instruction(committed: &Committed) -> Option<v1::Instruction> {
     let bytes = committed.bytes.as_deref().filter(|bytes| bytes.len() <= ENTRY_BYTES_MAX)?;
-    let v1::entry::Kind::Signed(signed) = v1::Entry::decode(bytes).ok()?.kind? else { return None };
-    let [only] = Batch::decode(&signed.envelope?).ok()?.instructions.try_into().ok()?;
+    let [only] = batch_of(bytes)?.instructions.try_into().ok()?;
     Some(only)
 }

@@ -1,7 +1,7 @@
 //! Fetches images ahead of need. An image that an entry stages is fetched and compiled before apply reaches the entry.
 //! Images for rollbacks are fetched after a snapshot, which holds no images.
 
-use crate::{blocking_with, housekeeping::images_in_use, realm::Core, verifier::signed};
+use crate::{apply::batch_of, blocking_with, housekeeping::images_in_use, realm::Core};
 use althing_log::Body;
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{Hash, Result, SYS, decode, v1};
@@ -73,7 +73,7 @@ pub(crate) fn may_stage(entry: &[u8]) -> bool {
 
 /// The images that an entry stages, whether or not it will be admitted.
 fn staged(entry: &[u8]) -> Vec<Hash> {
-    let Some((_, batch)) = signed(entry) else { return Vec::new() };
+    let Some(batch) = batch_of(entry) else { return Vec::new() };
     let is_stage = |i: &&v1::Instruction| i.program_id == SYS && i.method == "stage";
     let hash = |i: &v1::Instruction| {
         let stage: v1::Stage = decode("args of sys/stage", &i.args).ok()?;

@@ -134,14 +134,8 @@ async fn the_log_is_kept_behind_a_file_that_is_offered() {
     let dir = TempDir::new().unwrap();
     let (first, _) = parted(&dir).await;
     let (core, work) = (Arc::clone(&first.core), ArcSwapOption::from_pointee(no_work()));
-    let appended = ArcSwapOption::from_pointee(verifier::channel().0);
-    let replica = LogReplica {
-        core,
-        applier: Default::default(),
-        work,
-        staged: mpsc::channel(1).0,
-        appended,
-    };
+    let replica =
+        LogReplica { core, applier: Default::default(), work, staged: mpsc::channel(1).0 };
     let file = replica.snapshot_file().await.unwrap();
     put(&first, "more", 5).await;
     let again = replica.snapshot_file().await.unwrap();

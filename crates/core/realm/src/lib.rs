@@ -66,7 +66,7 @@ mod testing;
 pub mod transfer;
 mod unswitched;
 mod uploads;
-mod verifier;
+mod verified;
 mod verify;
 
 pub use althing_blobs::Owner as BlobOwner;

@@ -16,7 +16,7 @@ use crate::{
     progress::ApplyProgress,
     replica::{LogReplica, RealmLog},
     uploads::Uploads,
-    verifier::Verified,
+    verified::Verified,
 };
 use althing_blobs::Blobs;
 use althing_machine::{Machine, genesis_writes};

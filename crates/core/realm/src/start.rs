@@ -22,7 +22,7 @@ use crate::{
     supply::NodeContents,
     tasks::spawn_thread,
     transfer::Outbox,
-    verifier::Verified,
+    verified::Verified,
 };
 use althing_blobs::Blobs;
 use althing_log::LogConfig;

@@ -1,6 +1,6 @@
 //! Signs and sends the calls of callers whose keys this node keeps.
 //!
-//! Each key has a queue. The first call goes at once. Calls that come meanwhile wait, and then go in one round:
+//! Each key has a queue. The first call goes at once. Calls that come meanwhile wait, and then go together:
 //! `merged_calls.rs` packs them into as few envelopes as it can, and `session.rs` numbers and signs each envelope.
 
 mod merged_calls;
@@ -26,6 +26,10 @@ use tokio::{
 /// Instructions of one caller in flight: half the window, so that numbers lost to refusals at the
 /// intake never push the rest out of it.
 const IN_FLIGHT_MAX: usize = (limits::SESSION_WINDOW / 2) as usize;
+
+/// Waiting calls go while fewer envelopes of their key are past the intake. With only one, the processors would idle
+/// during its flush.
+const ADMITTED_MAX: usize = 2;
 
 /// Callers that have submitted something.
 #[derive(Default)]
@@ -91,54 +95,48 @@ impl Author {
         std::mem::replace(&mut queue.is_served, true)
     }
 
-    fn take_waiting(&self) -> Option<Vec<Call>> {
+    /// If no call waits and the task `is_idle`, the task must end.
+    fn take_waiting(&self, is_idle: bool) -> Vec<Call> {
         let mut queue = self.queue.lock();
-        queue.is_served = !queue.calls.is_empty();
-        queue.is_served.then(|| std::mem::take(&mut queue.calls))
+        queue.is_served = !(is_idle && queue.calls.is_empty());
+        std::mem::take(&mut queue.calls)
     }
 
-    async fn serve(self: Arc<Self>, core: Arc<Core>, key: SecretKey) {
-        while let Some(calls) = self.take_waiting() {
-            let mut batches = merged_calls::pack(&core, calls);
-            while !batches.is_empty() {
-                batches = self.round(&core, &key, batches).await;
-            }
-        }
-    }
-
-    /// Sends merged batches in their order. Gives the calls that found their entry full.
+    /// Sends merged batches in their order. Calls that found their entry full go again at the end.
     ///
     /// The next merged batch goes only when the intake can no longer refuse this one, so calls that are sent again keep their
     /// place. The intake of this node says so early. Another node says so only with its answer.
-    async fn round(
-        self: &Arc<Self>,
-        core: &Arc<Core>,
-        key: &SecretKey,
-        mut batches: VecDeque<MergedCalls>,
-    ) -> VecDeque<MergedCalls> {
+    async fn serve(self: Arc<Self>, core: Arc<Core>, key: SecretKey) {
         let mut admitted = FuturesUnordered::<BoxFuture<'_, Vec<MergedCalls>>>::new();
-        let mut later = VecDeque::new();
-        while let Some(merged_calls) = batches.pop_front() {
+        let mut batches = VecDeque::new();
+        loop {
+            if batches.is_empty() && admitted.len() < ADMITTED_MAX {
+                batches = merged_calls::pack(&core, self.take_waiting(admitted.is_empty()));
+            }
+            let Some(merged_calls) = batches.pop_front() else {
+                let Some(again) = admitted.next().await else { return };
+                batches.extend(again);
+                continue;
+            };
             if merged_calls.is_apart {
-                self.send_apart(core, key, merged_calls);
+                self.send_apart(&core, &key, merged_calls);
                 continue;
             }
             let passed = Arc::new(Notify::new());
-            let is_awaited = !batches.is_empty();
-            let mut sending =
-                self.send(core, key, merged_calls, is_awaited.then(|| Arc::clone(&passed))).boxed();
+            // No call follows that of a lone writer, so the intake need not wake this task.
+            let is_awaited = !batches.is_empty() || merged_calls.calls.len() > 1;
+            let told = is_awaited.then(|| Arc::clone(&passed));
+            let mut sending = self.send(&core, &key, merged_calls, told).boxed();
             loop {
                 tokio::select! {
                     biased;
                     // These futures may hold the lock of the session, so they must be polled.
-                    Some(again) = admitted.next() => later.extend(again),
+                    Some(again) = admitted.next() => batches.extend(again),
                     again = &mut sending => break again.into_iter().rev().for_each(|half| batches.push_front(half)),
                     () = passed.notified() => break admitted.push(sending),
                 }
             }
         }
-        later.extend(admitted.concat().await);
-        later
     }
 
     /// Later calls do not wait for this merged batch, because the leader may compile an image for it first.

@@ -7,7 +7,7 @@ use crate::store::{Id, log_id};
 use crate::types::{
     Command, Entry, LogId, Membership, Payload, Snapshot, SnapshotMeta, StoredMembership, Types,
 };
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, future::join};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use openraft::{AsyncRuntime, OptionalSend, RaftSnapshotBuilder};
 use std::io;
@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// A batch for the replica ends at this many entries, or bytes. Answers go out after each batch.
 const BATCH_ENTRIES_MAX: usize = 256;
-const BATCH_BYTES_MAX: usize = 8 << 20;
+const BATCH_BYTES_MAX: usize = 4 << 20;
 
 pub(crate) struct Machine<R> {
     replica: Arc<R>,
@@ -32,7 +32,6 @@ impl<R> Clone for Machine<R> {
 struct Pending<A: Send + Sync + 'static, T: AsyncRuntime> {
     entries: Vec<Committed>,
     waiting: Vec<Waiting<A, T>>,
-    bytes: usize,
 }
 
 struct Waiting<A: Send + Sync + 'static, T: AsyncRuntime> {
@@ -51,16 +50,30 @@ impl<R: Replica> Machine<R> {
         io::Error::other(halt.0)
     }
 
+    /// The batch is empty after the last entry.
+    async fn next_batch<T: AsyncRuntime>(
+        &self,
+        entries: &mut (impl Stream<Item = io::Result<EntryResponder<Types<R::Response, T>>>> + Unpin),
+    ) -> io::Result<Pending<R::Response, T>> {
+        let (mut pending, mut bytes) = (Pending { entries: Vec::new(), waiting: Vec::new() }, 0);
+        while pending.entries.len() < BATCH_ENTRIES_MAX && bytes < BATCH_BYTES_MAX {
+            let Some(item) = entries.next().await else { break };
+            let (entry, responder) = item.inspect_err(|error| {
+                self.fault.set(format_args!("reading what is to be applied failed: {error}"));
+            })?;
+            let entry = committed(entry);
+            bytes += entry.bytes.as_ref().map_or(0, |bytes| bytes.len());
+            pending.waiting.push(Waiting { answered: entry.bytes.is_some(), responder });
+            pending.entries.push(entry);
+        }
+        Ok(pending)
+    }
+
     async fn apply_batch<T: AsyncRuntime>(
         &self,
-        pending: &mut Pending<R::Response, T>,
+        Pending { entries, waiting }: Pending<R::Response, T>,
     ) -> io::Result<()> {
-        let entries = std::mem::take(&mut pending.entries);
-        pending.bytes = 0;
-        if entries.is_empty() {
-            return Ok(());
-        }
-        let commands = pending.waiting.iter().filter(|waiting| waiting.answered).count();
+        let commands = waiting.iter().filter(|waiting| waiting.answered).count();
         let last = entries.last().map_or(0, |entry| entry.index);
         let responses =
             self.replica.apply(entries).await.map_err(|halt| self.halt("applying", halt))?;
@@ -70,7 +83,7 @@ impl<R: Replica> Machine<R> {
             return Err(self.halt("applying", halt));
         }
         let mut responses = responses.into_iter();
-        for Waiting { answered, responder } in pending.waiting.drain(..) {
+        for Waiting { answered, responder } in waiting {
             let response = if answered { responses.next() } else { None };
             if let Some(responder) = responder {
                 responder.send(response);
@@ -131,24 +144,19 @@ impl<R: Replica, T: AsyncRuntime> RaftStateMachine<Types<R::Response, T>> for Ma
         parts(&self.replica.applied())
     }
 
-    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
+    async fn apply<S>(&mut self, entries: S) -> io::Result<()>
     where
         S: Stream<Item = io::Result<EntryResponder<Types<R::Response, T>>>> + Unpin + OptionalSend,
     {
-        let mut pending = Pending { entries: Vec::new(), waiting: Vec::new(), bytes: 0 };
-        while let Some(item) = entries.next().await {
-            let (entry, responder) = item.inspect_err(|error| {
-                self.fault.set(format_args!("reading what is to be applied failed: {error}"));
-            })?;
-            let entry = committed(entry);
-            pending.bytes += entry.bytes.as_ref().map_or(0, |bytes| bytes.len());
-            pending.waiting.push(Waiting { answered: entry.bytes.is_some(), responder });
-            pending.entries.push(entry);
-            if pending.entries.len() >= BATCH_ENTRIES_MAX || pending.bytes >= BATCH_BYTES_MAX {
-                self.apply_batch(&mut pending).await?;
-            }
+        let mut entries = entries.fuse();
+        let mut batch = self.next_batch(&mut entries).await?;
+        while !batch.entries.is_empty() {
+            // In a replay, the next batch comes from the disk while this one runs.
+            let (applied, next) =
+                join(self.apply_batch(batch), self.next_batch(&mut entries)).await;
+            batch = applied.and(next)?;
         }
-        self.apply_batch(&mut pending).await
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {

@@ -22,8 +22,10 @@ impl Grant {
 
     /// Whether the grant is for this method, at whatever path.
     pub fn is_for(&self, program: &str, method: &str) -> bool {
+        // Each instruction comes here several times, and a short text splits faster as bytes.
+        let mut own = self.method.as_bytes().split(|byte| *byte == b'|');
         (self.program == "*" || self.program == program)
-            && self.method.split('|').any(|own| own == "*" || own == method)
+            && own.any(|own| own == b"*" || own == method.as_bytes())
     }
 
     /// Whether `need` lies within the grant. An exclusive grant may still reserve it for others.

@@ -43,7 +43,7 @@ impl Natives {
         instruction: &v1::Instruction,
     ) -> Option<&dyn Native> {
         let is_meant = |family: &&dyn Native| {
-            instruction.method.split_once('.').is_some_and(|(id, _)| id == family.id())
+            instruction.method.strip_prefix(family.id()).is_some_and(|rest| rest.starts_with('.'))
         };
         match instruction.program_id.as_str() {
             SYS => Some(self.families(semantics).find(is_meant).unwrap_or(&self.sys)),

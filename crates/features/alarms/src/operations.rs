@@ -162,7 +162,7 @@ pub(crate) async fn unit(alarms: &Alarms, context: Context, series: Series) -> R
             }
         })?;
         let near = Vec::from_iter(near.into_iter().map(|(_, known)| known)).join(" or ");
-let hint = if near.is_empty() { near } else { format!("did you mean {near}? ") };
+        let hint = if near.is_empty() { near } else { format!("did you mean {near}? ") };
         Err(Error::not_found(format!(
             "series {series}: has no reading; {hint}`althing readings list` shows all series"
         )))

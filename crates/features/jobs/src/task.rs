@@ -10,7 +10,8 @@ use althing_protocol::{Error, Result, jobs, limits, v1};
 use althing_tasks::{Done, Engine, Failure, Host, Stop, Task};
 use futures::FutureExt as _;
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
 use std::{
     collections::{BTreeMap, VecDeque},
     fs::File,
@@ -32,6 +33,16 @@ pub(crate) struct Tasks {
     engine: OnceCell<Arc<sync::Mutex<Engine>>>,
     /// The package that was used last comes first.
     loaded: Mutex<VecDeque<(Package, Arc<OnceCell<Task>>)>>,
+}
+
+#[derive(Deserialize)]
+struct Stat {
+    capsule: Capsule,
+}
+
+#[derive(Deserialize)]
+struct Capsule {
+    size: u64,
 }
 
 /// The path of a package, and its revision.
@@ -74,9 +85,9 @@ impl Tasks {
     }
 
     async fn load(&self, attempt: &Attempt, path: &str) -> Result<Task> {
-        let stat: Value =
+        let stat: Stat =
             attempt.query("query:capsule.stat.v1".into(), &json!({ "path": path })).await?;
-        if stat["capsule"]["size"].as_u64() > Some(limits::IMAGE_BYTES_MAX as u64) {
+        if stat.capsule.size > limits::IMAGE_BYTES_MAX as u64 {
             return Err(Error::invalid(format!(
                 "package {path}: has more than {} bytes; name the package of a task",
                 limits::IMAGE_BYTES_MAX

@@ -30,7 +30,7 @@ const NUMBER_BYTES: usize = 5;
 /// # Errors
 /// `unavailable` when the realm has stopped.
 pub async fn node_name(realm: &Arc<Realm>, node: &PublicKey, wish: &str) -> Result<String> {
-    choose(realm, node, wish, Freshness::Local).await.map(|(name, _)| name)
+    choose(realm, node, wish, Freshness::Local).await.map(|choice| choice.name)
 }
 
 /// The same, but from now on the name belongs to the node that signs with `secret`.
@@ -40,7 +40,7 @@ pub async fn node_name(realm: &Arc<Realm>, node: &PublicKey, wish: &str) -> Resu
 pub async fn claim(realm: &Arc<Realm>, secret: &SecretKey, wish: &str) -> Result<String> {
     let node = secret.public();
     for _ in 0..TRIES_MAX {
-        let (name, claimed) = choose(realm, &node, wish, Freshness::Linearizable).await?;
+        let Choice { name, claimed } = choose(realm, &node, wish, Freshness::Linearizable).await?;
         let Some(after) = claimed else { return Ok(name) };
         let writes = vec![write(&name, &node, after), Write::delete(spoke_key(&name))];
         match submit(realm, secret, writes).await {
@@ -51,19 +51,22 @@ pub async fn claim(realm: &Arc<Realm>, secret: &SecretKey, wish: &str) -> Result
     Err(Error::unavailable(format!("name {wish:?} for readings: others take it all the time")))
 }
 
-/// A name, and the entry of its last claim: 0 if there is none, and None if the name is the node's already.
-type Choice = (String, Option<u64>);
+struct Choice {
+    name: String,
+    /// The entry of the last claim to the name, 0 if there is none. None if the name is the node's already.
+    claimed: Option<u64>,
+}
 
 async fn choose(realm: &Realm, node: &PublicKey, wish: &str, read: Freshness) -> Result<Choice> {
     let (claims, own) = (claims(&realm.view(read).await?)?, node.to_string());
     if let Some((name, _)) = claims.iter().find(|(_, claim)| claim.machine == own) {
-        return Ok((name.clone(), None));
+        return Ok(Choice { name: name.clone(), claimed: None });
     }
     let members = realm.members()?;
     let holder = |name: &str| claims.get(name)?.holder(realm, &members);
     let name = free(wish, |name| holder(name).is_some());
     let claimed = Some(claims.get(&name).map_or(0, |claim| claim.modify));
-    Ok((name, claimed))
+    Ok(Choice { name, claimed })
 }
 
 /// Gives `name` to `machine`, unless the claim has changed since the entry `after`.

@@ -39,7 +39,8 @@ pub(crate) async fn run(
         // Not a view of now: what this node wrote an hour ago must be in it.
         let view = realm.view(Freshness::Linearizable).await?;
         let (of, before) = (node.clone(), cycle::key(&node, until));
-        let (points, cycles, more) = store::blocking(move || plan(&view, &of, &before)).await?;
+        let Moved { points, cycles, more } =
+            store::blocking(move || plan(&view, &of, &before)).await?;
         submit(&realm, &secret, points).await?;
         submit(&realm, &secret, cycles).await?;
         if !more {
@@ -51,8 +52,17 @@ pub(crate) async fn run(
     submit(&realm, &secret, expired).await
 }
 
-/// The writes that put some points where they belong, the deletions of their cycles, and whether cycles are left.
-fn plan(view: &View, node: &str, before: &str) -> Result<(Vec<Write>, Vec<Write>, bool)> {
+/// What moving some cycles takes.
+struct Moved {
+    /// Writes the points where they belong.
+    points: Vec<Write>,
+    /// Deletes the cycles.
+    cycles: Vec<Write>,
+    /// Whether cycles are left.
+    more: bool,
+}
+
+fn plan(view: &View, node: &str, before: &str) -> Result<Moved> {
     let mut series: BTreeMap<Series, Vec<Run<Point>>> = BTreeMap::new();
     let (mut cycles, mut bytes, mut more) = (Vec::new(), 0, false);
     store::each(view, &cycle::prefix(node), None, |key, stored| {
@@ -78,5 +88,5 @@ fn plan(view: &View, node: &str, before: &str) -> Result<(Vec<Write>, Vec<Write>
     for (series, points) in series {
         draft.add(&series, points)?;
     }
-    Ok((draft.writes(), cycles, more))
+    Ok(Moved { points: draft.writes(), cycles, more })
 }

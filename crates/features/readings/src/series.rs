@@ -92,24 +92,44 @@ pub(crate) enum Level {
 impl Level {
     pub(crate) const ALL: [Self; 3] = [Self::Raw, Self::Minute, Self::Hour];
 
+    fn name(self) -> &'static str {
+        match self {
+            Self::Raw => "raw",
+            Self::Minute => "minute",
+            Self::Hour => "hour",
+        }
+    }
+
     /// The time that one value stands for; 0 for a measured one.
     pub(crate) fn row_us(self) -> u64 {
-        [0, MINUTE_US, HOUR_US][self as usize]
+        match self {
+            Self::Raw => 0,
+            Self::Minute => MINUTE_US,
+            Self::Hour => HOUR_US,
+        }
     }
 
     /// The time whose values lie at one key.
     pub(crate) fn key_us(self) -> u64 {
-        [HOUR_US, DAY_US, 30 * DAY_US][self as usize]
+        match self {
+            Self::Raw => HOUR_US,
+            Self::Minute => DAY_US,
+            Self::Hour => 30 * DAY_US,
+        }
     }
 
     /// The level whose values stand for more time.
     pub(crate) fn coarser(self) -> Option<Self> {
-        Self::ALL.into_iter().find(|other| *other > self)
+        match self {
+            Self::Raw => Some(Self::Minute),
+            Self::Minute => Some(Self::Hour),
+            Self::Hour => None,
+        }
     }
 
     /// What the keys of this level begin with.
     pub(crate) fn prefix(self, series: &Series) -> String {
-        format!("{}{}/", series.history(), ["raw", "minute", "hour"][self as usize])
+        format!("{}{}/", series.history(), self.name())
     }
 
     /// The key that has the values of `time_us`. It ends with the second at which its time begins.

@@ -10,10 +10,10 @@ use crate::{
 };
 use althing_client::{Bytes, Client, Upload};
 use althing_operations::{Freshness, Op, text::decode_base64};
-use althing_protocol::{Error, Kind, Result, v1};
+use althing_protocol::{Kind, Result, v1};
 use futures::{Stream, stream};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::{fs::File, os::unix::fs::FileExt as _, path::Path, sync::Arc, time::Duration};
 use tokio::io::AsyncWriteExt as _;
 
@@ -30,7 +30,23 @@ pub(super) struct Ticket {
     path: String,
 }
 
-/// A step of the transaction that `action:capsule.put.v1` answers. The type of that answer lies above `realm`.
+/// The output of `action:capsule.put.v1`. Its own type lies above `realm`.
+#[derive(Deserialize)]
+struct Sealed {
+    unsigned: Unsigned,
+}
+
+#[derive(Deserialize)]
+struct Unsigned {
+    txn: Txn,
+    ticket: String,
+}
+
+#[derive(Deserialize)]
+struct Txn {
+    success: Vec<Step>,
+}
+
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Step {
@@ -74,9 +90,9 @@ impl Attempt {
         let sizes: Vec<u64> = files.values().map(length).collect::<Result<_>>()?;
         self.check_output(sizes.iter().copied().fold(0, u64::saturating_add))?;
         for ((path, file), size) in files.into_iter().zip(sizes) {
-            let steps = self.store(&Upload::new(&path, false), &Arc::new(file), size).await;
-            let steps = steps.map_err(|error| error.at(format!("writing {path}")))?;
-            for Step::Put { key, value_base64 } in steps {
+            let txn = self.store(&Upload::new(&path, false), &Arc::new(file), size).await;
+            let txn = txn.map_err(|error| error.at(format!("writing {path}")))?;
+            for Step::Put { key, value_base64 } in txn.success {
                 keys.insert(key, decode_base64("record", &value_base64)?);
             }
         }
@@ -87,7 +103,7 @@ impl Attempt {
 
     /// A node refuses capsules long before it refuses claims. If each attempt failed at once then, the whole queue
     /// would turn into dead letters.
-    async fn store(&self, upload: &Upload, file: &Arc<File>, size: u64) -> Result<Vec<Step>> {
+    async fn store(&self, upload: &Upload, file: &Arc<File>, size: u64) -> Result<Txn> {
         let request = |client| self.upload(client, upload, file, size);
         for round in 0..ROOM_TRIES {
             match self.worker.link.persist(OUTAGE_MAX, request).await {
@@ -108,22 +124,19 @@ impl Attempt {
         upload: &Upload,
         file: &Arc<File>,
         size: u64,
-    ) -> Result<Vec<Step>> {
+    ) -> Result<Txn> {
         node.append(upload, 0, |offset| pieces(Arc::clone(file), offset, size)).await?;
         let path = upload.path.clone();
         let input = json!({ "path": path, "upload": upload.name, "size": size, "sign": true });
         let sealed =
             ask(Arc::clone(&node), "action:capsule.put.v1".into(), &input, self.freshness()).await;
-        let sealed: Value = sealed.map_err(|error| match error.kind {
+        let Sealed { unsigned } = sealed.map_err(|error| match error.kind {
             // The node started anew, or the policy changed. Another upload mends both.
             Kind::Conflict => error.retry_after_ms(0),
             _ => error,
         })?;
-        let unread = |error| Error::internal(format!("answer to action:capsule.put.v1: {error}"));
-        let steps = Vec::deserialize(&sealed["unsigned"]["txn"]["success"]).map_err(unread)?;
-        let ticket = String::deserialize(&sealed["unsigned"]["ticket"]).map_err(unread)?;
-        self.tickets.lock().push(Ticket { node, ticket, path });
-        Ok(steps)
+        self.tickets.lock().push(Ticket { node, ticket: unsigned.ticket, path });
+        Ok(unsigned.txn)
     }
 
     /// Returns the tickets, also after a failure: a node has only so many.

@@ -18,8 +18,9 @@ const HEAD_BYTES: usize = 5;
 const READ_BYTES: usize = 64 << 10;
 /// A full buffer grows by at most this factor. Each step copies the buffer, and a chunk takes only one step.
 const GROWTH_MAX: usize = 64;
-/// The start of a body is copied behind the head, so that a small frame is one piece for the multiplexer.
-const COPIED_BYTES_MAX: usize = (16 << 10) - HEAD_BYTES;
+/// The multiplexer sends pieces of this size, so a short frame is one piece. With a multiple of 4 KiB, each copy of a
+/// piece would land a few bytes behind its source's place in a page, and AMD's Zen 3 makes such a copy 18 times slower.
+pub(crate) const PIECE_BYTES: usize = 15_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tag {
@@ -154,7 +155,7 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
     /// sent. If it is dropped later, the next call sends the rest.
     pub(crate) async fn send(&mut self, tag: Tag, mut body: Bytes) -> Result<(), FrameError> {
         self.flush().await?;
-        self.put_start(tag, body.len(), &body.split_to(body.len().min(COPIED_BYTES_MAX)));
+        self.put_start(tag, body.len(), &body.split_to(body.len().min(PIECE_BYTES - HEAD_BYTES)));
         self.rest = body;
         self.flush().await
     }

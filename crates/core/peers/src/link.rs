@@ -5,7 +5,7 @@
 
 use crate::{
     Handler, Peer, PeerRole,
-    frame::{Reader, Writer},
+    frame::{PIECE_BYTES, Reader, Writer},
     limits,
     pulse::Pulse,
     source::Source,
@@ -255,7 +255,7 @@ impl<F: FnMut(yamux::Stream)> Driver<F> {
         opened: F,
     ) -> Self {
         let mut config = yamux::Config::default();
-        config.set_max_num_streams(TRACKED_STREAMS_MAX);
+        config.set_max_num_streams(TRACKED_STREAMS_MAX).set_split_send_size(PIECE_BYTES);
         let smallest = TRACKED_STREAMS_MAX * yamux::DEFAULT_CREDIT as usize;
         config.set_max_connection_receive_window(Some(smallest + growth));
         let mode = if dialled { yamux::Mode::Client } else { yamux::Mode::Server };

@@ -21,7 +21,7 @@ use tokio::time::sleep;
 
 /// Events that are under way at once.
 const PUBLISHERS: usize = 32;
-/// The aim: 100 extensions cost at most this many times the cost of one.
+/// The guard: 100 extensions cost at most this many times the cost of one.
 const FACTOR_MAX: u32 = 2;
 const DRAIN_MAX: Duration = Duration::from_secs(120);
 

@@ -65,7 +65,8 @@ impl Rounds {
     /// The latencies and costs of that round, for the table of figures.
     pub(crate) fn row(&self, letter: char, work: &str) -> Option<Row> {
         let sample = self.middle()?;
-        Some(Row::load(letter, format!("{work}: {}", self.name), sample).goes(sample.cpu()))
+        let row = Row::load(letter, format!("{work}: {}", self.name), sample);
+        Some(if sample.servers > 0 { row.goes(sample.cpu()) } else { row })
     }
 
     pub(crate) fn rates(&self) -> Figures {

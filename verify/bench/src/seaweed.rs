@@ -2,10 +2,12 @@
 
 use crate::{Bench, process::Process};
 use anyhow::Result;
-use std::{fs, process::Command};
+use std::{fs, process::Command, thread, time::Duration};
 use tempfile::TempDir;
 
 pub(crate) const INSTALL: &str = "micromamba install -c conda-forge seaweedfs";
+/// A new master pauses the making of volumes for 15 s. Puts stall or fail in this time.
+const WARM_UP: Duration = Duration::from_secs(17);
 
 /// Servers that are killed with this value. An orderly stop takes them half a minute.
 pub(crate) struct Seaweed {
@@ -28,5 +30,10 @@ impl Seaweed {
         let id = process.id();
         self.processes.push(process);
         Ok(id)
+    }
+
+    /// Call this between the start of the servers and the first put.
+    pub(crate) fn warm_up() {
+        thread::sleep(WARM_UP);
     }
 }

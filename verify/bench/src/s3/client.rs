@@ -11,7 +11,7 @@ use ring::{digest, hmac};
 use std::time::{Instant, SystemTime};
 
 pub(super) const REGION: &str = "us-east-1";
-const BUCKET: &str = "/bench";
+pub(super) const BUCKET: &str = "/bench";
 const SIGNED_HEADERS: &str = "host;x-amz-content-sha256;x-amz-date";
 const PAYLOAD: &str = "UNSIGNED-PAYLOAD";
 /// Each stretch of this length differs from put to put, so that no server can share chunks.
@@ -27,8 +27,8 @@ pub(super) struct Server {
 }
 
 impl Server {
-    pub(super) async fn make_bucket(&self) -> Result<()> {
-        Session::open(self).await?.ask("PUT", BUCKET, &[]).await.map(drop)
+    pub(super) async fn put(&self, path: &str, body: &[u8]) -> Result<()> {
+        Session::open(self).await?.ask("PUT", path, body).await.map(drop)
     }
 }
 

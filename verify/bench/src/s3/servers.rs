@@ -1,6 +1,6 @@
 //! The three servers of S3, each with one copy, on loopback, and told to flush before it acknowledges.
 
-use super::client::{REGION, Server};
+use super::client::{BUCKET, REGION, Server};
 use crate::{
     Bench, capsules,
     http::Connection,
@@ -73,7 +73,7 @@ impl Peers {
         ])
         .env("AWS_ACCESS_KEY_ID", ACCESS_KEY)
         .env("AWS_SECRET_ACCESS_KEY", &secret)
-        // A volume takes one write at a time, and a second to make.
+        // A volume takes one write at a time.
         .env("WEED_MASTER_VOLUME_GROWTH_COPY_1", cores().min(16).to_string());
         for (role, ports) in ["s3", "filer", "master", "volume"].iter().zip(addresses.chunks(2)) {
             weed.arg(format!("-{role}.port={}", ports[0].port()));
@@ -82,6 +82,7 @@ impl Peers {
             self.sockets.push(TempPath::try_from_path(socket)?);
         }
         let process = self.seaweed.insert(Seaweed::new(bench)?).start(&mut weed)?;
+        Seaweed::warm_up();
         let (filer, rules) = (
             addresses[2].to_string(),
             r#"{"locations":[{"locationPrefix":"/buckets/","fsync":true}]}"#,
@@ -157,7 +158,7 @@ fn secret() -> String {
     HEXLOWER.encode(&rand::random::<[u8; 32]>())
 }
 
-/// Waits until the server has made the bucket.
+/// Waits until the server has made the bucket, and has taken a first object.
 fn ready(
     bench: &Bench,
     name: &'static str,
@@ -166,6 +167,8 @@ fn ready(
     (access_key, secret_key): (String, String),
 ) -> Result<Server> {
     let server = Server { name, process, host: address.to_string(), access_key, secret_key };
-    patiently(name, || bench.runtime.block_on(server.make_bucket()))?;
+    patiently(name, || bench.runtime.block_on(server.put(BUCKET, &[])))?;
+    let first = format!("{BUCKET}/first");
+    patiently(name, || bench.runtime.block_on(server.put(&first, &[0; 4 << 10])))?;
     Ok(server)
 }

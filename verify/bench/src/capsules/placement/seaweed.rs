@@ -65,6 +65,7 @@ impl Filer {
                     .args([format!("-port={http}"), format!("-port.grpc={grpc}")]),
             )?;
         }
+        Seaweed::warm_up();
         let url = format!("http://{}", addresses[addresses.len() - 2]);
         Ok(Self { endpoint: Endpoint::new(&url, Token::new("")), _servers: servers })
     }

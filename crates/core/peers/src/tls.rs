@@ -1,10 +1,10 @@
 //! TLS 1.3 between nodes: both sides prove the ed25519 key that they are known by (RFC 7250 raw
 //! public keys), and there are no certificates.
 //!
-//! There is one suite and one group, so no downgrade is possible. ChaCha20 is fast on boards without AES instructions.
+//! There is one group, and two suites of equal strength: AES where both sides have its instructions, else ChaCha20.
 //! Resumption is off, so every connection proves both keys.
 
-use crate::pulse::Watched;
+use crate::{frame::PIECE_BYTES, pulse::Watched};
 use althing_protocol::{Error, PublicKey, Result, SecretKey};
 use rustls::{
     CertificateError, DigitallySignedStruct, DistinguishedName, SignatureScheme,
@@ -48,7 +48,7 @@ impl Identity {
             reason = "it has no post-quantum algorithms; other providers need tools"
         )]
         let provider = CryptoProvider {
-            cipher_suites: vec![ring::cipher_suite::TLS13_CHACHA20_POLY1305_SHA256],
+            cipher_suites: suites(),
             kx_groups: vec![ring::kx_group::X25519],
             ..ring::default_provider()
         };
@@ -66,6 +66,7 @@ impl Identity {
             .with_client_cert_verifier(verifier)
             .with_cert_resolver(Arc::new(resolver));
         config.send_tls13_tickets = 0;
+        config.max_fragment_size = Some(PIECE_BYTES);
         Ok(TlsAcceptor::from(Arc::new(config)))
     }
 
@@ -81,8 +82,21 @@ impl Identity {
             .with_client_cert_resolver(Arc::new(resolver));
         config.resumption = rustls::client::Resumption::disabled();
         config.enable_sni = false;
+        config.max_fragment_size = Some(PIECE_BYTES);
         Ok((TlsConnector::from(Arc::new(config)), verifier))
     }
+}
+
+/// The suites that this machine offers, the fastest first. An older node offers only ChaCha20.
+fn suites() -> Vec<rustls::SupportedCipherSuite> {
+    #[cfg(target_arch = "x86_64")]
+    let has_aes = std::arch::is_x86_feature_detected!("aes");
+    #[cfg(target_arch = "aarch64")]
+    let has_aes = std::arch::is_aarch64_feature_detected!("aes");
+    #[cfg(not(any(target_arch = "x86_64", target_arch = "aarch64")))]
+    let has_aes = false;
+    let aes = has_aes.then_some(ring::cipher_suite::TLS13_AES_256_GCM_SHA384);
+    aes.into_iter().chain([ring::cipher_suite::TLS13_CHACHA20_POLY1305_SHA256]).collect()
 }
 
 /// A placeholder for the server name that rustls requires. It is neither sent nor checked: the key identifies a node.

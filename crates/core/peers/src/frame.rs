@@ -19,7 +19,7 @@ const READ_BYTES: usize = 64 << 10;
 /// A full buffer grows by at most this factor. Each step copies the buffer, and a chunk takes only one step.
 const GROWTH_MAX: usize = 64;
 /// The multiplexer sends pieces of this size, so a short frame is one piece. With a multiple of 4 KiB, each copy of a
-/// piece would land a few bytes behind its source's place in a page, and AMD's Zen 3 makes such a copy 18 times slower.
+/// piece would land a few bytes behind its source's place in a page, and some processors copy that far more slowly.
 pub(crate) const PIECE_BYTES: usize = 15_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

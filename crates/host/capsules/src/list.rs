@@ -70,9 +70,9 @@ impl Capsules {
     ) -> Result<Listing> {
         selection.prefix = path::rooted(&selection.prefix);
         context.allow(&need("list", &selection.prefix)).await?;
-        self.records.catch_up(context.read).await?;
+        let has_catalog = self.records.try_catch_up(context.read).await?;
         let (is_raw, caller) = (selection.raw, context.clone());
-        let page = move |this: &Self, view: &_| this.page(&caller, view, &selection);
+        let page = move |this: &Self, view: &_| this.page(&caller, view, &selection, has_catalog);
         let mut listing = self.look(Freshness::Local, page).await?;
         if is_raw {
             for (clearance, found) in std::mem::take(&mut listing.capsules).into_cleared() {
@@ -87,7 +87,7 @@ impl Capsules {
     /// # Errors
     /// When this node lacks the realm keys.
     pub async fn top_folders(self: &Arc<Self>, context: &Context) -> Result<Vec<String>> {
-        self.records.catch_up(context.read).await?;
+        let has_catalog = self.records.try_catch_up(context.read).await?;
         let context = context.clone();
         let all = self.look(Freshness::Local, move |this, view| {
             let (prefix, delimiter, limit) = ("/".into(), Some("/".into()), PAGE_ITEMS_MAX);
@@ -95,7 +95,7 @@ impl Capsules {
                 Selection { prefix, delimiter, after: Some(String::new()), limit, raw: false };
             let mut folders = Vec::new();
             while selection.after.is_some() {
-                let page = this.page(&context, view, &selection)?;
+                let page = this.page(&context, view, &selection, has_catalog)?;
                 folders.extend(page.folders);
                 selection.after = page.next;
             }
@@ -104,12 +104,19 @@ impl Capsules {
         all.await
     }
 
-    fn page(&self, context: &Context, view: &View, selection: &Selection) -> Result<Listing> {
+    fn page(
+        &self,
+        context: &Context,
+        view: &View,
+        selection: &Selection,
+        has_catalog: bool,
+    ) -> Result<Listing> {
         let check = ReadCheck::of_list(&self.realm, context, selection.prefix.as_str())?;
         let after = selection.after.as_deref().unwrap_or_default();
         let mut start = after.max(&selection.prefix).to_owned();
+        let mut next_ordinary = || self.next_ordinary(view, selection, &mut start, has_catalog);
         let mut mounted = Mounted::new(&self.records, view, selection)?;
-        let mut ordinary = self.next_ordinary(view, selection, &mut start)?;
+        let mut ordinary = next_ordinary()?;
         let (mut listing, mut last) = (Listing::default(), None);
         loop {
             if last.is_some() && mounted.is_late() {
@@ -119,7 +126,7 @@ impl Capsules {
             let (path, live) = match (&from_mount, ordinary.clone()) {
                 (Some((mount, item)), _) => (item.path.clone(), mount::live(mount, &item.path)),
                 (None, Some(path)) => {
-                    ordinary = self.next_ordinary(view, selection, &mut start)?;
+                    ordinary = next_ordinary()?;
                     (path, None)
                 }
                 (None, None) => return Ok(listing),
@@ -149,15 +156,19 @@ impl Capsules {
         }
     }
 
-    /// The next path of the catalog that a list shows. `start` moves behind the path, or behind its folder.
+    /// The next path outside the mounts that a list shows. `start` moves behind the path, or behind its folder.
     fn next_ordinary(
         &self,
         view: &View,
         selection: &Selection,
         start: &mut String,
+        has_catalog: bool,
     ) -> Result<Option<String>> {
         loop {
-            let next = self.records.index().from(start).next();
+            let next = match has_catalog {
+                true => self.records.index().from(start).next(),
+                false => self.records.first(view, &selection.prefix, start)?,
+            };
             let Some(path) = next.filter(|path| path.starts_with(&selection.prefix)) else {
                 return Ok(None);
             };

@@ -31,6 +31,8 @@ pub(crate) type Path = Arc<str>;
 
 #[derive(Default)]
 pub(crate) struct Index {
+    /// Whether the first scan has ended.
+    is_scanned: bool,
     /// UUID and size of the capsule at each path.
     paths: PackedMap<(Uuid, u64)>,
     /// Number and bytes of the capsules outside the reserved path.
@@ -153,6 +155,15 @@ impl Records {
         self.tasks.spawn(async move { this.advance().await }).await
     }
 
+    /// The same, but does not wait for the first scan. False if only the state is as fresh as `read`.
+    pub(crate) async fn try_catch_up(self: &Arc<Self>, read: Freshness) -> Result<bool> {
+        let is_scanned = self.index().is_scanned;
+        match is_scanned {
+            true => self.catch_up(read).await.map(|()| true),
+            false => self.realm.view(read).await.map(|_| false),
+        }
+    }
+
     async fn advance(self: &Arc<Self>) -> Result<()> {
         let mut position = self.position.lock().await;
         let known = position.1;
@@ -214,7 +225,7 @@ impl Records {
 
     fn scan(&self, view: &View, keys: &Keys) -> Result<(u64, usize)> {
         let hold_changes = holds::changes(view).map_err(halted)?;
-        let mut index = Index { hold_changes, ..Index::default() };
+        let mut index = Index { is_scanned: true, hold_changes, ..Index::default() };
         index.census.set_fleet(self.fleet(view)?);
         kv::each(view, "/", None, |key, stored| {
             index.note(keys, &key, Some(&stored.value));

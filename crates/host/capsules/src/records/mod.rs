@@ -64,6 +64,22 @@ impl Records {
         Found::new(view, keys, path, record, stored.modify, Rule::of(view, path)?).map(Some)
     }
 
+    /// The first path of a capsule from `start` on. Unlike the catalog, this reads each plain key before it. Blocks.
+    pub(crate) fn first(&self, view: &View, prefix: &str, start: &str) -> Result<Option<Path>> {
+        let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
+        let mut start = start.as_bytes().to_vec();
+        while let Some(key) = kv::first(view, prefix, &start)? {
+            if let Ok(path) = str::from_utf8(&key)
+                && let Some(stored) = kv::get(view, path)?
+                && let Ok(Some(_)) = Record::open(&keys, &key, &stored.value)
+            {
+                return Ok(Some(path.into()));
+            }
+            start = [&key[..], b"\0"].concat();
+        }
+        Ok(None)
+    }
+
     /// The capsule at `path` in a state that is as fresh as `read`, if there is one.
     pub(crate) async fn fetch(
         self: &Arc<Self>,

@@ -26,10 +26,10 @@ unsafe extern "C" {
     safe fn mi_collect(force: bool);
 }
 
-/// The allocator's own delay of a second adds half to the peak of a backup. Without any delay, a get takes a third
-/// longer.
+/// The allocator's own delay of a second adds half to the peak of a backup. With a shorter delay, a get spends
+/// its time on fresh pages.
 pub(crate) fn configure() {
-    mi_option_set_default(PURGE_DELAY, if memory::is_scarce() { 0 } else { 10 });
+    mi_option_set_default(PURGE_DELAY, if memory::is_scarce() { 0 } else { 100 });
 }
 
 /// Gives back the code that only the start of a node has run, and from then on the memory that is free.

@@ -23,11 +23,8 @@ pub(crate) struct Header {
 }
 
 impl Header {
-    pub(crate) fn encode(&self) -> [u8; HEADER_BYTES] {
-        let mut bytes = [0; HEADER_BYTES];
-        bytes[..3].copy_from_slice(&[VERSION, self.form as u8, self.kind.0]);
-        bytes[3..].copy_from_slice(self.realm.as_bytes());
-        bytes
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        [&[VERSION, self.form as u8, self.kind.0][..], &self.realm.as_bytes()[..]].concat()
     }
 
     /// Returns `None` if the bytes are not a valid header.
@@ -61,7 +58,7 @@ mod tests {
         #[test]
         fn what_decodes_encodes_to_the_same(bytes in prop::collection::vec(0..4u8, 34..37)) {
             if let Some(header) = Header::decode(&bytes) {
-                prop_assert_eq!(header.encode().to_vec(), bytes);
+                prop_assert_eq!(header.encode(), bytes);
             }
         }
     }

@@ -165,7 +165,10 @@ impl Link {
         lost: impl FnOnce(&str),
     ) {
         let (first, first_stream) = oneshot::channel();
-        let mut driver = Driver::new(tls, self.dialled(), growth, opens, first, opened);
+        let (outlet, dialled) = (Outlet::new(tls), self.dialled());
+        let (waiting, first) = if dialled { (Some(first), None) } else { (None, Some(first)) };
+        let connection = multiplex(outlet.clone(), dialled, growth);
+        let mut driver = Driver { connection, outlet, opens, waiting, first, opened };
         let reason = tokio::select! {
             biased;
             () = self.over.cancelled() => "this node ended it".to_owned(),
@@ -218,11 +221,9 @@ async fn keep_alive(stream: oneshot::Receiver<yamux::Stream>) -> String {
     let ping = async {
         let mut ticks = interval(limits::PING_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        loop {
+        ticks.tick().await;
+        while write.write_all(&[0]).await.is_ok() {
             ticks.tick().await;
-            if write.write_all(&[0]).await.is_err() {
-                break;
-            }
         }
     };
     let mut nowhere = tokio::io::sink();
@@ -231,6 +232,15 @@ async fn keep_alive(stream: oneshot::Receiver<yamux::Stream>) -> String {
         _ = tokio::io::copy(&mut read, &mut nowhere) => {}
     }
     "it closed the connection".to_owned()
+}
+
+fn multiplex(outlet: Outlet, dialled: bool, growth: usize) -> yamux::Connection<Outlet> {
+    let mut config = yamux::Config::default();
+    config.set_max_num_streams(TRACKED_STREAMS_MAX).set_split_send_size(PIECE_BYTES);
+    let smallest = TRACKED_STREAMS_MAX * yamux::DEFAULT_CREDIT as usize;
+    config.set_max_connection_receive_window(Some(smallest + growth));
+    let mode = if dialled { yamux::Mode::Client } else { yamux::Mode::Server };
+    yamux::Connection::new(outlet, config, mode)
 }
 
 /// Moves the bytes of all streams.
@@ -246,25 +256,6 @@ struct Driver<F> {
 }
 
 impl<F: FnMut(yamux::Stream)> Driver<F> {
-    fn new(
-        tls: TlsStream,
-        dialled: bool,
-        growth: usize,
-        opens: Opens,
-        first: oneshot::Sender<yamux::Stream>,
-        opened: F,
-    ) -> Self {
-        let mut config = yamux::Config::default();
-        config.set_max_num_streams(TRACKED_STREAMS_MAX).set_split_send_size(PIECE_BYTES);
-        let smallest = TRACKED_STREAMS_MAX * yamux::DEFAULT_CREDIT as usize;
-        config.set_max_connection_receive_window(Some(smallest + growth));
-        let mode = if dialled { yamux::Mode::Client } else { yamux::Mode::Server };
-        let outlet = Outlet::new(tls);
-        let connection = yamux::Connection::new(outlet.clone(), config, mode);
-        let (waiting, first) = if dialled { (Some(first), None) } else { (None, Some(first)) };
-        Self { connection, outlet, opens, waiting, first, opened }
-    }
-
     /// Ready with the reason when the connection has ended.
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<String> {
         if let Poll::Ready(reason) = self.poll_streams(cx) {

@@ -61,10 +61,8 @@ impl Shared {
                 }
             };
             let outcome = outcomes.wait_for(Option::is_some).await;
-            let outcome = outcome.ok().and_then(|outcome| outcome.clone());
-            return outcome.unwrap_or_else(|| {
-                Err(dial::unreachable(to, "this node no longer deals with it"))
-            });
+            let dropped = || Err(dial::unreachable(to, "this node no longer deals with it"));
+            return outcome.ok().and_then(|outcome| outcome.clone()).unwrap_or_else(dropped);
         }
         Err(dial::unreachable(to, "this node stops"))
     }

@@ -11,8 +11,8 @@ use crate::{
 use std::{ops::Range, time::Duration};
 
 const ROUNDS: usize = 3;
-const WARM_UP: Duration = Duration::from_millis(300);
-const MEASURED: Duration = Duration::from_millis(1_500);
+const WARM_UP: Duration = Duration::from_millis(200);
+const MEASURED: Duration = Duration::from_millis(1_200);
 /// The shortest round whose ratio says something.
 const MEASURED_MIN: Duration = Duration::from_millis(500);
 /// A glimpse needs only one answer for each client.

@@ -29,12 +29,15 @@ fn behind_hidden(key: Vec<u8>) -> Vec<u8> {
     leap.unwrap_or_default().max([key, vec![0]].concat())
 }
 
+#[derive(Default)]
 pub(crate) struct Walk {
     /// Without a slash at its end, it is the path of the first entry, and the beginning of the other paths.
     pub(crate) folder: String,
     pub(crate) is_recursive: bool,
     pub(crate) after: Option<String>,
     pub(crate) limit: Option<usize>,
+    /// In lower case. An entry that cannot have this text is passed over, and its content is not read.
+    pub(crate) text: String,
 }
 
 impl Walk {
@@ -69,7 +72,9 @@ impl Walk {
             (start, last) = (self.behind(path), Some(path.to_owned()));
             if let Some(folder) = self.subfolder(path) {
                 page.folders.push(clearance, folder.to_owned());
-            } else if let Some(mut loaded) = Loaded::at(capsules, view, path)? {
+            } else if self.may_have_text(view, path)?
+                && let Some(mut loaded) = Loaded::at(capsules, view, path)?
+            {
                 let (embedding, entry) = (loaded.head.embedding.take(), loaded.show(context));
                 if takes(&entry, embedding.as_ref()) {
                     bytes += encode(&entry).len();
@@ -78,6 +83,12 @@ impl Walk {
             }
         }
         Ok(page)
+    }
+
+    /// Without a head, the path is the only text of an entry.
+    fn may_have_text(&self, view: &View, path: &str) -> Result<bool> {
+        Ok(path.to_lowercase().contains(&self.text)
+            || kv::revision(view, &attached::key(path, attached::HEAD))? > 0)
     }
 
     /// The folder that stands for `path` on the page, if one does.

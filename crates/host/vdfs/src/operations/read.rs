@@ -79,7 +79,8 @@ struct ListInput {
 
 async fn list(tree: Arc<Tree>, context: Context, input: ListInput) -> Result<EntryPage> {
     let ListInput { path, recursive, after, limit } = input;
-    let walk = Walk { folder: folder(&path), is_recursive: recursive, after, limit };
+    let walk =
+        Walk { folder: folder(&path), is_recursive: recursive, after, limit, ..Walk::default() };
     tree.capsules
         .look(context.read, move |capsules, view| walk.page(capsules, view, &context, |_, _| true))
         .await
@@ -108,8 +109,8 @@ pub struct SearchInput {
 
 async fn search(tree: Arc<Tree>, context: Context, input: SearchInput) -> Result<EntryPage> {
     let SearchInput { path, text, entry_type, metadata, after, limit } = input;
-    let (walk, text) =
-        (Walk { folder: folder(&path), is_recursive: true, after, limit }, text.to_lowercase());
+    let text = text.to_lowercase();
+    let walk = Walk { folder: folder(&path), is_recursive: true, after, limit, text: text.clone() };
     let takes = move |entry: &Entry| {
         entry_type.as_ref().is_none_or(|wanted| *wanted == entry.entry_type)
             && has_fields(entry, &metadata)

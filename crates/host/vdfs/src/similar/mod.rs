@@ -67,7 +67,13 @@ impl Tree {
         limit: usize,
         source_of: impl Fn(&Entry) -> Option<String> + Send + 'static,
     ) -> Result<(EntryPage, u64)> {
-        let walk = Walk { folder: prefix, is_recursive: true, after, limit: Some(limit) };
+        let walk = Walk {
+            folder: prefix,
+            is_recursive: true,
+            after,
+            limit: Some(limit),
+            ..Walk::default()
+        };
         let context = context.clone();
         let page = self.capsules.look(context.read, move |capsules, view| {
             let current = Cell::new(0);

@@ -26,6 +26,7 @@ const NEEDS: [Need; 5] = [
             "disks::a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room",
             "disks::a_short_disk_costs_the_oldest_versions_of_the_trash_and_the_house_says_so",
             "disks::capsules_stop_before_the_log_does_and_gc_frees_the_disk",
+            "disks::the_top_of_a_disk_is_no_data_directory_and_a_folder_on_it_is",
             "jobs::disks::a_full_node_refuses_new_jobs_and_loses_none",
             "jobs::disks::a_full_worker_fails_the_attempt_and_stores_no_part_of_a_result",
             "soak::everything_that_was_acknowledged_outlives_a_week_of_faults",

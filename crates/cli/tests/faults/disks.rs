@@ -63,6 +63,16 @@ impl Drop for SmallDisk {
     }
 }
 
+#[test]
+fn the_top_of_a_disk_is_no_data_directory_and_a_folder_on_it_is() {
+    let (owner, other) = (Machine::new(&[]), Machine::new(&[]));
+    let disk = SmallDisk::of(&other, 32 * MIB);
+    let [top, folder] = [disk.0.clone(), disk.0.join("althing")].map(|it| it.display().to_string());
+    let (.., message) = owner.user.fails(&["--data", &top, "init"]);
+    assert!(message.contains("top of a disk") && message.ends_with(&folder), "{message}");
+    owner.user.says(&["--data", &folder, "init"]);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room() {
     let machines: Vec<_> =

@@ -129,7 +129,12 @@ fn single_files_come_back_from_their_own_packs_alone() {
     fs::remove_file(&packs(&house, &first)[1]).unwrap();
     house.ends(&restore("/docs --to out"), 0, "restored 2 files");
     assert_eq!(house.read("out/docs/2026/ä b"), "/docs/2026/ä b".as_bytes());
-    house.ends(&restore("/docs/tax.pdf --to out/docs"), 2, "exists, and stays");
+    house.ends(&restore("/docs --to out"), 0, "restored 2 files");
+    for other in ["/docs/tax.pd", "/docs/tax.pdF", "/docs/tax.pdf and more"] {
+        house.user.write("out/docs/tax.pdf", other);
+        house.ends(&restore("/docs/tax.pdf --to out/docs"), 2, "exists, and stays");
+        assert_eq!(house.read("out/docs/tax.pdf"), other.as_bytes());
+    }
     house.ends(&restore("/docs/tax.pdf --to out --id 1"), 3, "has no capsule");
     house.ends(&restore("/ --to all"), 2, "capsule /films/film");
     assert_eq!(house.read("all/docs2/other"), b"/docs2/other");

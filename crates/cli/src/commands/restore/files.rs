@@ -16,8 +16,8 @@ use althing_capsules::Archived;
 use althing_protocol::SecretKey;
 use serde::Serialize;
 use std::{
-    fs::{self, Permissions},
-    io::Write as _,
+    fs::{self, File, Metadata, Permissions},
+    io::{Read as _, Write as _},
     os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
     time::{Duration, UNIX_EPOCH},
@@ -96,10 +96,11 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
         return Ok(None);
     }
     if file.symlink_metadata().is_ok() {
-        let file = file.display();
-        return Err(Error::conflict(format!(
-            "{file}: exists, and stays; name another folder with --to"
-        )));
+        let shown = file.display();
+        let other = || {
+            Error::conflict(format!("{shown}: exists, and stays; name another folder with --to"))
+        };
+        return size_if_equal(found, capsule, file).map(Some).ok_or_else(other);
     }
     let (failed, mut bytes) = (|error| file_error(file, &error), 0);
     let temporary = tempfile::Builder::new()
@@ -118,4 +119,17 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
     temporary.as_file().sync_data().map_err(failed)?;
     temporary.persist(file).map_err(|error| failed(error.error))?;
     Ok(Some(bytes))
+}
+
+/// The size of `file`, if it has the bytes of `capsule`. So an interrupted restore can be run again.
+fn size_if_equal(found: &Extraction, capsule: &Archived, file: &Path) -> Option<u64> {
+    let size = file.symlink_metadata().ok().filter(Metadata::is_file)?.len();
+    let (mut file, mut compared) = (File::open(file).ok()?, 0);
+    for chunk in found.read(capsule) {
+        let chunk = chunk.ok()?;
+        let mut there = vec![0; chunk.len()];
+        file.read_exact(&mut there).ok().filter(|()| there[..] == chunk[..])?;
+        compared += chunk.len() as u64;
+    }
+    (compared == size).then_some(size)
 }

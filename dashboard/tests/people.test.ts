@@ -97,7 +97,9 @@ test("a guest sees one folder, beside the owner's tab, until the link is taken b
   await press(owner, "Share");
   await takeBack(owner, `Sees ${folder}/`);
   await guest.bringToFront();
-  await guest.reload();
+  // The open page may have met the refusal already, and forgotten its token.
+  await guest.goto("about:blank");
+  await guest.goto(link);
   await guest.getByText("It may have been revoked").waitFor();
   await owner.reload();
   await owner.getByRole("button", { name: "Share" }).waitFor();

@@ -37,7 +37,7 @@ export function actors(world: World): void {
       assert.equal(await page.getByLabel("name").inputValue(), "alice");
       assert.equal(await page.getByLabel("value").inputValue(), "500");
       await page.getByRole("button", { name: "Send" }).click();
-      await page.getByText("money is not conserved").waitFor();
+      await page.getByText(/Refused\..*money is not conserved/).waitFor();
       await page.context().close();
     });
 

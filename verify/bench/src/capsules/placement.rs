@@ -95,7 +95,7 @@ fn store(
 /// The speed of a get, and a note on the bytes that travelled for it.
 fn fetch(bench: &Bench, six: &Six, data: &Data, path: &str) -> Result<(f64, String)> {
     let sent = six.sent_bytes(bench)?;
-    let got = get(bench, six.founder(), path, data.bytes)?.speed;
+    let got = get(bench, six.reader(bench, path)?, path, data.bytes)?.speed;
     let sent = (six.sent_bytes(bench)? - sent) as f64 / data.bytes as f64;
     Ok((got, format!("between nodes {sent:.2} x")))
 }

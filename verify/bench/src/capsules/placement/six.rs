@@ -13,7 +13,7 @@ use walkdir::WalkDir;
 
 const METRICS_BYTES_MAX: usize = 1 << 20;
 
-/// The founder takes all puts and gets, and never dies.
+/// The founder takes all puts, and never dies.
 pub(super) struct Six(Cluster);
 
 impl Six {
@@ -71,6 +71,23 @@ impl Six {
         self.0.nodes().iter().map(|node| bench.runtime.block_on(of(node))).sum()
     }
 
+    fn holders(&self, bench: &Bench, path: &str) -> Result<Vec<u64>> {
+        let explained = self.ask(bench, "query:capsule.explain.v1", json!({"path": path}))?;
+        serde_json::from_value(explained["layout"]["members"].clone())
+            .with_context(|| format!("the holders in {explained}"))
+    }
+
+    /// A node without a part of the capsule at `path`, if there is one. A holder would read its own disk.
+    pub(super) fn reader(&self, bench: &Bench, path: &str) -> Result<&Node> {
+        let holders = self.holders(bench, path)?;
+        for node in self.0.nodes() {
+            if !holders.contains(&bench.runtime.block_on(node.number("member"))?) {
+                return Ok(node);
+            }
+        }
+        Ok(self.founder())
+    }
+
     /// Kills the first `count` members that hold the capsule at `path`, and waits for a leader.
     pub(super) fn kill_holders(
         &mut self,
@@ -78,9 +95,7 @@ impl Six {
         path: &str,
         count: usize,
     ) -> Result<Vec<Launch>> {
-        let explained = self.ask(bench, "query:capsule.explain.v1", json!({"path": path}))?;
-        let holders: Vec<u64> = serde_json::from_value(explained["layout"]["members"].clone())
-            .with_context(|| format!("the holders in {explained}"))?;
+        let holders = self.holders(bench, path)?;
         let mut ranked = Vec::new();
         for node in &self.0.nodes()[1..] {
             let member = bench.runtime.block_on(node.number("member"))?;

@@ -95,14 +95,11 @@ const SLOW: Tier = Tier {
         },
         Phase {
             steps: &[("page", workspace::page)],
-            beside: &[
-                ("clients", clients::test),
-                ("s3", s3::test),
-                ("mcp", mcp::test),
-                ("bench, a glimpse", workspace::bench),
-            ],
+            beside: &[("clients", clients::test), ("s3", s3::test), ("mcp", mcp::test)],
             priority: Priority::Equal,
         },
+        // The bench loads all cores, and would starve a browser beside it.
+        alone(&[("bench, a glimpse", workspace::bench)]),
     ],
 };
 

@@ -18,9 +18,6 @@ const PAGES: [hash: string, words: string][] = [
   ["#/nowhere", "There is no such page."],
 ];
 
-const FIRST_PAINT_MS = 500;
-const ROUNDS_MAX = 10;
-
 export function everyPage(world: World): void {
   for (const size of Object.keys(SIZES) as Size[]) {
     describe(`on a ${size}`, () => {
@@ -59,17 +56,20 @@ export function everyPage(world: World): void {
     });
   }
 
-  test("the first paint comes at once", async () => {
+  // A time would measure the other work of this machine. `size.test.ts` bounds the bytes.
+  test("the first paint waits for one answer of the node, and for no further script", async () => {
     const context = await visitor(world.browser, "phone");
     const page = await openIn(context, world.home);
-    const paints: number[] = [];
-    // Others may use this machine, too: the page is as quick as in its best round.
-    while (paints.length < ROUNDS_MAX && !paints.some((ms) => ms < FIRST_PAINT_MS)) {
-      await page.reload();
-      await page.locator("h1").waitFor();
-      paints.push(await page.evaluate(firstPaint));
-    }
-    assert.ok(Math.min(...paints) < FIRST_PAINT_MS, `${paints} ms`);
+    const shell = await (await page.request.get(world.home.address)).text();
+    await page.route(/\/(v1|assets)\//, async (route) => {
+      const request = route.request();
+      const isInShell = shell.includes(new URL(request.url()).pathname);
+      // All other requests stay unanswered.
+      if (isInShell || request.postData()?.includes("query:access.key.v1")) await route.fallback();
+    });
+    await page.reload({ waitUntil: "commit" });
+    await page.locator("nav a").first().waitFor();
+    assert.ok(await page.evaluate(firstPaint));
     await context.close();
   });
 
@@ -91,6 +91,11 @@ export function everyPage(world: World): void {
   });
 }
 
-function firstPaint(): number {
-  return performance.getEntriesByName("first-contentful-paint")[0]?.startTime ?? Infinity;
+/** Runs in the page, and ends with the first paint that shows something. */
+function firstPaint(): Promise<boolean> {
+  return new Promise((resolve) => {
+    new PerformanceObserver((paints) => {
+      if (paints.getEntriesByName("first-contentful-paint").length > 0) resolve(true);
+    }).observe({ type: "paint", buffered: true });
+  });
 }

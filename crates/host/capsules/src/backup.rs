@@ -20,8 +20,8 @@ pub const CHUNK_BYTES_MAX: usize = STORED_BYTES_MAX;
 
 /// The chunks that the records of one state name. No collection deletes them while this value lives.
 pub struct Needed {
-    /// Each root once.
-    pub roots: Vec<Root>,
+    /// Copies and versions of a file share their roots.
+    pub roots: BTreeSet<Root>,
     _hold: Arc<Hold>,
 }
 
@@ -53,15 +53,13 @@ impl Capsules {
     /// Holds the chunks of all capsules in the view of a [`Moment`](althing_realm::Moment). A collection waits for
     /// the moment, so it sees the hold. Blocks.
     pub fn needed(&self, view: &View) -> Result<Needed> {
-        let (mut roots, hold) = (Vec::new(), self.store.ledger.hold(&[]));
+        let (mut roots, hold) = (BTreeSet::new(), self.store.ledger.hold(&[]));
         // As in a collection, seals are not checked: a key that is lost now may come back.
         each_record(view, |_, _, links| {
-            roots.extend(links.iter().map(root));
-            links.into_iter().for_each(|link| hold.add(link));
+            let new = links.into_iter().filter(|link| roots.insert(root(link)));
+            new.for_each(|link| hold.add(link));
             Ok(())
         })?;
-        roots.sort_unstable();
-        roots.dedup();
         Ok(Needed { roots, _hold: hold })
     }
 

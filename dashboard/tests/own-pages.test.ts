@@ -1,4 +1,4 @@
-// The page of docs/own-pages.md, as it is written there, with the client that the node serves.
+// The page of the manual, as it is written there, with the client that the node serves.
 
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { complaints, launch, visitor } from "./support/browser.ts";
 import { Machine, REPOSITORY } from "./support/node.ts";
 
 function block(language: string): string {
-  const manual = readFileSync(join(REPOSITORY, "docs/own-pages.md"), "utf8");
+  const manual = readFileSync(join(REPOSITORY, "docs/guides/other-systems/own-pages.md"), "utf8");
   return manual.split(`\n\`\`\`${language}\n`)[1]?.split("\n```")[0] ?? "";
 }
 

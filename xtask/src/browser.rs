@@ -52,7 +52,7 @@ pub(crate) fn screenshot() -> Result<()> {
     build_programs()?;
     let althing = debug_althing()?;
     guests::build(&althing)?;
-    let picture = root().join("docs/house.png");
+    let picture = root().join("docs/pictures/house.png");
     run(script("screenshot", &althing).arg("--").arg(&picture))?;
     println!("{}", picture.display());
     Ok(())

@@ -1,4 +1,4 @@
-"""The code in docs/clients.md is that of the examples, which other tests run."""
+"""The code on the manual's page of clients is that of the examples, which other tests run."""
 
 import re
 import unittest
@@ -10,7 +10,7 @@ EXAMPLES = {"python": "python/examples/notes.py", "ts": "typescript/examples/not
 
 class Docs(unittest.TestCase):
     def test_the_page_has_the_code_of_the_examples(self) -> None:
-        page = (CLIENTS.parent / "docs/clients.md").read_text()
+        page = (CLIENTS.parent / "docs/guides/other-systems/clients.md").read_text()
         for language, file in EXAMPLES.items():
             blocks = re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL)
             shown = "\n".join(block for block in blocks if "https://" not in block)

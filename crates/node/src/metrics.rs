@@ -1,6 +1,6 @@
 //! What is counted, in the text format of Prometheus. A registry per node, not per process.
 //!
-//! `docs/metrics.md` lists each metric. A test compares that list with the answer of a node.
+//! `docs/reference/metrics.md` lists each metric. A test compares that list with the answer of a node.
 
 use crate::{host::Host, house::House};
 use althing_backup::schedule::Status;

@@ -1,4 +1,4 @@
-"""Runs the plugins in Python. ``docs/writing-plugins.md`` tells how to write one."""
+"""Runs the plugins in Python. ``docs/guides/sensors/writing-plugins.md`` tells how to write one."""
 
 from althing.plugin.interpreter import MODULES, Interpreter
 

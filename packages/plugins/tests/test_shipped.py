@@ -77,7 +77,8 @@ def series(readings: list[Reading]) -> list[tuple[str, str]]:
 
 class Documented(unittest.TestCase):
     def test_the_examples_of_the_docs_work(self) -> None:
-        text = (PLUGINS.parents[1] / "docs/writing-plugins.md").read_text(encoding="utf-8")
+        page = PLUGINS.parents[1] / "docs/guides/sensors/writing-plugins.md"
+        text = page.read_text(encoding="utf-8")
         driver, test = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
         thermometer = ModuleType("thermometer")
         exec(driver, vars(thermometer))  # noqa: S102

@@ -24,6 +24,23 @@ pub(crate) fn read(page: &str) -> String {
     fs::read_to_string(root().join(page)).unwrap()
 }
 
+/// The Markdown files in a folder of the checkout and below it, without those of builds and of packages from outside.
+pub(crate) fn pages_in(folder: &str) -> Vec<String> {
+    let mut pages = Vec::new();
+    for entry in fs::read_dir(root().join(folder)).unwrap().map(Result::unwrap) {
+        let name = entry.file_name().into_string().unwrap();
+        let path = Path::new(folder).join(&name).to_str().unwrap().to_owned();
+        if name.starts_with('.') || ["data", "node_modules", "target"].contains(&name.as_str()) {
+            continue;
+        } else if entry.file_type().unwrap().is_dir() {
+            pages.extend(pages_in(&path));
+        } else if name.ends_with(".md") {
+            pages.push(path);
+        }
+    }
+    pages
+}
+
 /// Runs the commands of a page in a directory that looks like a checkout, as far as pages look at it.
 pub(crate) fn follow(page: &str) {
     let user = User::new();
@@ -33,7 +50,7 @@ pub(crate) fn follow(page: &str) {
     }
     symlink(root().join("packages/plugins"), user.path("target/plugin-sources")).unwrap();
     symlink(root().join("docs"), user.path("docs")).unwrap();
-    fs::copy(root().join("docs/house.png"), user.path("photo.jpg")).unwrap();
+    fs::copy(root().join("docs/pictures/house.png"), user.path("photo.jpg")).unwrap();
     let commands = commands(&read(page)).join("\n");
     let mut ports = BTreeMap::new();
     let script = with_free_ports(&format!("{}\n{commands}\n", include_str!("page.sh")), &mut ports);

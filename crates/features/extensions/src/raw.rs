@@ -49,7 +49,8 @@ fn misfit(module: &wasmtime::Module) -> Error {
     let imports = module.imports().take(8).map(|it| format!("`{}::{}`", it.module(), it.name()));
     Error::invalid(format!(
         "does not fit this host: it imports {}; a core module may import only spacedrive_call and \
-         spacedrive_log of `spacedrive`, with the types in docs/writing-extensions.md",
+         spacedrive_log of `spacedrive`, with the types in \
+         docs/guides/extensions/writing-extensions.md",
         Vec::from_iter(imports).join(", ")
     ))
 }

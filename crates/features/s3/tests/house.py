@@ -31,7 +31,7 @@ TESTS = Path(__file__).resolve().parent
 ROOT = TESTS.parents[3]
 ALTHING = os.environ["ALTHING_BINARY"]
 NEWEST = Path(os.environ["NEWEST_CLIENTS"])
-PHOTO = (ROOT / "docs/house.png").read_bytes()
+PHOTO = (ROOT / "docs/pictures/house.png").read_bytes()
 HOME = tempfile.TemporaryDirectory(prefix="althing-s3-")
 atexit.register(HOME.cleanup)
 

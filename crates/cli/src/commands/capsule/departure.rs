@@ -53,7 +53,7 @@ fn warn_of_loss(out: Output, health: &Health) {
     if health.lost.count > 0 {
         out.note(&format!(
             "the members that answer cannot give {}; `althing capsule health` names them. Keep the disk of the \
-             removed member: docs/repair.md says how its files bring them back",
+             removed member: docs/operate/repair.md says how its files bring them back",
             counted(health.lost.count, "capsule")
         ));
     }

@@ -8,7 +8,7 @@ use std::{
     io::{BufRead, BufReader},
 };
 
-const LIST: &str = include_str!("../../../../../docs/metrics.md");
+const LIST: &str = include_str!("../../../../../docs/reference/metrics.md");
 const DASHBOARD: &str = include_str!("../../../../../docs/grafana.json");
 
 /// Names and types in the tables of the docs.
@@ -51,8 +51,16 @@ async fn the_docs_list_each_metric_and_the_dashboard_uses_no_other() {
         let lacks = |(name, kind): &(String, String)| from.get(name) != Some(kind);
         all.clone().into_iter().filter(lacks).collect::<Vec<_>>()
     };
-    assert_eq!(missing(&served, &documented), [], "in docs/metrics.md, but not in /metrics");
-    assert_eq!(missing(&documented, &served), [], "in /metrics, but not in docs/metrics.md");
+    assert_eq!(
+        missing(&served, &documented),
+        [],
+        "in docs/reference/metrics.md, but not in /metrics"
+    );
+    assert_eq!(
+        missing(&documented, &served),
+        [],
+        "in /metrics, but not in docs/reference/metrics.md"
+    );
 
     serde_json::from_str::<Value>(DASHBOARD).unwrap();
     assert!(metrics_named(DASHBOARD).count() > 20);

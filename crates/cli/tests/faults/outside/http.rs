@@ -7,7 +7,7 @@ use crate::{
 use serde_json::{Value, json};
 use std::net::TcpListener;
 
-const PAGE: &str = include_str!("../../../../../docs/http.md");
+const PAGE: &str = include_str!("../../../../../docs/guides/extensions/http.md");
 const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/probe.wasm");
 
 /// The first block of this language in the page, with the address of the test's node.

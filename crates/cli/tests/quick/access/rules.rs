@@ -1,4 +1,4 @@
-//! The rules of `docs/access.md` for readers, as plainly as they can be written.
+//! The rules of `docs/guides/people/access.md` for readers, as plainly as they can be written.
 
 use std::collections::BTreeSet;
 

@@ -2,7 +2,7 @@
 use super::*;
 use crate::config::Overrides;
 
-const MANUAL: &str = include_str!("../../../../../docs/boards.md");
+const MANUAL: &str = include_str!("../../../../../docs/guides/sensors/boards.md");
 
 fn load(text: &str, environment: &[(&str, &str)]) -> Result<Board> {
     let environment = environment.iter().map(|(k, v)| (k.to_string(), v.to_string())).collect();

@@ -40,7 +40,7 @@ fn configuration_keys_stay() {
 /// A test of the command line compares the page with the answer of a node.
 #[test]
 fn metrics_stay() {
-    let page = read("docs/metrics.md");
+    let page = read("docs/reference/metrics.md");
     assert_none_lost("metrics.txt", |line| {
         let (name, kind) = line.split_once(' ').unwrap();
         page.contains(&format!("\n| `{name}` | {kind} |"))

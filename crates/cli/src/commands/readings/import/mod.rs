@@ -98,7 +98,7 @@ fn report(sheet: &Sheet, imported: Option<Imported>) -> String {
         Some(Imported { added, known: 0 }) => format!("Added {}.", output::counted(added, "value")),
         Some(Imported { added, known }) => format!(
             "Added {}. Left out {}, because the history has values of these times. Those stay, also if they \
-             differ; docs/import.md says how to undo an import.",
+             differ; docs/guides/sensors/readings.md says how to undo an import.",
             output::counted(added, "value"),
             output::number(known)
         ),

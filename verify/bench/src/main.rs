@@ -38,11 +38,13 @@
 //! ```
 //!
 //! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
+//! `charts` measures nothing: it draws the charts of the manual from `docs/internals/bench.md`.
 
 mod actors;
 mod aims;
 mod backup;
 mod capsules;
+mod charts;
 mod cluster;
 mod contracts;
 mod drivers;
@@ -124,7 +126,7 @@ const SECTIONS: &[(char, &str)] = &[
 #[command(name = "cargo xtask bench --", version, about)]
 struct Args {
     #[command(subcommand)]
-    accuracy: Option<Accuracy>,
+    task: Option<Task>,
     /// The sections to run, by name or as letters like `abh`: aims (or its parts keys-3, keys-1,
     /// tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
     /// contracts, cluster, actors, drivers, watch, capsules, extensions, jobs, placement, backup,
@@ -165,9 +167,11 @@ struct Args {
 }
 
 #[derive(clap::Subcommand)]
-enum Accuracy {
+enum Task {
     /// Measures how well the extension `receipts` reads a folder whose values are known
     Receipts(receipts::Args),
+    /// Draws the charts of the manual from the tables in docs/internals/bench.md
+    Charts,
 }
 
 /// What the sections share.
@@ -262,6 +266,9 @@ fn main() -> ExitCode {
 }
 
 fn run(args: &Args) -> Result<()> {
+    if let Some(Task::Charts) = args.task {
+        return charts::write(Path::new(""));
+    }
     let sections = sections(&args.sections)?;
     let scale = if args.quick { 0.1 } else { args.scale };
     ensure!(scale > 0.0 && scale <= 1.0, "--scale: wants more than 0 and at most 1");
@@ -270,7 +277,7 @@ fn run(args: &Args) -> Result<()> {
     let althing = args.althing.clone().unwrap_or_else(|| beside.join("althing"));
     let dir = TempDir::with_prefix_in("althing-bench-", beside).context("making a directory")?;
     let runtime = Runtime::new().context("starting threads")?;
-    if let Some(Accuracy::Receipts(folder)) = &args.accuracy {
+    if let Some(Task::Receipts(folder)) = &args.task {
         let data = dir.path().join("receipts");
         println!("{}", runtime.block_on(receipts::run(folder, &althing, &args.guests, &data))?);
         return Ok(());

@@ -7,6 +7,7 @@ mod cluster;
 #[path = "../common/mod.rs"]
 mod common;
 mod http;
+mod links;
 #[path = "../faults/machine.rs"]
 mod machine;
 mod model;

@@ -1,4 +1,4 @@
-//! The bytes of chunks. `docs/formats.md` describes them.
+//! The bytes of chunks. `docs/internals/stored-formats.md` describes them.
 
 use crate::{
     keys::{Keys, LABEL_BYTES, TAG_BYTES},

@@ -111,7 +111,8 @@ Examples:
 A message looks like {\"event\": {\"program\": .., \"topic\": .., \"index\": .., \"data\": ..}}.
 If a key changed, the data is {\"key\": .., \"value\": ..}. If it was deleted, the value is null.
 Bytes that are not text come in base64. Text that is not JSON comes as data_text. Data that is too
-long for a message comes without its value, and with \"truncated\": true. See docs/formats.md.
+long for a message comes without its value, and with \"truncated\": true.
+See docs/internals/stored-formats.md.
 
 Examples:
   althing actor subscribe home/heating --keys /readings

@@ -1,0 +1,66 @@
+//! Each link in the Markdown files leads somewhere, and an index leads to each page of the docs.
+
+use crate::page::{pages_in, read, root};
+use std::{
+    collections::BTreeSet,
+    fs,
+    path::{Path, PathBuf},
+};
+
+/// These files only lead the messages of released binaries on to the present page.
+const SIGNPOSTS: [&str; 2] = ["docs/import.md", "docs/repair.md"];
+
+/// The lines outside blocks of code.
+fn prose(text: &str) -> impl Iterator<Item = &str> {
+    let mut is_code = false;
+    text.lines().filter(move |line| {
+        let is_fence = line.trim_start().starts_with("```");
+        is_code ^= is_fence;
+        !is_code && !is_fence
+    })
+}
+
+/// The links of a page into the checkout: the file, and the anchor, which may be empty.
+fn links(page: &str) -> Vec<(PathBuf, String)> {
+    let (text, file) = (read(page), root().join(page));
+    let targets = prose(&text).flat_map(|line| line.split("](").skip(1));
+    let targets = targets.filter_map(|rest| Some(rest.split_once(')')?.0));
+    let link = |target: &str| {
+        let (path, anchor) = target.split_once('#').unwrap_or((target, ""));
+        (if path.is_empty() { file.clone() } else { file.with_file_name(path) }, anchor.to_owned())
+    };
+    targets.filter(|target| !target.contains("://")).map(link).collect()
+}
+
+/// A forge makes the anchor of a heading from its letters, digits and spaces.
+fn has_anchor(file: &Path, anchor: &str) -> bool {
+    let text = fs::read_to_string(file).unwrap();
+    prose(&text).filter_map(|line| line.strip_prefix('#')).any(|heading| {
+        let words = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+        words.replace(|c: char| !c.is_alphanumeric() && c != '-' && c != '_', "") == anchor
+    })
+}
+
+#[test]
+fn no_link_is_dead() {
+    let (mut dead, mut count) = (Vec::new(), 0);
+    for page in pages_in("") {
+        for (file, anchor) in links(&page) {
+            count += 1;
+            if !file.exists() || !anchor.is_empty() && !has_anchor(&file, &anchor) {
+                dead.push(format!("{page}: {}#{anchor}", file.display()));
+            }
+        }
+    }
+    assert!(count > 100 && dead.is_empty(), "of {count} links, these are dead: {dead:#?}");
+}
+
+#[test]
+fn an_index_names_each_page() {
+    let named = ["docs/README.md", "ARCHITECTURE.md"].into_iter().flat_map(links);
+    let named = BTreeSet::from_iter(named.map(|(file, _)| file));
+    let mut pages = pages_in("docs");
+    pages.retain(|page| page != "docs/README.md" && !SIGNPOSTS.contains(&page.as_str()));
+    pages.retain(|page| !named.contains(&root().join(page)));
+    assert!(pages.is_empty(), "docs/README.md or, for internals, ARCHITECTURE.md lacks {pages:?}");
+}

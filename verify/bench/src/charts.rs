@@ -1,0 +1,167 @@
+//! Draws the charts of the manual from the tables of a run, so that no chart can differ from its figures.
+
+use anyhow::{Context, Result};
+use std::{fmt::Write as _, fs, path::Path};
+
+const TABLES: &str = "docs/internals/bench.md";
+
+/// The width of the labels, and that of a bar whose ratio is 1, in pixels.
+const LABEL_WIDTH: f64 = 370.0;
+const UNIT_WIDTH: f64 = 110.0;
+const LINE_HEIGHT: usize = 30;
+
+/// The origin of a bar's ratio.
+enum Source {
+    /// The line of the table of aims with this work.
+    Aim(&'static str),
+    /// Our line and the peer's line among the other figures. Both are speeds in one unit.
+    Lines(&'static str, &'static str),
+}
+
+struct Chart {
+    file: &'static str,
+    title: &'static str,
+    bars: &'static [(&'static str, Source)],
+}
+
+const CHARTS: [Chart; 2] = [
+    Chart {
+        file: "docs/pictures/writes.svg",
+        title: "Writes a second, as a multiple of etcd's",
+        bars: &[
+            (
+                "one node, 256 clients over HTTP, one token",
+                Source::Aim("one node, puts over HTTP, 256 clients, one token"),
+            ),
+            (
+                "one node, 256 clients over HTTP, a token each",
+                Source::Aim("one node, puts over HTTP, 256 clients, a token each"),
+            ),
+            (
+                "one node, 256 clients that sign each write",
+                Source::Aim("one node, puts with a signature each, 256 clients"),
+            ),
+            (
+                "one node, 1 client that signs each write",
+                Source::Aim("one node, puts with a signature each, 1 client"),
+            ),
+            (
+                "three nodes, 256 clients that sign each write",
+                Source::Aim("three nodes, puts with a signature each, 256 clients"),
+            ),
+            (
+                "three nodes, 1 client that signs each write",
+                Source::Aim("three nodes, puts with a signature each, 1 client"),
+            ),
+        ],
+    },
+    Chart {
+        file: "docs/pictures/files.svg",
+        title: "Speed with files, as a multiple of the peer's",
+        bars: &[
+            (
+                "store 1 GiB, beside restic",
+                Source::Lines("put 1,024 MiB random", "restic: put random"),
+            ),
+            (
+                "store 1 GiB, beside rclone crypt",
+                Source::Lines("put 1,024 MiB random", "rclone crypt: put random"),
+            ),
+            (
+                "read 1 GiB, beside restic",
+                Source::Lines("get 1,024 MiB random", "restic: get random"),
+            ),
+            (
+                "read 1 GiB from other nodes, beside SeaweedFS",
+                Source::Aim("a get of 1,024 MiB from three copies on six nodes"),
+            ),
+            ("read 4 KiB over S3, beside SeaweedFS", Source::Aim("S3 gets of 4 KiB, 16 clients")),
+            (
+                "read 256 KiB over S3, beside SeaweedFS",
+                Source::Aim("S3 gets of 256 KiB, 16 clients"),
+            ),
+            ("restore 2 GiB, beside restic", Source::Aim("a restore of 2,048 MiB, encrypted")),
+        ],
+    },
+];
+
+/// Writes the charts into the checkout at `root`.
+pub(crate) fn write(root: &Path) -> Result<()> {
+    let tables = fs::read_to_string(root.join(TABLES)).context(TABLES)?;
+    for chart in &CHARTS {
+        fs::write(root.join(chart.file), chart.draw(&tables)?).context(chart.file)?;
+        println!("{}", chart.file);
+    }
+    Ok(())
+}
+
+impl Chart {
+    fn draw(&self, tables: &str) -> Result<String> {
+        let (bottom, one) = (LINE_HEIGHT * self.bars.len() + 46, LABEL_WIDTH + UNIT_WIDTH);
+        let mut parts = String::new();
+        for (number, (label, source)) in self.bars.iter().enumerate() {
+            let ratio = source.ratio(tables)?;
+            let (top, width) = (LINE_HEIGHT * number + 48, ratio * UNIT_WIDTH);
+            let (base, colour) = (top + 15, if ratio < 1.0 { "#d9822b" } else { "#2f7d6d" });
+            // The figure stays clear of the peer's line.
+            let end = LABEL_WIDTH + width.max(UNIT_WIDTH) + 8.0;
+            writeln!(
+                parts,
+                r#"<text x="16" y="{base}">{label}</text>
+<rect x="{LABEL_WIDTH}" y="{top}" width="{width:.0}" height="20" fill="{colour}"/>
+<text x="{end:.0}" y="{base}">{ratio:.2}</text>"#
+            )?;
+        }
+        let (title, caption, height) = (self.title, bottom + 16, bottom + 28);
+        Ok(format!(
+            r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 760 {height}" width="760" font-family="sans-serif" font-size="14">
+<rect width="100%" height="100%" fill="white"/>
+<text x="16" y="26" font-weight="bold">{title}</text>
+{parts}<path d="M{one} 40V{bottom}" stroke="black" stroke-dasharray="3"/>
+<text x="{one}" y="{caption}" text-anchor="middle">as fast as the peer</text>
+</svg>
+"#
+        ))
+    }
+}
+
+impl Source {
+    fn ratio(&self, tables: &str) -> Result<f64> {
+        match *self {
+            Self::Aim(work) => figure(tables, work, 3),
+            Self::Lines(ours, peer) => Ok(figure(tables, ours, 1)? / figure(tables, peer, 1)?),
+        }
+    }
+}
+
+/// The number that stands `offset` cells to the right of the cell `name`.
+fn figure(tables: &str, name: &str, offset: usize) -> Result<f64> {
+    let cell = tables.lines().find_map(|line| {
+        line.split('|').map(str::trim).skip_while(|cell| *cell != name).nth(offset)
+    });
+    let number = cell.and_then(|cell| cell.split(' ').next()?.replace(',', "").parse().ok());
+    number.with_context(|| format!("{TABLES}: has no figure for {name:?}; run that section"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_charts_of_the_manual_show_its_tables() -> Result<()> {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let tables = fs::read_to_string(root.join(TABLES))?;
+        for chart in &CHARTS {
+            let stored = fs::read_to_string(root.join(chart.file))?;
+            assert_eq!(stored, chart.draw(&tables)?, "run `cargo xtask bench charts`");
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn a_line_without_a_figure_is_named() {
+        let tables = "| puts | etcd: no figure | 9 /s | | |\n| n | ours | 1,200 MB/s |\n| n | peer | 400 MB/s |";
+        assert_eq!(Source::Lines("ours", "peer").ratio(tables).ok(), Some(3.0));
+        assert!(Source::Aim("puts").ratio(tables).is_err_and(|it| it.to_string().contains("puts")));
+    }
+}

@@ -1,6 +1,6 @@
 //! What is counted, in the text format of Prometheus. A registry per node, not per process.
 //!
-//! `docs/reference/metrics.md` lists each metric. A test compares that list with the answer of a node.
+//! `docs/reference/metrics.md` lists each metric. A test makes its tables from the answer of a node.
 
 use crate::{host::Host, house::House};
 use althing_backup::schedule::Status;
@@ -115,13 +115,13 @@ pub(crate) async fn render(host: Arc<Host>, check: ReadCheck) -> Result<String> 
 
 fn register_requests(registry: &mut Registry, host: &Host) {
     let metrics = &host.metrics;
-    registry.register("requests", "Requests by operation and result", metrics.requests.clone());
+    registry.register("requests", "Requests that were answered", metrics.requests.clone());
     registry.register(
         "request_seconds",
         "Time from a request's admission to its answer",
         metrics.latency.clone(),
     );
-    registry.register("connections", "Connections open", metrics.connections.clone());
+    registry.register("connections", "Open connections", metrics.connections.clone());
     registry.register(
         "connections_refused",
         "Connections closed because there were too many",
@@ -130,7 +130,7 @@ fn register_requests(registry: &mut Registry, host: &Host) {
     for (name, help, permits) in [
         ("requests_in_flight", "Requests under way", &host.admission.requests),
         ("jobs_polls", "Polls of workers that wait at this node", &host.admission.polls),
-        ("streams_open", "Streams that are open", &host.admission.streams),
+        ("streams_open", "Open streams", &host.admission.streams),
     ] {
         registry.register(name, help, ConstGauge::new(permits.in_use() as f64));
     }
@@ -142,7 +142,7 @@ fn register_care(registry: &mut Registry, house: Option<Arc<House>>, backups: Op
     };
     if let Some(house) = house {
         gauge("needs", "Things that need a person", house.needs.len() as u64);
-        gauge("voters_spare", "Voters that may still fail", house.spare);
+        gauge("voters_spare", "Voters that may fail before writes stop", house.spare);
     }
     if let Some(backups) = backups {
         let seconds = backups.last.as_ref().map_or(0, |last| last.time_us / 1_000_000);
@@ -203,7 +203,7 @@ fn register_jobs(registry: &mut Registry, jobs: &JobsOverview) {
     let slots = present.clone().map(|worker| u64::from(worker.slots));
     for (name, help, number) in [
         ("jobs_workers", "Workers that are not away", present.count() as u64),
-        ("jobs_slots", "Jobs that these workers can run at once", slots.sum()),
+        ("jobs_slots", "Jobs that present workers can run at once", slots.sum()),
         ("jobs_stuck", "Queued jobs that wait until a person acts", stuck.sum()),
     ] {
         registry.register(name, help, ConstGauge::new(number.cast_signed()));

@@ -21,6 +21,8 @@ mod damaged;
 mod disks;
 mod entries;
 mod extensions;
+#[path = "../common/generated.rs"]
+mod generated;
 mod history;
 mod jobs;
 mod killed;

@@ -6,13 +6,18 @@ mod access;
 mod cluster;
 #[path = "../common/mod.rs"]
 mod common;
+#[path = "../common/generated.rs"]
+mod generated;
+mod help;
 mod http;
 mod links;
 #[path = "../faults/machine.rs"]
 mod machine;
+mod mentions;
 mod model;
 #[path = "../manual/page.rs"]
 mod page;
+mod reference;
 
 use cluster::Cluster;
 use common::{User, until};

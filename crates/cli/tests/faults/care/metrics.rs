@@ -1,6 +1,6 @@
 //! A node's output for the programs that watch it: metrics as the docs list them, and diagnostics as JSON.
 
-use crate::{capsules::alone, common::User};
+use crate::{capsules::alone, common::User, generated::assert_current};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
@@ -8,27 +8,45 @@ use std::{
     io::{BufRead, BufReader},
 };
 
-const LIST: &str = include_str!("../../../../../docs/reference/metrics.md");
 const DASHBOARD: &str = include_str!("../../../../../docs/grafana.json");
 
-/// Names and types in the tables of the docs.
-fn documented() -> BTreeMap<String, String> {
-    let row = |line: &str| {
-        let (name, rest) = line.strip_prefix("| `")?.split_once("` | ")?;
-        let kind = rest.split_once(" | ")?.0;
-        Some((name.to_owned(), kind.to_owned()))
-    };
-    LIST.lines().filter_map(row).collect()
+/// The tables of the page, each with the beginnings of its names. A metric stands in the last table that fits.
+const TABLES: [(&str, &[&str]); 6] = [
+    ("Realm and log", &[""]),
+    ("Requests", &["request", "connections", "streams"]),
+    ("Programs and actors", &["realm_guests", "realm_actors"]),
+    ("Capsules", &["capsules"]),
+    ("Jobs", &["jobs"]),
+    ("Readings", &["reading"]),
+];
+
+/// The tables for an answer of `/metrics`. They have no values, so each run gives the same text.
+fn tables(text: &str) -> String {
+    let mut rows = TABLES.map(|_| BTreeMap::new());
+    for family in text.split("# HELP althing_").skip(1) {
+        let (name, _) = family.split_once(' ').unwrap();
+        let fits = |(_, starts): &(_, &[&str])| starts.iter().any(|start| name.starts_with(start));
+        rows[TABLES.iter().rposition(fits).unwrap()].insert(name, row(family));
+    }
+    let mut made = String::new();
+    for ((heading, _), rows) in TABLES.iter().zip(rows) {
+        made += &format!("\n## {heading}\n\n| metric | type | meaning |\n|---|---|---|\n");
+        made.extend(rows.into_values());
+    }
+    made
 }
 
-/// Names and types in an answer of `/metrics`. A counter has the name of its samples.
-fn served(text: &str) -> BTreeMap<String, String> {
-    let family = |line: &str| {
-        let (name, kind) = line.strip_prefix("# TYPE ")?.split_once(' ')?;
-        let ending = if kind == "counter" { "_total" } else { "" };
-        Some((format!("{name}{ending}"), kind.to_owned()))
-    };
-    text.lines().filter_map(family).collect()
+/// `family` has the rest of a line of help, a line with the type, and samples. A counter has the name of its samples.
+fn row(family: &str) -> String {
+    let mut lines = family.lines();
+    let (name, help) = lines.next().unwrap().split_once(' ').unwrap();
+    let kind = lines.next().unwrap().strip_prefix(&format!("# TYPE althing_{name} ")).unwrap();
+    let ending = if kind == "counter" { "_total" } else { "" };
+    let pairs = lines.next().and_then(|sample| sample.split_once('{')).unwrap_or_default().1;
+    let labels = pairs.split(',').filter_map(|pair| pair.split_once('='));
+    let labels = Vec::from_iter(labels.map(|(label, _)| format!("`{label}`"))).join(", ");
+    let labels = if labels.is_empty() { labels } else { format!(" Labels: {labels}.") };
+    format!("| `althing_{name}{ending}` | {kind} | {help}{labels} |\n")
 }
 
 fn metrics_named(text: &str) -> impl Iterator<Item = &str> {
@@ -46,27 +64,13 @@ async fn the_docs_list_each_metric_and_the_dashboard_uses_no_other() {
     machine.user.says(&["kv", "put", "/readings/garden/shed/temperature", &reading.to_string()]);
     let text = String::from_utf8(machine.http().send("/metrics", &[]).ok()).unwrap();
 
-    let (documented, served) = (documented(), served(&text));
-    let missing = |from: &BTreeMap<String, String>, all: &BTreeMap<String, String>| {
-        let lacks = |(name, kind): &(String, String)| from.get(name) != Some(kind);
-        all.clone().into_iter().filter(lacks).collect::<Vec<_>>()
-    };
-    assert_eq!(
-        missing(&served, &documented),
-        [],
-        "in docs/reference/metrics.md, but not in /metrics"
-    );
-    assert_eq!(
-        missing(&documented, &served),
-        [],
-        "in /metrics, but not in docs/reference/metrics.md"
-    );
+    let page = assert_current("docs/reference/metrics.md", "care::metrics", &tables(&text));
 
     serde_json::from_str::<Value>(DASHBOARD).unwrap();
     assert!(metrics_named(DASHBOARD).count() > 20);
     let has_sample =
         |name: &str| text.lines().any(|line| line.split([' ', '{']).next() == Some(name));
-    for name in metrics_named(DASHBOARD).chain(metrics_named(LIST)) {
+    for name in metrics_named(DASHBOARD).chain(metrics_named(&page)) {
         assert!(has_sample(name) || has_sample(&format!("{name}_count")), "{name} has no value");
     }
     for help in text.lines().filter(|line| line.starts_with("# HELP ")) {

@@ -1,0 +1,41 @@
+//! Reads the lists in the output of `--help`.
+
+use crate::common::User;
+
+/// One command or one option.
+pub(crate) struct Item {
+    /// The heading of its list, like `Commands`.
+    pub(crate) heading: String,
+    /// Like `put`, or `--data <DIR>`.
+    pub(crate) term: String,
+    pub(crate) text: String,
+}
+
+/// The help of `althing WORDS`, if the binary has that command.
+pub(crate) fn ask(user: &User, words: &[&str]) -> Option<String> {
+    let ran = user.command(words).arg("--help").env("COLUMNS", "100").output().unwrap();
+    ran.status.success().then(|| String::from_utf8(ran.stdout).unwrap())
+}
+
+/// The items of all lists, without the examples and the text behind them.
+pub(crate) fn items(help: &str) -> Vec<Item> {
+    let (mut items, mut heading) = (Vec::<Item>::new(), "");
+    for line in help.lines().take_while(|line| *line != "Examples:") {
+        let text = line.trim();
+        match line.len() - line.trim_start().len() {
+            _ if text.is_empty() => {}
+            0 => heading = text.trim_end_matches(':'),
+            indent if indent == 2 || indent == 6 && text.starts_with("--") => {
+                let (term, text) = text.split_once("  ").unwrap_or((text, ""));
+                let [heading, term, text] = [heading, term, text.trim()].map(str::to_owned);
+                items.push(Item { heading, term, text });
+            }
+            _ => {
+                if let Some(item) = items.last_mut() {
+                    item.text = format!("{} {text}", item.text).trim_start().to_owned();
+                }
+            }
+        }
+    }
+    items
+}

@@ -1,0 +1,120 @@
+//! Commands that the manual mentions exist. The commands in its `sh` blocks run in other tests.
+
+use crate::{common::User, help, page};
+use std::collections::HashMap;
+
+/// These texts stand behind `althing` in stored or hashed bytes. They only look like commands.
+const MAGIC: [&str; 8] = [
+    "blobs 1",
+    "capsule id v1",
+    "capsule writer v1",
+    "durable1",
+    "funcs 1\\n",
+    "image 2\\n",
+    "key v1",
+    "outbox v1",
+];
+
+#[test]
+fn the_manual_mentions_only_commands_and_flags_that_exist() {
+    let (mut helps, mut wrong) = (Helps::new(), Vec::new());
+    for name in page::pages_in("docs").into_iter().chain(["README.md".to_owned()]) {
+        for words in commands(&page::read(&name)) {
+            let line = words.join(" ");
+            if !MAGIC.contains(&line.as_str())
+                && let Some(word) = helps.unknown(&words)
+            {
+                wrong.push(format!("{name}: `althing {line}`: no {word}"));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "not in --help:\n{}", wrong.join("\n"));
+}
+
+#[test]
+fn a_wrong_word_is_found_in_each_kind_of_code() {
+    let page = "Use `althing --data d kv\nputt` or `althing kv rm 'a --b' --json | jq --raw`.\n\
+                ```text\n$ sudo althing kv get KEY \\\n  --jsno # --c\n```\n```sh\nalthing d\n```\n";
+    let mut helps = Helps::new();
+    let found = Vec::from_iter(commands(page).into_iter().map(|words| helps.unknown(&words)));
+    assert_eq!(found, [Some("putt".to_owned()), None, Some("--jsno".to_owned())]);
+}
+
+/// The words behind `althing` of each command in inline code and in fences other than `sh`.
+fn commands(page: &str) -> Vec<Vec<String>> {
+    let mut lines = Vec::new();
+    for (place, part) in page.replace("\\\n", " ").split("```").enumerate() {
+        if place % 2 == 0 {
+            lines.extend(part.split('`').skip(1).step_by(2).map(without_quotes));
+        } else if !part.starts_with("sh\n") {
+            lines.extend(part.lines().skip(1).map(without_quotes));
+        }
+    }
+    let code = lines.iter().filter_map(|line| line.split(" #").next());
+    let command = |text: &str| {
+        let is_prefix = |word: &&str| ["$", "sudo"].contains(word) || word.contains('=');
+        let mut words = text.split_whitespace().skip_while(is_prefix);
+        (words.next()? == "althing").then(|| words.map(str::to_owned).collect())
+    };
+    code.flat_map(|line| line.split(['|', '&', ';', '(', ')'])).filter_map(command).collect()
+}
+
+/// A quoted text is a value, whatever it contains.
+fn without_quotes(line: &str) -> String {
+    ['\'', '"'].into_iter().fold(line.to_owned(), |line, quote| {
+        Vec::from_iter(line.split(quote).step_by(2)).join("VALUE")
+    })
+}
+
+/// Asks the binary for each help once.
+struct Helps {
+    user: User,
+    known: HashMap<String, Option<Vec<help::Item>>>,
+}
+
+impl Helps {
+    fn new() -> Self {
+        Self { user: User::new(), known: HashMap::new() }
+    }
+
+    fn of(&mut self, path: &[&str]) -> Option<&[help::Item]> {
+        let ask = || help::ask(&self.user, path).map(|text| help::items(&text));
+        self.known.entry(path.join(" ")).or_insert_with(ask).as_deref()
+    }
+
+    /// The first subcommand or long flag among `words` that the binary does not have.
+    fn unknown(&mut self, words: &[String]) -> Option<String> {
+        let mut path = Vec::new();
+        let words = words.iter().map(|word| word.trim_matches(['[', ']']));
+        let mut words = words.take_while(|word| !["--", "help"].contains(word));
+        while let Some(word) = words.next() {
+            let items = self.of(&path).unwrap();
+            if word.starts_with("--") {
+                let flag = word.split('=').next().unwrap();
+                let Some(option) = items.iter().find(|item| has_flag(item, flag)) else {
+                    return Some(flag.to_owned());
+                };
+                if flag == word && option.term.contains(" <") {
+                    words.next();
+                }
+            } else if word.starts_with('-') {
+                continue;
+            } else if path.is_empty() || items.iter().any(|item| item.heading == "Commands") {
+                // Behind a placeholder for a command, any flag may be right.
+                if !word.starts_with(|c: char| c.is_ascii_lowercase()) {
+                    return None;
+                }
+                path.push(word);
+                if self.of(&path).is_none() {
+                    return Some(word.to_owned());
+                }
+            }
+        }
+        None
+    }
+}
+
+fn has_flag(item: &help::Item, flag: &str) -> bool {
+    item.term.split([' ', '.', '[']).any(|word| word == flag)
+        || item.text.contains(&format!("[alias: {flag}]"))
+}

@@ -1,4 +1,4 @@
-//! The page: its checks, its tests in a real browser, and the picture in README.
+//! The page: its checks, its tests in a real browser, and the pictures of the manual.
 
 use crate::{
     Result,
@@ -44,17 +44,17 @@ pub(crate) fn script(name: &str, althing: &Path) -> Command {
     npm
 }
 
-/// Makes the picture in README anew.
+/// Makes the pictures of README and of the tutorial anew.
 pub(crate) fn screenshot() -> Result<()> {
     provide()?;
-    debian::provide(&["fonts-inter"], "the picture wants the font Inter: install it")?;
+    debian::provide(&["fonts-inter"], "the pictures want the font Inter: install it")?;
     install()?;
     build_programs()?;
     let althing = debug_althing()?;
     guests::build(&althing)?;
-    let picture = root().join("docs/pictures/house.png");
-    run(script("screenshot", &althing).arg("--").arg(&picture))?;
-    println!("{}", picture.display());
+    let pictures = root().join("docs/pictures");
+    run(script("screenshot", &althing).arg("--").arg(&pictures))?;
+    println!("{}", pictures.display());
     Ok(())
 }
 

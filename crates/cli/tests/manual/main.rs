@@ -71,6 +71,7 @@ pages! {
     upgrade: "docs/operate/upgrade.md",
     api: "docs/reference/api.md",
     configuration: "docs/reference/configuration.md",
+    tutorial: "docs/tutorial/README.md",
 }
 
 #[test]

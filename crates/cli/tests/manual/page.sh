@@ -5,7 +5,8 @@
 set -e
 running=
 answers=
-trap 'kill $running 2>/dev/null; wait' EXIT
+# A page may have ended its nodes itself.
+trap 'kill $running 2>/dev/null || true; wait' EXIT
 
 althing() {
     case " $* " in
@@ -20,6 +21,7 @@ althing() {
     *" extension install "* | *" extension grant "*) answered "$@" ;;
     *" job install photo-thumbnails ") timeout 300 althing job install "$HOME/target/tasks/$3.wasm" ;;
     *" up --data "*" --board simulated "*) with_interpreter "$@" ;;
+    *" init --data "*" --board simulated "*) with_sensor "$@" ;;
     # Here `worker` names a role, not the command.
     *" role "* | *" --role "*) timeout 300 althing "$@" ;;
     *" worker "* | *" job watch ") in_background althing "$@" ;;
@@ -37,14 +39,26 @@ deploy() {
     done
 }
 
-# Starts a node with the interpreter for Python, and marks the shipped plugins as installed, so that none is built.
+# Starts a node with the interpreter for Python, and without plugins.
 with_interpreter() {
     command althing init --data "$3" >/dev/null
-    mkdir -p "$3/plugins/interpreters" "$HOME/target/plugins/compiled"
-    ln -s "$HOME/target/plugins/python.wasm" "$3/plugins/interpreters/"
-    ln -s "$HOME/target/plugins/compiled" "$3/compiled-plugins"
-    ls "$HOME/target/plugin-sources/" | sed 's/\.py$//' >"$3/plugins/installed-once"
+    give_interpreter "$3"
     in_background althing "$@"
+}
+
+# Makes a realm whose node has the plugin of one sensor.
+with_sensor() {
+    command althing "$@"
+    give_interpreter "$3"
+    cp "$HOME/target/plugin-sources/dht22.py" "$3/plugins/"
+}
+
+# Gives a data directory the interpreter for Python, and marks the shipped plugins as installed, so that none is built.
+give_interpreter() {
+    mkdir -p "$1/plugins/interpreters" "$HOME/target/plugins/compiled"
+    ln -s "$HOME/target/plugins/python.wasm" "$1/plugins/interpreters/"
+    ln -s "$HOME/target/plugins/compiled" "$1/compiled-plugins"
+    ls "$HOME/target/plugin-sources/" | sed 's/\.py$//' >"$1/plugins/installed-once"
 }
 
 copy_built() {

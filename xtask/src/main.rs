@@ -47,7 +47,7 @@ Usage: cargo xtask COMMAND
                   makes binaries, Debian packages, man pages, SBOMs and checksums in target/dist, for
                   both processors or for one, and runs a node with each binary; --binary packs a
                   binary that is built already, with the althing-models beside it
-  screenshot      makes docs/pictures/*.png, the pictures of README and the tutorial, from real nodes
+  screenshot      makes docs/pictures/*.png, the pictures of README and the tutorial, anew
   bench [ARGS]    prints the aims, and then all other figures; `bench --help` lists the sections
   sim [ARGS]      runs the cluster in simulation, with faults drawn from seeds; `sim --help`
   soak [--minutes N] [--seed N] [--binary FILE] [--released FILE]

@@ -21,7 +21,7 @@ dd small { display: block; font-size: .875rem }
 
 
 def render(text: str) -> str:
-    """The page. ``text`` is JSON, as ``docs/guides/sensors/plugins.md`` describes it."""
+    """The page. ``text`` is JSON, as ``docs/guides/sensors/writing-plugins.md`` says."""
     house = json.loads(text)
     groups = groupby(house["readings"], lambda one: (one["node"], one["plugin"]))
     sections = "".join(section(*names, list(readings)) for names, readings in groups)

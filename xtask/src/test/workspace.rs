@@ -21,8 +21,9 @@ const SLOW: [&str; 10] = [
 ];
 
 /// Programs that the slow tests run, each with an argument that does nothing, and with its package of Debian.
-const PROGRAMS: [(&str, &str, &str); 3] = [
+const PROGRAMS: [(&str, &str, &str); 4] = [
     ("curl", "--version", "curl"),
+    ("pgrep", "--version", "procps"),
     ("prometheus", "--version", "prometheus"),
     ("script", "--version", "bsdutils"),
 ];

@@ -216,7 +216,7 @@ async fn a_node_that_runs_and_a_member_that_is_none() {
     let options = three.options();
     let running = repair(&options, &[], true).await.unwrap_err();
     assert_eq!(running.kind, Kind::Unavailable, "{running}");
-    let Three { dir: _dir, first, third, .. } = three;
+    let Three { dir: _dir, first, second, third } = three;
     end(third).await;
     // No member sends its state to an unknown key.
     let mut stranger = options.clone();
@@ -224,9 +224,12 @@ async fn a_node_that_runs_and_a_member_that_is_none() {
     let refused = repair(&stranger, &[], true).await.unwrap_err();
     assert!(refused.message.contains("belongs to no member"), "{refused}");
     run(&first, sys::member_remove(3)).await;
+    // Until the Raft membership has changed too, a member admits the key, and then closes that connection.
+    for node in [&first, &second] {
+        let is_gone = async || node.core.cluster.links.directory().peer(3).is_err();
+        until("the end of the membership", is_gone).await;
+    }
     let refused = repair(&options, &[], true).await.unwrap_err();
-    // The message depends on the member that answers first, and on its Raft membership.
-    let words = ["no member any more", "was member 3 until", "or that membership has ended"];
-    assert!(words.iter().any(|words| refused.message.contains(words)), "{refused}");
+    assert!(refused.message.contains("was member 3 until"), "{refused}");
     end(first).await;
 }

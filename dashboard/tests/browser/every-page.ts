@@ -18,6 +18,9 @@ const PAGES: [hash: string, words: string][] = [
   ["#/nowhere", "There is no such page."],
 ];
 
+const FIRST_PAINT_MS = 500;
+const ROUNDS_MAX = 10;
+
 export function everyPage(world: World): void {
   for (const size of Object.keys(SIZES) as Size[]) {
     describe(`on a ${size}`, () => {
@@ -56,7 +59,20 @@ export function everyPage(world: World): void {
     });
   }
 
-  // A time would measure the other work of this machine. `size.test.ts` bounds the bytes.
+  test("the first paint comes at once", async () => {
+    const context = await visitor(world.browser, "phone");
+    const page = await openIn(context, world.home);
+    const paints: number[] = [];
+    // Others may use this machine, too: the page is as quick as in its best round.
+    while (paints.length < ROUNDS_MAX && !paints.some((ms) => ms < FIRST_PAINT_MS)) {
+      await page.reload();
+      await page.locator("h1").waitFor();
+      paints.push(await page.evaluate(firstPaint));
+    }
+    assert.ok(Math.min(...paints) < FIRST_PAINT_MS, `${paints} ms`);
+    await context.close();
+  });
+
   test("the first paint waits for one answer of the node, and for no further script", async () => {
     const context = await visitor(world.browser, "phone");
     const page = await openIn(context, world.home);
@@ -69,7 +85,7 @@ export function everyPage(world: World): void {
     });
     await page.reload({ waitUntil: "commit" });
     await page.locator("nav a").first().waitFor();
-    assert.ok(await page.evaluate(firstPaint));
+    assert.ok((await page.evaluate(firstPaint)) > 0);
     await context.close();
   });
 
@@ -91,11 +107,12 @@ export function everyPage(world: World): void {
   });
 }
 
-/** Runs in the page, and ends with the first paint that shows something. */
-function firstPaint(): Promise<boolean> {
+/** Runs in the page, waits for the first paint that shows something, and gives its time. */
+function firstPaint(): Promise<number> {
   return new Promise((resolve) => {
     new PerformanceObserver((paints) => {
-      if (paints.getEntriesByName("first-contentful-paint").length > 0) resolve(true);
+      const [paint] = paints.getEntriesByName("first-contentful-paint");
+      if (paint) resolve(paint.startTime);
     }).observe({ type: "paint", buffered: true });
   });
 }

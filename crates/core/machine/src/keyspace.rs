@@ -1,5 +1,5 @@
 //! Keyspaces that `sys` keeps for the machine. A dot is no part of a program's id, so no program
-//! can name them; the bytes are described in `docs/formats.md`.
+//! can name them; the bytes are described in `docs/internals/stored-formats.md`.
 
 use althing_protocol::{Error, Result, SYS};
 use althing_state::Key;

@@ -54,20 +54,37 @@ pub(crate) fn package(althing: &Path, project: &Path, out: &Path) -> Result<Path
 
 /// The unit tests of the guests that are not in Rust. Cargo runs those of the others.
 pub(crate) fn other_tests(althing: &Path) -> Result<Vec<(Runner, Command)>> {
-    let test = |project: PathBuf| {
+    let plugins =
+        projects_in("plugins")?.into_iter().filter(|plugin| plugin.join("tests").is_dir());
+    let mut tests = Vec::new();
+    for project in projects()?.into_iter().chain(plugins) {
         let has = |file| project.join(file).is_file();
-        let runner = match (has("app.py"), has("app.js")) {
-            (true, _) => Runner::Python,
-            (_, true) => Runner::Node,
-            _ => return None,
+        let (runner, project) = match (has("app.py"), has("app.js")) {
+            (true, _) => (Runner::Python, project),
+            (_, true) => (Runner::Node, scratch_copy(&project)?),
+            _ => continue,
         };
         let mut test = tool(althing);
         test.args(["test", "--unit"]).arg(project);
-        Some((runner, test))
-    };
-    let plugins =
-        projects_in("plugins")?.into_iter().filter(|plugin| plugin.join("tests").is_dir());
-    Ok(projects()?.into_iter().chain(plugins).filter_map(test).collect())
+        tests.push((runner, test));
+    }
+    Ok(tests)
+}
+
+/// A copy of `project` for npm to write into. The binary embeds `packages/`, so a new `node_modules` there
+/// would make cargo build the binary again.
+fn scratch_copy(project: &Path) -> Result<PathBuf> {
+    let scratch = root().join("target/tmp/unit").join(project.file_name().unwrap_or_default());
+    // The project finds `sdk` and `wit` by relative paths, so the copy lies as deep as the project.
+    let copy = scratch.join(project.strip_prefix(root()).unwrap_or(project));
+    let emptied = if scratch.exists() { fs::remove_dir_all(&scratch) } else { Ok(()) };
+    emptied
+        .and_then(|()| fs::create_dir_all(&copy))
+        .and_then(|()| symlink(root().join("sdk"), scratch.join("sdk")))
+        .and_then(|()| symlink(root().join("wit"), scratch.join("wit")))
+        .map_err(|error| format!("{}: {error}", scratch.display()))?;
+    run(Command::new("cp").arg("-RT").arg(project).arg(&copy))?;
+    Ok(copy)
 }
 
 /// The scenarios of actors, `packages/guests/NAME/tests/*.yaml`, each with its component.
@@ -112,7 +129,7 @@ pub(crate) fn cargo_in(workspace: &str) -> Command {
     cargo
 }
 
-/// What `project` becomes in the directory `out`.
+/// The component of `project` in the directory `out`.
 pub(crate) fn component(project: &Path, out: &Path) -> PathBuf {
     out.join(project.file_name().unwrap_or_default()).with_extension("wasm")
 }

@@ -18,8 +18,8 @@ pub(crate) async fn provide() -> Result<PathBuf> {
     let (program, folder) = (Program::default(), own_folder());
     let found = program.find().await;
     // In the folder of cargo, the sources may have changed since the last build.
-    if found.is_ok() && !is_of_cargo(&folder) {
-        return found;
+    if let (Ok(path), false) = (&found, is_of_cargo(&folder)) {
+        return Ok(path.clone());
     }
     let Some(mut cargo) = checkout().and_then(|checkout| cargo(checkout, &folder)) else {
         return found.map_err(|_| refusal(&folder, "this binary cannot build it"));

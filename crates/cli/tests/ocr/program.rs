@@ -43,3 +43,20 @@ fn each_fault_of_the_program_is_named_and_a_receipt_waits_for_the_remedy() {
     until("the receipt's text", || (text().trim_end() == TEXT).then_some(()));
     assert!(user.json(&["models", "list"])["lack"].is_null());
 }
+
+#[test]
+fn the_remedy_for_a_missing_program_names_the_model_that_the_work_needs() {
+    let mut user = User::new();
+    // A hard link gives the binary a folder without the program, and saves a slow copy.
+    let folder = tempfile::tempdir_in(user.binary.parent().unwrap()).unwrap();
+    let alone = folder.path().join("althing");
+    fs::hard_link(&user.binary, &alone).unwrap();
+    user.binary = alone;
+    let _node = user.up_with(&[]);
+    let file = user.file(&Sample::of(RECEIPT).pdf());
+    let remedy = |model: &str| format!("run `althing models install {model}` on that machine");
+    user.is_refused(&["ocr", &file], "conflict", &remedy("ocr"));
+    user.is_refused(&["search", "bread"], "conflict", &remedy("embeddings"));
+    user.is_refused(&["ai", "embed", "bread"], "conflict", &remedy("embeddings"));
+    assert!(user.says(&["models", "list"]).contains(&remedy("NAME")));
+}

@@ -54,8 +54,8 @@ impl Embeddings {
     pub(crate) async fn of(&self, texts: &[&str], read: Freshness) -> Result<(u64, Vec<Meaning>)> {
         let _place = self.queue.enter(EMBEDDINGS.title)?;
         let (texts, cuts): (_, Vec<_>) = texts.iter().map(|text| beginning(text)).unzip();
-        let (question, member) = (Question { texts, read }, self.runner.choose(&RUNNERS).await?);
-        let realm = self.runner.capsules.realm();
+        let member = self.runner.choose(&RUNNERS, EMBEDDINGS.name).await?;
+        let (question, realm) = (Question { texts, read }, self.runner.capsules.realm());
         let mut meanings = match member == realm.me() {
             true => self.here(question).await?,
             false => RUNNERS.ask(realm, member, encode(&question)?, ANSWER_WAIT).await?,

@@ -23,17 +23,17 @@ pub struct Runner {
 }
 
 impl Runner {
-    /// This node if it can run models, else one of the `others`.
+    /// This node if it can run models, else one of the `others`. A remedy names the `model`.
     ///
     /// # Errors
-    /// Those of [`Program::find`] if this node should run models; else those of [`Others::find`].
-    pub async fn choose(&self, others: &Others) -> Result<u64> {
+    /// `conflict` if this node should run models and lacks the program; else those of [`Others::find`].
+    pub async fn choose(&self, others: &Others, model: &str) -> Result<u64> {
         let realm = self.capsules.realm();
         let mut lack = None;
         if self.runs_models {
             match self.program.find().await {
                 Ok(_) => return Ok(realm.me()),
-                Err(error) => lack = Some(error),
+                Err(fault) => lack = Some(self.program.refusal(&fault, model)),
             }
         }
         let found = others.find::<String>(realm, |_| true).await;
@@ -43,7 +43,7 @@ impl Runner {
     /// The answer to a member that asks for an offer of `model`.
     pub async fn offer(&self, model: &Model) -> Result<Bytes> {
         if self.runs_models {
-            self.program.find().await?;
+            self.program.find().await.map_err(|fault| self.program.refusal(&fault, model.name))?;
         }
         encode(&self.runs_models.then_some(model.title))
     }

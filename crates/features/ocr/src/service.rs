@@ -77,8 +77,8 @@ impl Ocr {
 
     pub(crate) async fn read(&self, question: &Question, file: Queued) -> Result<OcrOutput> {
         let realm = self.runner.capsules.realm();
-        let member =
-            self.runner.choose(&READERS).await.map_err(|error| error.at(&question.name))?;
+        let member = self.runner.choose(&READERS, OCR.name).await;
+        let member = member.map_err(|error| error.at(&question.name))?;
         if member == realm.me() {
             return self.read_here(question, file).await;
         }

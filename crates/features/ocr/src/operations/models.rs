@@ -146,6 +146,7 @@ async fn list(runner: Arc<Runner>, context: Context, _: ListModelsInput) -> Resu
             installed: model.is_installed(&runner.capsules, context.read).await?,
         });
     }
-    let lack = runner.choose(&READERS).await.err().map(|error| error.message);
+    // The lack is that of all models, so the remedy leaves the choice to the person.
+    let lack = runner.choose(&READERS, "NAME").await.err().map(|error| error.message);
     Ok(Models { models, lack })
 }

@@ -29,7 +29,8 @@ pub(super) struct Worker {
 impl Worker {
     /// `model` is the name of the model that the worker will load.
     pub(super) async fn start(program: &Program, model: &str) -> Result<Self> {
-        let mut child = program.start(model).await?;
+        let mut child =
+            program.start(model).await.map_err(|fault| program.refusal(&fault, model))?;
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (input, output) = pipes.ok_or_else(|| Error::internal("worker: has no pipes"))?;
         Ok(Self { child, input, output })

@@ -4,7 +4,6 @@ use althing_models_wire::{GREETING, PROGRAM};
 use althing_protocol::{Error, Result};
 use std::{
     env::{self, consts::ARCH},
-    fmt::Display,
     io,
     os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
@@ -40,10 +39,10 @@ impl Program {
     /// The path of the program, if the program runs and fits this version.
     ///
     /// # Errors
-    /// `conflict`, with the remedy.
-    pub async fn find(&self) -> Result<PathBuf> {
+    /// The fault of the program, like "is missing".
+    pub async fn find(&self) -> Result<PathBuf, String> {
         let path = self.path();
-        let file = tokio::fs::metadata(&path).await.map_err(|error| self.unfit(&path, &error))?;
+        let file = tokio::fs::metadata(&path).await.map_err(fault)?;
         let identity = Some((file.ino(), file.ctime(), file.ctime_nsec()));
         let mut checked = self.checked.lock().await;
         if *checked != identity {
@@ -54,16 +53,15 @@ impl Program {
     }
 
     /// Starts the program, and takes its greeting. Dropping the child kills the process.
-    pub(super) async fn start(&self, argument: &str) -> Result<Child> {
-        let path = self.path();
-        let mut child = spawn(&path, argument).map_err(|error| self.unfit(&path, &error))?;
+    pub(super) async fn start(&self, argument: &str) -> Result<Child, String> {
+        let mut child = spawn(&self.path(), argument).map_err(fault)?;
         let mut greeting = [0; GREETING.len()];
         if let Some(output) = &mut child.stdout {
             // After a failed read, the comparison fails too.
             let _ = timeout(GREETING_WAIT, output.read_exact(&mut greeting)).await;
         }
         if greeting != GREETING.as_bytes() {
-            return Err(self.refusal(&path, "does not fit this version of althing"));
+            return Err("does not fit this version of althing".into());
         }
         Ok(child)
     }
@@ -77,23 +75,25 @@ impl Program {
         })
     }
 
-    fn unfit(&self, path: &Path, error: &io::Error) -> Error {
-        match error.kind() {
-            io::ErrorKind::NotFound => self.refusal(path, "is missing"),
-            _ => self.refusal(path, format!("does not start ({error})")),
-        }
-    }
-
+    /// The install of any model builds the program, so the remedy names the `model` that the work needs.
     /// The extension `receipts` knows this error by its first words, and keeps its work queued.
-    fn refusal(&self, path: &Path, reason: impl Display) -> Error {
+    pub(crate) fn refusal(&self, fault: &str, model: &str) -> Error {
+        let path = self.path();
         let remedy = match self.named {
-            Some(_) => "correct ai.program in the node's host.toml, or replace that file",
-            None => {
-                "run `althing models install ocr` on that machine, or put the program of the same release there"
-            }
+            Some(_) => "correct ai.program in the node's host.toml, or replace that file".into(),
+            None => format!(
+                "run `althing models install {model}` on that machine, or put the program of the same release there"
+            ),
         };
-        Error::conflict(format!("the program {PROGRAM} {reason}, at {}; {remedy}", path.display()))
+        Error::conflict(format!("the program {PROGRAM} {fault}, at {}; {remedy}", path.display()))
             .retry_after_ms(RETRY_AFTER_MS)
+    }
+}
+
+fn fault(error: io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::NotFound => "is missing".into(),
+        _ => format!("does not start ({error})"),
     }
 }
 

@@ -90,7 +90,11 @@ impl Turn {
         let work = async {
             let mut kept = match self.slot.take_if(|kept| kept.worker.is_alive()) {
                 Some(kept) => Kept { timer: JoinSet::new(), ..kept },
-                None => Kept::start(&self.keeper).await?,
+                None => {
+                    let Keeper { runner, model, .. } = &self.keeper;
+                    let worker = Worker::start(&runner.program, model.name).await?;
+                    Kept { worker, open: None, has_model: false, timer: JoinSet::new() }
+                }
             };
             let result = work(&mut kept, self.keeper.clone()).await;
             self.keep(kept);
@@ -116,11 +120,6 @@ impl Turn {
 }
 
 impl Kept {
-    async fn start(keeper: &Keeper) -> Result<Self> {
-        let worker = Worker::start(&keeper.runner.program, keeper.model.name).await?;
-        Ok(Self { worker, open: None, has_model: false, timer: JoinSet::new() })
-    }
-
     async fn open(&mut self, file: &File) -> Result<Bytes> {
         let outline = self.worker.ask(Request::Open, slice::from_ref(&file.bytes)).await;
         self.open = outline.is_ok().then_some(file.hash);

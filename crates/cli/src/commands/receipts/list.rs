@@ -1,8 +1,13 @@
 //! The query: receipts as a table and as CSV.
 
-use super::{cell, check_range, currency, day, is_within, search, show, stored::Summary, unread};
+use super::{
+    FOLDER, SUMMARY, cell, check_range, currency, day, is_within, show, stored::Summary, unread,
+};
 use crate::{commands::readings::csv, prelude::*};
-use althing_vdfs::Entry;
+use althing_vdfs::{
+    api::{SearchInput, VDFS_SEARCH},
+    limits::PAGE_ITEMS_MAX,
+};
 use serde_json::Map;
 
 const COLUMNS: [&str; 9] =
@@ -67,8 +72,17 @@ impl Filter {
 /// The summaries that meet the filter, each with its `path`, by date.
 async fn find(remote: &Remote, filter: &Filter) -> Result<Vec<Answer<Summary>>> {
     check_range(filter.from.as_deref(), filter.to.as_deref())?;
-    let summary = |entry: Entry| Summary::of(&entry).filter(|receipt| filter.takes(receipt));
-    let mut receipts = search(remote, filter.equal_fields(), summary).await?;
+    let (metadata, limit) =
+        ([(SUMMARY.into(), filter.equal_fields())].into(), Some(PAGE_ITEMS_MAX));
+    let mut input = SearchInput { path: FOLDER.into(), metadata, limit, ..SearchInput::default() };
+    let mut receipts: Vec<Answer<Summary>> = Vec::new();
+    loop {
+        let page = remote.send(VDFS_SEARCH, &input).await?;
+        let summaries = page.entries.iter().filter_map(Summary::of);
+        receipts.extend(summaries.filter(|receipt| filter.takes(receipt)));
+        let Some(next) = page.next else { break };
+        input.after = Some(next);
+    }
     receipts.sort_by(|a, b| a.date.cmp(&b.date));
     Ok(receipts)
 }

@@ -16,12 +16,10 @@ use crate::prelude::*;
 use althing_operations::{Op, text::decode_base64};
 use althing_vdfs::{
     Entry,
-    api::{EntryInput, Piece, SearchInput, VDFS_GET_ENTRY, VDFS_SEARCH},
-    limits::PAGE_ITEMS_MAX,
+    api::{EntryInput, Piece, VDFS_GET_ENTRY},
 };
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::Map;
 
 const FOLDER: &str = "/receipts/";
 /// The namespace of the extension's summaries.
@@ -79,23 +77,6 @@ async fn entry(remote: &Remote, file: &str) -> Result<Entry> {
         }
         error
     })
-}
-
-/// The results of `pick` for the entries of the folder whose summary has these fields.
-async fn search<T>(
-    remote: &Remote,
-    summary: Map<String, Value>,
-    pick: impl Fn(Entry) -> Option<T>,
-) -> Result<Vec<T>> {
-    let (metadata, limit) = ([(SUMMARY.into(), summary)].into(), Some(PAGE_ITEMS_MAX));
-    let mut input = SearchInput { path: FOLDER.into(), metadata, limit, ..SearchInput::default() };
-    let mut picked = Vec::new();
-    loop {
-        let page = remote.send(VDFS_SEARCH, &input).await?;
-        picked.extend(page.entries.into_iter().filter_map(&pick));
-        let Some(next) = page.next else { return Ok(picked) };
-        input.after = Some(next);
-    }
 }
 
 /// All pieces of a capsule or a sidecar.

@@ -395,3 +395,16 @@ fn a_client_of_another_author_follows_the_formats() {
     let ran = std::process::Command::new("python3").arg(client).args(arguments).output().unwrap();
     assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
 }
+
+#[test]
+fn up_says_first_that_it_made_a_new_realm() {
+    let user = User::new();
+    let up = ["up", "--listen", "127.0.0.1:0"];
+    let mut node = user.start_for_people(&up);
+    let made = format!("Made a NEW, empty realm in {},", user.path("data").display());
+    assert!(node.text().starts_with(&made));
+    assert!(node.text().contains("--data"));
+    while !node.text().starts_with("Ctrl-C") {}
+    node.interrupt();
+    assert!(user.start_for_people(&up).text().starts_with("realm"));
+}

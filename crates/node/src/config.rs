@@ -305,7 +305,7 @@ impl Overrides {
             }
         }
         for (name, value) in &self.flags {
-            default_of(name)?;
+            default_of(split_entry(name).0)?;
             set(&mut table, name, value, &format!("setting {name}"))?;
         }
         // Each override was checked when it was set.
@@ -333,6 +333,25 @@ fn default_of(name: &str) -> Result<toml::Value> {
         let known = Vec::from_iter(known.keys().cloned()).join(", ");
         Error::invalid(format!("setting {name}: not known; known are {known}"))
     })
+}
+
+/// `node.labels` and `name` for `node.labels.name`. A key that names no entry of a map stays whole.
+fn split_entry(key: &str) -> (&str, Option<&str>) {
+    let split = key.match_indices('.').nth(1).map(|(at, _)| (&key[..at], Some(&key[at + 1..])));
+    split.filter(|(map, _)| default_of(map).is_ok_and(|it| it.is_table())).unwrap_or((key, None))
+}
+
+/// The value that the setting of `key` gets from `text`. An entry changes the map that `table` has.
+fn new_value(table: &toml::Table, key: &str, text: Option<&str>) -> Option<toml::Value> {
+    let (key, Some(entry)) = split_entry(key) else { return text.map(|text| value_of(key, text)) };
+    let old = key.split('.').try_fold(table, |it, name| it.get(name)?.as_table());
+    let mut map = old.cloned().unwrap_or_default();
+    let quoted = format!("{key}.{}", toml::Value::from(entry));
+    match text {
+        Some(text) => map.insert(entry.to_owned(), value_of(&quoted, text)),
+        None => map.remove(entry),
+    };
+    (!map.is_empty()).then(|| map.into())
 }
 
 /// The values of `settings` by `section.key`.
@@ -363,10 +382,11 @@ fn key_of_variable<'a>(known: &'a toml::Table, name: &str) -> Result<Option<&'a 
 
 /// Sets one key, and checks that its section still reads.
 fn set(table: &mut toml::Table, key: &str, value: &str, origin: &str) -> Result<()> {
-    let (section, name) = key.split_once('.').unwrap_or_default();
+    let (section, name) = split_entry(key).0.split_once('.').unwrap_or_default();
+    let value = new_value(table, key, Some(value));
     let keys = table.entry(section).or_insert_with(|| toml::Table::new().into()).as_table_mut();
     let keys = keys.ok_or_else(|| Error::invalid(format!("{origin}: {section} is no section")))?;
-    keys.insert(name.to_owned(), value_of(key, value));
+    keys.extend(value.map(|value| (name.to_owned(), value)));
     let read = Settings::deserialize(table.clone());
     read.map(drop).map_err(|error| Error::invalid(format!("{origin}: {error}")))
 }
@@ -423,8 +443,11 @@ pub(crate) fn file_with(set: &[(String, String)]) -> Result<String> {
 
 /// `text` with `value` for `key`. Without a value, the key becomes a comment with its default.
 fn with_setting(text: &str, key: &str, value: Option<&str>) -> Result<String> {
-    let (default, (section, name)) = (default_of(key)?, key.split_once('.').unwrap_or_default());
-    let line = value.map(|value| format!("{name} = {}", value_of(key, value)));
+    let (setting, _) = split_entry(key);
+    let default = default_of(setting)?;
+    let (section, name) = setting.split_once('.').unwrap_or_default();
+    let table = toml::from_str(text).map_err(|error| Error::invalid(parser_words(text, error)))?;
+    let line = new_value(&table, key, value).map(|value| format!("{name} = {value}"));
     edit::with_line(text, section, &line.unwrap_or_else(|| format!("# {name} = {default}")))
 }
 

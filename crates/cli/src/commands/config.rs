@@ -15,7 +15,7 @@ pub(crate) enum Command {
     },
     /// Check a value, and write it into the file. The comments of the file stay
     Set {
-        /// SECTION.KEY, like backup.to
+        /// SECTION.KEY, like backup.to; or one entry of a map, like node.labels.name
         key: String,
         /// A TOML value, or a text without quotes
         value: String,

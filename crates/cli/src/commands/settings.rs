@@ -19,7 +19,7 @@ pub(crate) struct Settings {
     /// pins) or simulated [default: none]
     #[arg(long, value_name = "KIND")]
     board: Option<String>,
-    /// Set a key of the configuration, like log.flush_wait_us=100; may be repeated
+    /// Set a key of the configuration, like node.labels.name=kitchen; may be repeated
     #[arg(long = "set", value_name = "SECTION.KEY=VALUE")]
     #[arg(value_parser = values::pair("SECTION.KEY=VALUE"))]
     set: Vec<(String, String)>,

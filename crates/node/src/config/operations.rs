@@ -1,6 +1,8 @@
 //! Shows and changes single settings: for a stopped node, and as operations of a running one.
 
-use super::{Backup, Config, Overrides, default_of, flat, read, variable, with_setting};
+use super::{
+    Backup, Config, Overrides, default_of, flat, read, split_entry, variable, with_setting,
+};
 use crate::{LOCAL, api, data_dir};
 use althing_backup::schedule::Schedule;
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
@@ -51,8 +53,10 @@ impl ConfigSetInput {
 
 impl Config {
     /// The setting `key` as the file has it now. `self` is the configuration in force.
+    /// For an entry of a map, gives the whole map.
     pub fn get(&self, ConfigGetInput { key }: ConfigGetInput) -> Result<Setting> {
         let next = Self::load(&self.dir, &self.overrides)?.settings;
+        let key = split_entry(&key).0.to_owned();
         let (default, own) = (default_of(&key)?, flat(&next)?.remove(&key));
         let needs_restart = flat(&self.settings)?.remove(&key) != own;
         let value = match own.as_ref().unwrap_or(&default) {
@@ -60,7 +64,7 @@ impl Config {
             value => value.as_str().map_or_else(|| value.to_string(), str::to_owned),
         };
         let Overrides { flags, environment, .. } = &self.overrides;
-        let flag = flags.iter().find(|it| it.0 == key).map(|_| "a flag".into());
+        let flag = flags.iter().find(|it| split_entry(&it.0).0 == key).map(|_| "a flag".into());
         let variable = environment.iter().find(|it| it.0 == variable(&key)).map(|it| it.0.clone());
         Ok(Setting { key, value, needs_restart, overridden_by: flag.or(variable) })
     }

@@ -220,3 +220,31 @@ fn a_value_adds_no_other_key() {
     let ai = althing_ai::Settings { model: value.into(), ..Default::default() };
     assert_eq!(settings.unwrap(), Settings { ai, ..Settings::default() });
 }
+
+#[test]
+fn a_dotted_key_changes_one_entry_of_a_map() {
+    let file = "[node]\nlabels = {gpu = 'yes'}\n";
+    let flags = [("node.labels.name", "2"), ("limits.subjects.role:guest", "5")];
+    let settings = load(file, &[], &flags).unwrap();
+    let labels = [("gpu".into(), "yes".into()), ("name".into(), "2".into())];
+    assert_eq!(settings.node.labels, BTreeMap::from(labels));
+    assert_eq!(settings.limits.subjects["role:guest"], 5);
+    assert!(refusal("", &[], &[("http.listen.port", "1")]).contains("http.listen.port: not known"));
+
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("host.toml");
+    fs::write(&path, file).unwrap();
+    let overrides = Overrides { file: Some(path.clone()), ..Overrides::default() };
+    let load = || Config::load(dir.path(), &overrides).unwrap();
+    let set = |key: &str, value: Option<&str>| {
+        let input = operations::ConfigSetInput { key: key.into(), value: value.map(Into::into) };
+        load().set(input).unwrap()
+    };
+    for (key, value) in flags {
+        assert!(set(key, Some(value)).needs_restart, "{key}");
+    }
+    assert_eq!(load().settings, settings);
+    assert_eq!(set("node.labels.gpu", None).value, "{ name = \"2\" }");
+    set("node.labels.name", None);
+    assert!(fs::read_to_string(&path).unwrap().contains("# labels = {}"));
+}

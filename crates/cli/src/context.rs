@@ -30,6 +30,9 @@ use std::{
 };
 
 const NODE: &str = "Which node";
+const TOKEN_REMEDY: &str = "a token can stand in for the missing grant. On a member where you have \
+    grants, run `althing token new NAME --grant '*/*' --out FILE`. Here, name that file with \
+    ALTHING_TOKEN_FILE or --token-file";
 
 /// An answer may take a compilation, or a flush of a slow disk.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(60);
@@ -89,6 +92,14 @@ impl Context {
 
     /// Ends a command. The files of the machine's node must stay with the node's user.
     pub(crate) fn conclude(&self, outcome: Outcome) -> Outcome {
+        // The realm's denial names only a grant, because the realm does not know how the caller came in.
+        if let Err(Stop::Failed(error)) = &outcome
+            && error.message.contains("who may grant runs")
+            && self.globals.token_file.is_none()
+            && self.globals.key.is_none()
+        {
+            self.out.note(TOKEN_REMEDY);
+        }
         match self.worked_in.get() {
             Some(data) => machine::conclude(data, outcome),
             None => outcome,

@@ -1,8 +1,7 @@
 //! Several machines as one realm: real processes, each with a home of its own.
 
-
-use althing_protocol::JoinToken;
 use crate::common::{Ran, Running, User, until};
+use althing_protocol::JoinToken;
 use serde_json::{Value, json};
 use std::{
     io::{Read as _, Write as _},
@@ -44,6 +43,8 @@ fn join(first: &User, member: u64) -> (User, Running) {
     assert_eq!(machine.json(&["status"])["member"], json!(member));
     let (code, _, message) = machine.fails(&["kv", "put", "/early", "1"]);
     assert_eq!((code, message.contains("althing grant key:")), (4, true), "{message}");
+    let denied = machine.run(&["kv", "put", "/early", "1"]);
+    assert!(denied.err.contains("ALTHING_TOKEN_FILE"), "{denied:?}");
     let local = format!("key:{}", said["local"].as_str().unwrap());
     assert!(said["grant"].as_str().unwrap().contains(&local), "{said}");
     first.says(&["grant", &local, "*/*"]);

@@ -14,6 +14,7 @@ use althing_protocol::v1;
 
 /// List the members of the realm and the invitations that are open
 #[derive(Debug, clap::Args)]
+#[command(after_help = "With -v, the table has the labels of each member too.")]
 pub(crate) struct Members {
     /// Include former members
     #[arg(long)]
@@ -83,7 +84,7 @@ pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
     let output = list(&remote, args.removed).await?;
     let names = Names::of(&remote).await;
     context.out.show(&output, || {
-        let mut parts = vec![listed(&output.members, &names)];
+        let mut parts = vec![listed(&output.members, &names, context.verbose())];
         let invites = &output.invites;
         parts.extend((!invites.is_empty()).then(|| invited(invites, &names)));
         parts.extend(output.unsettled.as_ref().map(|old| format!("This may be old: {old}")));
@@ -91,8 +92,8 @@ pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
     })
 }
 
-fn listed(members: &[MemberShown], names: &Names) -> String {
-    let text = Columns::of(members.iter())
+fn listed(members: &[MemberShown], names: &Names, has_labels: bool) -> String {
+    let mut columns = Columns::of(members.iter())
         .column("ID", |it| it.id)
         .column("NAME", |it| or_blank(names.find(&it.key)))
         .column("ROLE", |it| match it.removed {
@@ -103,10 +104,11 @@ fn listed(members: &[MemberShown], names: &Names) -> String {
         .column("BEHIND", |it| or_blank(it.live.as_ref().and_then(|live| live.behind)))
         .column("HEARD", |it| or_blank(it.live.as_ref().map(heard)))
         .column("PRIORITY", |it| it.priority)
-        .column("ADDRESS", |it| or_blank(it.address.as_ref()))
-        .column("LABELS", |it| output::labels(&it.labels))
-        .column("KEY", |it| short(&it.key))
-        .or("no members");
+        .column("ADDRESS", |it| or_blank(it.address.as_ref()));
+    if has_labels {
+        columns = columns.column("LABELS", |it| output::labels(&it.labels));
+    }
+    let text = columns.column("KEY", |it| short(&it.key)).or("no members");
     let unfit = Vec::from_iter(members.iter().filter_map(|member| {
         let why = member.live.as_ref()?.unfit.as_ref()?;
         Some(format!("member {} cannot lead: {why}", member.id))
@@ -292,7 +294,7 @@ pub(super) mod tests {
         let unheard = voter(5, 90, json!({"is": "voter", "silent_ms": 51_999}));
         let gone = MemberShown { removed: Some(9), ..member(3, "voter") };
         assert_eq!(
-            listed(&[leader, gone, silent, unheard], &Names::default()),
+            listed(&[leader, gone, silent, unheard], &Names::default(), true),
             "\
 ID  NAME  ROLE                NOW              BEHIND  HEARD               PRIORITY  ADDRESS  LABELS              KEY
 2         voter               leads            0       now                 100       pi:1     arch=arm64 gpu=yes  abababababab

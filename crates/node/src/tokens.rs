@@ -102,7 +102,8 @@ pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Oper
         ).example(json!({"name": "phone"})),
         Operation::local_action(
             api::TOKEN_REVOKE,
-            "Forgets a token of this node, or else ends one of every node, with its grants and roles.",
+            "Forgets a token of this node, or else ends one of every node, with its grants and roles. \
+             That needs sys/revoke and sys/role_remove too, and sys/grant if a grant is exclusive.",
             grant("token_revoke"),
             named("token_revoke"),
             with(&tokens, revoke),

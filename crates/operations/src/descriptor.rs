@@ -63,7 +63,7 @@ impl fmt::Display for GrantNeeded {
         }
         write!(f, "{}/{}", self.program, self.method)?;
         match &self.path {
-            Some(field) => write!(f, " at the path in {field}"),
+            Some(field) => write!(f, " at the path that the input gives ({field})"),
             None => Ok(()),
         }
     }

@@ -25,9 +25,10 @@ Records path, kind, size, time and mode of every file, but no contents. Does not
 second run writes only what changed, and deletes the records of files that are gone. If the program
 tagger is deployed, it gets the files too. Then you can query files by tag.
 
-With --contents, each file becomes a capsule at the prefix plus its path below the directory. The
-command replaces and deletes only the capsules that it has put from this directory. If it skips a
-file, the exit code is 1.";
+With --contents, each file becomes a capsule at the prefix plus its path below the directory. A
+changed file replaces the capsule that this command has put from this directory. If a capsule with
+other bytes came from elsewhere, the file is skipped, unless you add --replace. If the command skips
+a file, the exit code is 1.";
 const EXAMPLES: &str = "\
 Examples:
   althing ingest /usr/share/doc
@@ -70,10 +71,11 @@ pub(crate) struct Args {
     /// Put the files themselves, as capsules; a file that is gone stays in the realm
     #[arg(long, conflicts_with = "retag")]
     contents: bool,
-    /// With --contents: if a file is gone, delete its capsule with the sidecars
+    /// With --contents: if a file is gone, delete the capsule that it put, with the sidecars
     #[arg(long, requires = "contents")]
     delete: bool,
-    /// With --contents: let a file replace a capsule that came from elsewhere
+    /// With --contents: overwrite and take over capsules that this directory has not put, as after a
+    /// move of the directory. Changed files need no flag
     #[arg(long, requires = "contents")]
     replace: bool,
     /// Delete and replace even if most files are gone, or another folder has taken the place of theirs

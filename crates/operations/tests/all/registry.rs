@@ -282,3 +282,9 @@ fn freshness_as_json_and_as_text() {
         assert!(bad.parse::<Freshness>().is_err(), "{bad}");
     }
 }
+
+#[test]
+fn a_grant_names_the_field_that_holds_its_path() {
+    let grant = GrantNeeded::new("sys", "put").at("path");
+    assert_eq!(grant.to_string(), "sys/put at the path that the input gives (path)");
+}

@@ -6,7 +6,7 @@ use super::{
     inspect::{self, Inspected},
     packages::FOLDER,
 };
-use crate::{bundle, prelude::*, shipped::ShippedPackages};
+use crate::{bundle, prelude::*, service::machine::is_root, shipped::ShippedPackages};
 use althing_operations::task::spawn_blocking;
 use althing_packaging::{Built, Project, Tools, read_manifest};
 use std::path::{Path, PathBuf};
@@ -146,6 +146,17 @@ pub(super) async fn blocking<T: Send + 'static>(
 /// Where the package of `project` goes.
 pub(super) fn out(project: &Project) -> PathBuf {
     project.dir().join("build")
+}
+
+/// Warns root before the node builds its shipped packages unasked.
+pub(super) fn warn_of_apt(out: output::Output) -> Outcome {
+    if !is_root() || bundle::exists() {
+        return Ok(());
+    }
+    out.say(
+        "As root on Debian, the build installs missing compilers with apt-get. To avoid that, \
+         press Ctrl-C, and run the node as another user.",
+    )
 }
 
 /// The user's tools; what is done to them is said on stderr.

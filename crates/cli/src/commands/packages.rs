@@ -217,6 +217,7 @@ pub(super) async fn install_missing(remote: &Remote) -> Outcome {
     }
     let count = missing.len();
     remote.out.say(format!("\nBuilding {count} sample programs; the node serves meanwhile."))?;
+    super::build::warn_of_apt(remote.out)?;
     for (at, package) in missing.iter().enumerate() {
         let name = package.name;
         match bring(remote, package).await {

@@ -1,6 +1,6 @@
 //! `althing plugins`: what measures and shows on this machine.
 
-use super::build::{blocking, build_into, tools};
+use super::build::{blocking, build_into, tools, warn_of_apt};
 use crate::{
     bundle,
     commands::poll,
@@ -263,6 +263,7 @@ pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
     }
     let out = context.out;
     out.say("\nInstalling the plugins of the simulated board; the node serves meanwhile.")?;
+    warn_of_apt(out)?;
     let interpreter = OnceCell::new();
     for plugin in missing {
         let name = plugin.name;

@@ -26,7 +26,7 @@ pub(super) fn is_installed() -> bool {
     Path::new(UNIT_FILE).exists()
 }
 
-pub(super) fn is_root() -> bool {
+pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 

@@ -88,7 +88,8 @@ in_background() {
     printed=$(mktemp)
     command "$@" >"$printed" &
     running="$! $running"
-    until [ -s "$printed" ]; do
+    # The notice of a new realm comes before the node starts.
+    until grep -qvE '^(Made a NEW|If you meant|$)' "$printed"; do
         kill -0 $!
         sleep 0.1
     done

@@ -149,7 +149,7 @@ pub(super) fn out(project: &Project) -> PathBuf {
 }
 
 /// Warns root before the node builds its shipped packages unasked.
-pub(super) fn warn_of_apt(out: output::Output) -> Outcome {
+pub(super) fn warn_of_apt(out: Output) -> Outcome {
     if !is_root() || bundle::exists() {
         return Ok(());
     }

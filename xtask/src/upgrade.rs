@@ -1,7 +1,7 @@
-//! `cargo xtask test-upgrade`: the released binary and the present binary in one realm.
+//! `cargo xtask test-upgrade`: each released binary and the present binary in one realm.
 //!
-//! The tests are in `crates/cli/tests/faults/upgrade.rs`. The slow tier leaves them out,
-//! because they need a second build of everything.
+//! The tests are in `crates/cli/tests/faults/upgrade.rs` and below it. The slow tier leaves them
+//! out, because they need one more build of everything for each release.
 
 use crate::{
     Result,
@@ -14,33 +14,40 @@ use std::{
     process::Command,
 };
 
-/// The commit of the release.
-const RELEASE: &str = "6f6f575ca02a289ac11febedb3f7ef1ae3d98e50";
+const FIRST_RELEASE: &str = "6f6f575ca02a289ac11febedb3f7ef1ae3d98e50";
+/// The commit of each release, and the variable that names its binary to the tests.
+const RELEASES: [(&str, &str); 2] = [
+    (FIRST_RELEASE, "ALTHING_RELEASED"),
+    ("34baeae3cf3f62c1ff35c548bd3743539e8fd51e", "ALTHING_RELEASED_34BAEAE"),
+];
 /// The digits of the commit that name its worktree.
 const NAME_DIGITS: usize = 7;
 
-fn worktree() -> PathBuf {
-    root().join("target/released").join(&RELEASE[..NAME_DIGITS])
+fn worktree(commit: &str) -> PathBuf {
+    root().join("target/released").join(&commit[..NAME_DIGITS])
 }
 
-/// The released binary, if an earlier run has built it.
+/// The binary of the first release, if an earlier run has built it.
 pub(crate) fn built_release() -> Option<PathBuf> {
-    Some(worktree().join("target/debug/althing")).filter(|binary| binary.is_file())
+    Some(worktree(FIRST_RELEASE).join("target/debug/althing")).filter(|binary| binary.is_file())
 }
 
-/// Builds both binaries, and runs the tests.
+/// Builds all binaries, and runs the tests.
 pub(crate) fn test() -> Result<()> {
-    let worktree = worktree();
-    if !worktree.join(".git").exists() {
-        check_out(&worktree)?;
+    let mut binaries = Vec::new();
+    for (commit, variable) in RELEASES {
+        let worktree = worktree(commit);
+        if !worktree.join(".git").exists() {
+            check_out(commit, &worktree)?;
+        }
+        check_unchanged(commit, &worktree)?;
+        binaries.push((variable, build(&worktree)?));
     }
-    check_unchanged(&worktree)?;
-    let released = build(&worktree)?;
     guests::build(&debug_althing()?)?;
     run(cargo()
         .args(["test", "--locked", "--workspace", "--test", "faults"])
         .args(["--", "--ignored", "upgrade::"])
-        .env("ALTHING_RELEASED", released))
+        .envs(binaries))
 }
 
 fn git(dir: &Path) -> Command {
@@ -49,20 +56,20 @@ fn git(dir: &Path) -> Command {
     git
 }
 
-fn check_out(worktree: &Path) -> Result<()> {
-    if !works(git(&root()).args(["cat-file", "-e", RELEASE])) {
+fn check_out(commit: &str, worktree: &Path) -> Result<()> {
+    if !works(git(&root()).args(["cat-file", "-e", commit])) {
         return Err(format!(
-            "released commit {RELEASE}: git does not find it in this checkout; in a shallow clone, \
+            "released commit {commit}: git does not find it in this checkout; in a shallow clone, \
              run `git fetch --unshallow`; otherwise install git and clone the repository"
         ));
     }
     // If `target` was deleted, git still lists the worktree, and adds it again only by force.
-    run(git(&root()).args(["worktree", "add", "--force", "--detach"]).arg(worktree).arg(RELEASE))
+    run(git(&root()).args(["worktree", "add", "--force", "--detach"]).arg(worktree).arg(commit))
 }
 
 /// If the worktree has other sources than the release, the tests prove nothing.
-fn check_unchanged(worktree: &Path) -> Result<()> {
-    if works(git(worktree).args(["diff", "--quiet", RELEASE, "--"])) {
+fn check_unchanged(commit: &str, worktree: &Path) -> Result<()> {
+    if works(git(worktree).args(["diff", "--quiet", commit, "--"])) {
         return Ok(());
     }
     Err(format!(

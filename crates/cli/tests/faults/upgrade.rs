@@ -1,6 +1,9 @@
 //! Realms that the released binary made move over to the present binary, and to semantics 2.
 //!
 //! `cargo xtask test-upgrade` builds the released binary, and names it in `ALTHING_RELEASED`.
+//! Here, that is the first release, 6f6f575.
+
+mod second_release;
 
 use crate::{
     cluster::{Cluster, SHORT_LOG},
@@ -10,7 +13,11 @@ use crate::{
 };
 use althing_client::{Client, Endpoint};
 use serde_json::json;
-use std::{env, path::PathBuf, time::Duration};
+use std::{
+    env,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 /// Acknowledged writes between two steps of an upgrade, at least.
 const WRITES: u64 = 60;
@@ -56,8 +63,8 @@ impl Machine {
     }
 }
 
-/// At each node: a client that signs, clients with a token, and the released command line.
-async fn writers(cluster: &Cluster) -> Vec<Writer> {
+/// At each node: a client that signs, clients with a token, and the command line of `binary`.
+async fn writers(cluster: &Cluster, binary: &Path) -> Vec<Writer> {
     let mut writers = Vec::new();
     for machine in &cluster.machines {
         writers.push(Writer::Signing(machine.client(&cluster.key, brisk()).await));
@@ -67,7 +74,7 @@ async fn writers(cluster: &Cluster) -> Vec<Writer> {
             writers.push(Writer::Token(client));
         }
         let mut user = User::new();
-        user.binary = released();
+        user.binary = binary.to_owned();
         writers.push(Writer::Command(user, machine.data()));
     }
     writers
@@ -84,7 +91,7 @@ async fn write_under(place: usize, cluster: &mut Cluster, load: &mut Load) {
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn a_realm_of_three_moves_over_while_clients_write() {
     let mut cluster = Cluster::on([(); 3].map(|()| Machine::released(&[])).into()).await;
-    let mut load = Load::of(writers(&cluster).await, THINK);
+    let mut load = Load::of(writers(&cluster, &released()).await, THINK);
     write_under(2, &mut cluster, &mut load).await;
     for place in [0, 1] {
         cluster.machines[place].exchange(present()).await;

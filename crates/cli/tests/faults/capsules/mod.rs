@@ -119,7 +119,7 @@ impl Http {
         Reply { status, body: output.stdout, is_whole: output.status.success() }
     }
 
-    fn capsule(&self, path: &str, args: &[&str]) -> Reply {
+    pub(crate) fn capsule(&self, path: &str, args: &[&str]) -> Reply {
         self.send(&format!("/v1/capsules{path}"), args)
     }
 
@@ -154,7 +154,7 @@ impl Http {
 
     /// The sum of a field over the answers of all members.
     #[track_caller]
-    fn sum(&self, operation: &str, field: &str) -> u64 {
+    pub(crate) fn sum(&self, operation: &str, field: &str) -> u64 {
         let all = self.call(operation, json!({}));
         let members = all["members"].as_array().unwrap().iter();
         members
@@ -195,7 +195,7 @@ impl Http {
     }
 
     /// Waits until all members have the keys and their copies, and all results are measured.
-    async fn settle(&self) {
+    pub(crate) async fn settle(&self) {
         until("all copies are complete", async || {
             let reply = self.try_call("query:capsule.status.v1", json!({}));
             let status: Value = serde_json::from_slice(&reply.body).unwrap_or_default();

@@ -4,7 +4,7 @@ pub(crate) mod clocks;
 mod disks;
 mod killed;
 mod severed;
-mod worker;
+pub(crate) mod worker;
 
 use crate::{cluster::Cluster, machine::until};
 use althing_client::{Client, Options};

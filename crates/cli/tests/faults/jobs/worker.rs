@@ -15,7 +15,7 @@ until [ -e "$home/open" ] || [ ! -d "$home" ]; do sleep 0.05; done
 printf %s "$1"
 "#;
 
-pub(super) struct Worker {
+pub(crate) struct Worker {
     process: Option<Running>,
     user: User,
     args: Vec<String>,
@@ -23,7 +23,7 @@ pub(super) struct Worker {
 
 impl Worker {
     /// Starts a worker that knows only the node of `machine`.
-    pub(super) fn at(machine: &Machine, name: &str, flags: &[&str]) -> Self {
+    pub(crate) fn at(machine: &Machine, name: &str, flags: &[&str]) -> Self {
         Self::with(machine, name, flags, "")
     }
 
@@ -64,7 +64,7 @@ impl Worker {
         until("the command runs", async || self.user.path("begun").exists()).await;
     }
 
-    pub(super) fn open_gate(&self) {
+    pub(crate) fn open_gate(&self) {
         self.user.write("open", "");
     }
 }

@@ -78,7 +78,7 @@ impl Capsules {
     /// # Errors
     /// `unavailable` when a silent member may have the chunk.
     pub async fn stored_chunk(&self, name: Hash) -> Result<Option<Vec<u8>>> {
-        self.store.get(name).await
+        Ok(self.store.get(name).await?.map(Vec::from))
     }
 
     /// The paths of the capsules in `view` that have one of `roots`. Blocks.

@@ -59,7 +59,7 @@ impl Supplier {
     /// `unavailable` if the chunk may lie on a member that does not answer.
     pub async fn lend_chunk(self: &Arc<Self>, id: Hash, name: Hash) -> Result<Option<Vec<u8>>> {
         match self.stored_here(Wanted { id, stays: false }, name).await? {
-            None => self.member()?.store.get(name).await,
+            None => self.member()?.stored_chunk(name).await,
             stored => Ok(stored),
         }
     }

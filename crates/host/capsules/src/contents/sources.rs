@@ -107,7 +107,7 @@ impl Supplier {
         let mut answer = Ok(None);
         for source in sources {
             let fetched = match source {
-                STORE => async { self.member()?.store.get(name).await }.await,
+                STORE => async { self.member()?.stored_chunk(name).await }.await,
                 member => self.borrow(member, id, name).await.map_err(of_member(member)),
             };
             match fetched {

@@ -165,7 +165,7 @@ impl Writer {
             && let Ok(Some(bytes)) = self.store.get(link.name).await
         {
             self.store.counters.shared_bytes.add(size);
-            return Ok((link, Chunk { name: link.name, bytes: bytes.into() }));
+            return Ok((link, Chunk { name: link.name, bytes }));
         }
         let chunk =
             compute(piece.len(), move || packing.pack(&keys, &piece).map(Chunk::of)).await?;

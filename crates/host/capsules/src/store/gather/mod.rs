@@ -48,8 +48,8 @@ pub(super) struct Gathered {
 
 impl Store {
     /// The stored bytes of a chunk, checked. None if all members have answered, and their parts do not give it.
-    pub(crate) async fn get(&self, name: Hash) -> Result<Option<Vec<u8>>> {
-        Ok(self.get_along(&self.trail, name).await?.map(Vec::from))
+    pub(crate) async fn get(&self, name: Hash) -> Result<Option<Bytes>> {
+        self.get_along(&self.trail, name).await
     }
 
     /// A read replaces damaged files of this node. It adds no file, because it does not know the layout.

@@ -81,15 +81,14 @@ impl Capsules {
         from: &str,
         to: &str,
     ) -> Result<Change> {
-        let from = path::parse(from)?;
+        let (from, to) = (path::parse(from)?, path::rooted(to));
         path::check_is_free(&from)?;
-        if from == path::rooted(to) {
+        if from == to {
             return Err(Error::invalid(format!(
                 "capsule {from}: is at this path already; name another path"
             )));
         }
-        let (moved, to) =
-            (self.copy(context, &from, to, None).await?.delete(&from), path::rooted(to));
+        let moved = self.copy(context, &from, &to, None).await?.delete(&from);
         let attached = self.look(Freshness::Local, move |this, view| {
             mount::check_is_writable(view, &from)?;
             this.reattach(view, &from, &to)

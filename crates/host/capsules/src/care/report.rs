@@ -120,7 +120,7 @@ impl Capsules {
                 trash_bytes: index.trash.bytes,
                 trash_cut_us,
                 uploads: this.uploads.count() as u64,
-                cache_bytes: this.results.cached_bytes(),
+                cache_bytes: this.results.cache.bytes(),
                 free_bytes,
                 full: full && (keeps || placed > 0),
                 is_other_disk: crate::is_other_disk(&this.options.dir),

@@ -35,7 +35,7 @@ const BLOCK_PIECES_MAX: usize = 16;
 /// A small block counts as this many bytes, which bounds the number of blocks in memory.
 const BLOCK_COST_BYTES_MIN: u64 = 4 << 10;
 
-pub(super) struct Cache {
+pub(crate) struct Cache {
     disk: Arc<Disk>,
     keys: Keys,
     bytes_max: u64,
@@ -84,7 +84,7 @@ impl Cache {
         Self { disk, keys, bytes_max, bytes: Arc::default(), runs: Mutex::default() }
     }
 
-    pub(super) fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.bytes.load(Relaxed)
     }
 

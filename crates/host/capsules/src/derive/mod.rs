@@ -39,7 +39,7 @@ pub(crate) struct Results {
     records: Arc<Records>,
     store: Arc<Store>,
     chains: Arc<Chains>,
-    cache: Arc<Cache>,
+    pub(crate) cache: Arc<Cache>,
     elsewhere: Arc<Semaphore>,
 }
 
@@ -49,10 +49,6 @@ impl Results {
         let cache = Arc::new(Cache::new(Arc::clone(&store.local_chunks.disk), cache_bytes));
         let elsewhere = Arc::new(Semaphore::new(ELSEWHERE_MAX));
         Self { records, store, chains, cache, elsewhere }
-    }
-
-    pub(crate) fn cached_bytes(&self) -> u64 {
-        self.cache.bytes()
     }
 
     /// The bytes that a read of `found` gives. No grant is checked.

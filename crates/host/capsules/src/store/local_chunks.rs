@@ -66,7 +66,7 @@ impl LocalChunks {
     }
 
     /// The forms in which this node has each of `names`. No part is read.
-    pub(super) async fn forms(&self, names: Vec<Hash>) -> Result<Vec<Vec<Form>>> {
+    pub(crate) async fn forms(&self, names: Vec<Hash>) -> Result<Vec<Vec<Form>>> {
         let (mut all, names) =
             blocking_with(&self.disk, |disk| Ok((disk.forms(&names)?, names))).await?;
         let Some(bucket) = &self.bucket else { return Ok(all) };

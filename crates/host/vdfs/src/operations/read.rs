@@ -110,18 +110,16 @@ pub struct SearchInput {
 async fn search(tree: Arc<Tree>, context: Context, input: SearchInput) -> Result<EntryPage> {
     let SearchInput { path, text, entry_type, metadata, after, limit } = input;
     let text = text.to_lowercase();
-    let walk = Walk { folder: folder(&path), is_recursive: true, after, limit, text: text.clone() };
-    let takes = move |entry: &Entry| {
-        entry_type.as_ref().is_none_or(|wanted| *wanted == entry.entry_type)
-            && has_fields(entry, &metadata)
-            && (text.is_empty()
-                || has_text(&json!([entry.name, entry.path, entry.metadata]), &text))
-    };
-    tree.capsules
-        .look(context.read, move |capsules, view| {
-            walk.page(capsules, view, &context, |entry, _| takes(entry))
+    let walk = Walk { folder: folder(&path), is_recursive: true, after, limit, text };
+    let page = tree.capsules.look(context.read, move |capsules, view| {
+        walk.page(capsules, view, &context, |entry, _| {
+            entry_type.as_ref().is_none_or(|wanted| *wanted == entry.entry_type)
+                && has_fields(entry, &metadata)
+                && (walk.text.is_empty()
+                    || has_text(&json!([entry.name, entry.path, entry.metadata]), &walk.text))
         })
-        .await
+    });
+    page.await
 }
 
 fn has_fields(entry: &Entry, wanted: &Metadata) -> bool {

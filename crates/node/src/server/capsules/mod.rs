@@ -38,10 +38,7 @@ pub(super) async fn serve(
             .await
         }
         Method::PUT => {
-            let put = |context, place| async {
-                let _place = place;
-                put::put(&host, context, &path, &head, body).await
-            };
+            let put = |context, place| put::put(&host, context, place, &path, &head, body);
             host.stream("capsule.put", caller, put).await
         }
         Method::DELETE => {

@@ -1,5 +1,6 @@
 //! `PUT`: a whole capsule, or the next part of an upload.
 
+use crate::admission::Permit;
 use crate::host::Host;
 use crate::server::http::parameters;
 use crate::server::lingering::Lingering;
@@ -33,6 +34,7 @@ struct Parameters {
 pub(super) async fn put(
     host: &Host,
     context: Context,
+    _place: Permit,
     path: &str,
     head: &Parts,
     body: Body,

@@ -119,8 +119,8 @@ impl Repair {
         links.retain(|link| seen.insert(link.name));
         let me = self.records.realm.me();
         if known.row.moving_from.is_none() {
-            let names: Vec<_> = links.iter().map(|link| link.name).collect();
-            let here = links.iter().zip(self.store.forms_at(me, &names).await?);
+            let names = links.iter().map(|link| link.name).collect();
+            let here = links.iter().zip(self.store.local_chunks.forms(names).await?);
             self.surplus.note(here.flat_map(|(link, forms)| {
                 let (name, wanted) = (link.name, known.part(link, me));
                 let parts = forms.into_iter().map(move |form| Part { name, form });
@@ -131,6 +131,7 @@ impl Repair {
             |link: &Link| Some((known.part(link, me)?, if link.is_list { 0 } else { link.size }));
         let mut due: Vec<_> = links.iter().filter_map(weigh).collect();
         if !reads_back {
+            // The forms above cannot serve: only this look keeps a doomed part from its removal.
             let parts = due.iter().map(|(part, _)| *part).collect();
             let lacking: HashSet<_> =
                 self.store.local_chunks.lacking(parts).await?.into_iter().collect();

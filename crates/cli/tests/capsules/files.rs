@@ -84,6 +84,23 @@ fn a_folder_is_put_copied_moved_fetched_and_removed() {
 }
 
 #[test]
+fn a_get_counts_no_mark_of_a_folder_that_it_makes_anyway() {
+    let house = House::new();
+    for folder in ["tree/empty", "tree/full"] {
+        fs::create_dir_all(house.user.path(folder)).unwrap();
+    }
+    house.says("capsule put tree /");
+    house.put("/tree/full/a", "a");
+    assert_eq!(house.paths("/tree"), ["/tree/empty/", "/tree/full/", "/tree/full/a"]);
+    for (folder, out, count) in [("/tree/full", "a", 1), ("/tree/empty", "b", 0), ("/tree", "c", 2)]
+    {
+        assert_eq!(house.json(&format!("capsule get {folder} {out}"))["capsules"], count);
+    }
+    assert_eq!([house.read("a/a"), house.read("c/full/a")], [b"a", b"a"]);
+    assert!(house.user.path("b").is_dir() && house.user.path("c/empty").is_dir());
+}
+
+#[test]
 fn an_announced_size_beyond_the_limit_is_refused_before_the_first_byte() {
     let house = House::new();
     let folder = house.user.path("disks");

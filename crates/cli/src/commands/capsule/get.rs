@@ -128,7 +128,13 @@ impl Get<'_> {
         fs::create_dir_all(&root).map_err(|error| file_error(&root, &error))?;
         let bytes = items.iter().map(|item| if *raw { Some(item.size) } else { item.read_size });
         let batch = Batch::new(self.context.out, bytes.sum());
-        let all = batch.run("fetched", Vec::from_iter(items), async |item, progress| {
+        let mut jobs: Vec<&Item> = Vec::new();
+        for item in items.iter().filter(|item| item.path != folder) {
+            // As in a put, the mark of an inner folder counts only if that folder is empty.
+            jobs.pop_if(|last| last.path.ends_with('/') && item.path.starts_with(&last.path));
+            jobs.push(item);
+        }
+        let all = batch.run("fetched", jobs, async |item, progress| {
             check_is_no_folder(item, items)?;
             let below = item.path.strip_prefix(folder).unwrap_or(&item.path);
             let file = sink::inside(Path::new(&root), below).map_err(|e| naming(&item.path, e))?;

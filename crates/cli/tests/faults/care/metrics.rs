@@ -76,6 +76,11 @@ async fn the_docs_list_each_metric_and_the_dashboard_uses_no_other() {
     for help in text.lines().filter(|line| line.starts_with("# HELP ")) {
         assert!(help.splitn(4, ' ').nth(3).is_some_and(|words| words.len() > 1), "{help}");
     }
+    let mut names = BTreeMap::new();
+    for line in text.lines().filter_map(|line| line.strip_prefix("# HELP althing_capsules_")) {
+        let (name, help) = line.split_once(' ').unwrap();
+        assert_eq!(names.insert(help, name), None, "{name} has the help of another metric");
+    }
 }
 
 #[test]

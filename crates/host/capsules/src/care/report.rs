@@ -14,7 +14,7 @@ use std::sync::Arc;
 pub struct Report {
     /// Paths in the realm that hold a capsule. In a mount, each capsule counts once.
     pub paths: u64,
-    /// The sum of their sizes, before compression and dedupe.
+    /// Bytes of the capsules at all paths, before compression and dedupe.
     pub bytes: u64,
     /// Whether this node is a keeper: it has a copy of each capsule that no placement program has placed.
     pub keeps: bool,
@@ -45,7 +45,7 @@ pub struct Report {
     /// Versions that the trash and the snapshots of folders keep.
     #[serde(default)]
     pub trash_versions: u64,
-    /// The sum of their sizes, before compression and dedupe.
+    /// Bytes of the versions that the trash and the snapshots keep, before compression and dedupe.
     #[serde(default)]
     pub trash_bytes: u64,
     /// If versions had to leave the trash early in the last day: the time, in microseconds since the Unix epoch.

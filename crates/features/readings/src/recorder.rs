@@ -2,7 +2,7 @@
 
 use crate::close;
 use crate::cycle;
-use crate::flight::{Flight, Landed};
+use crate::flight::Flight;
 use crate::intake;
 use crate::measurement::Measurement;
 use crate::sensors::Sensors;
@@ -11,7 +11,7 @@ use crate::store;
 use crate::waiting::Waiting;
 use althing_operations::{Freshness, task::spawn};
 use althing_protocol::{Error, Kind, Result, SecretKey};
-use althing_realm::{CLOCK_US_MIN, Lead, Realm, View};
+use althing_realm::{CLOCK_US_MIN, Lead, Realm};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -87,7 +87,23 @@ impl Recorder {
         let view = self.realm.view(Freshness::Local).await?;
         let us = view.applied().timestamp_us.saturating_sub(now_us);
         check_clock(now_us, Lead { us, ..self.realm.clock_lead()? })?;
-        Ok(self.state.lock().await.take(cycle, now_us, &view))
+        let state = &mut *self.state.lock().await;
+        // The clock was ahead, and is set back. Cycles with numbers of the future would stay open until then.
+        if state.last > now_us.saturating_add(HOUR_US) {
+            (state.last, state.closed) = (0, 0);
+        }
+        let node = state.node.as_deref();
+        let exists = |it: Series| store::get(&view, &it.newest_key()).is_ok_and(|it| it.is_some());
+        let taken = intake::take(&mut state.sensors, cycle, now_us, |name| {
+            // Without a name, nothing is in the realm yet, and nothing was deleted.
+            node.is_none_or(|node| format!("{node}/{name}").parse().is_ok_and(exists))
+        });
+        let cycle = (!taken.points.is_empty()).then(|| {
+            state.last = now_us.max(state.last + 1);
+            (state.last, cycle::encode(&taken.points))
+        });
+        report_lost(state.waiting.push(cycle, taken.newest));
+        Ok(taken.refused)
     }
 
     async fn record_at(&self, cycle: Vec<Measurement>, now_us: u64) -> Result<()> {
@@ -114,10 +130,10 @@ impl Recorder {
                 Ok(Err(error)) => Err(Error::internal(format!("recording: {error}"))),
                 Err(_) => Err(Error::unavailable("the realm has not answered yet")),
             };
-            match landed {
-                Ok(landed) => state.land(landed),
-                Err(error) => return Err(state.wait(error)),
-            }
+            let (node, known) = landed.map_err(|error| state.wait(error))?;
+            state.open_bytes += state.flight.take().map_or(0, |flight| flight.load.bytes);
+            state.node = Some(node);
+            state.sensors.remember(known);
         }
         Ok(())
     }
@@ -148,32 +164,6 @@ impl Recorder {
 }
 
 impl State {
-    /// Takes the measurements in. `view` tells whether the realm has a series.
-    fn take(&mut self, cycle: Vec<Measurement>, now_us: u64, view: &View) -> Result<()> {
-        // The clock was ahead, and is set back. Cycles with numbers of the future would stay open until then.
-        if self.last > now_us.saturating_add(HOUR_US) {
-            (self.last, self.closed) = (0, 0);
-        }
-        let node = self.node.as_deref();
-        let exists = |it: Series| store::get(view, &it.newest_key()).is_ok_and(|it| it.is_some());
-        let taken = intake::take(&mut self.sensors, cycle, now_us, |name| {
-            // Without a name, nothing is in the realm yet, and nothing was deleted.
-            node.is_none_or(|node| format!("{node}/{name}").parse().is_ok_and(exists))
-        });
-        let cycle = (!taken.points.is_empty()).then(|| {
-            self.last = now_us.max(self.last + 1);
-            (self.last, cycle::encode(&taken.points))
-        });
-        report_lost(self.waiting.push(cycle, taken.newest));
-        taken.refused
-    }
-
-    fn land(&mut self, (node, known): Landed) {
-        self.open_bytes += self.flight.take().map_or(0, |flight| flight.load.bytes);
-        self.node = Some(node);
-        self.sensors.remember(known);
-    }
-
     /// What could not be written waits; unless it is still on its way, or can never be written.
     fn wait(&mut self, error: Error) -> Error {
         let flight = self.flight.take_if(|flight| flight.task.is_finished());

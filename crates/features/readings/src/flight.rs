@@ -7,18 +7,16 @@ use crate::{Recorder, claim, list};
 use althing_operations::{Freshness, task::spawn};
 use althing_protocol::Result;
 use althing_realm::View;
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 use tokio_util::task::AbortOnDropHandle;
 
 /// Readings on their way.
 pub(crate) struct Flight {
-    pub(crate) task: AbortOnDropHandle<Result<Landed>>,
+    /// Gives the name of the node, and after the first flight the readings that the realm had before.
+    pub(crate) task: AbortOnDropHandle<Result<(String, BTreeMap<String, Newest>)>>,
     /// Kept until the realm has it.
     pub(crate) load: Waiting,
 }
-
-/// The name of the node, and after the first flight the readings that the realm had before.
-pub(crate) type Landed = (String, Vec<(String, Newest)>);
 
 impl Flight {
     /// Sends `load` off. The first flight finds out which name `node` has.
@@ -27,7 +25,7 @@ impl Flight {
         let mut taken = load.clone();
         let task = spawn(async move {
             let (node, known) = match node {
-                Some(node) => (node, Vec::new()),
+                Some(node) => (node, BTreeMap::new()),
                 None => {
                     let node = claim::claim(&realm, &secret, &wish).await?;
                     let known = known(&realm.view(Freshness::Linearizable).await?, &node)?;
@@ -36,8 +34,7 @@ impl Flight {
             };
             // The realm may have a newer reading from before this node was started.
             taken.newest.retain(|name, newest| {
-                let mut others = known.iter().filter(|(other, _)| other == name);
-                others.all(|(_, other)| newest.time_us > other.time_us || other.time_us > now_us)
+                known.get(name).is_none_or(|it| newest.time_us > it.time_us || it.time_us > now_us)
             });
             submit(&realm, &secret, taken.writes(&node)).await?;
             Ok((node, known))
@@ -47,10 +44,10 @@ impl Flight {
 }
 
 /// The newest readings of `node`, by `PLUGIN/NAME`.
-pub(crate) fn known(view: &View, node: &str) -> Result<Vec<(String, Newest)>> {
-    let mut known = Vec::new();
+pub(crate) fn known(view: &View, node: &str) -> Result<BTreeMap<String, Newest>> {
+    let mut known = BTreeMap::new();
     list::each(view, node, |series, newest, _| {
-        known.push((format!("{}/{}", series.plugin, series.name), newest));
+        known.insert(format!("{}/{}", series.plugin, series.name), newest);
         Ok(())
     })?;
     Ok(known)

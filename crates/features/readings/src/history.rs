@@ -68,9 +68,9 @@ pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
         GrantNeeded::new(SYS, "list").at("series"),
         |input: &HistoryInput| Ok(need("list", &input.series.parse()?)),
         with(realm, |realm, context, input: HistoryInput| async move {
-            let view = realm.view(context.read).await?;
-            check_is_open(&realm, &context, &input.series.parse()?)?;
-            store::blocking(move || history(&view, &input, store::now_us())).await
+            let (view, series) = (realm.view(context.read).await?, input.series.parse()?);
+            check_is_open(&realm, &context, &series)?;
+            store::blocking(move || history(&view, &series, &input)).await
         }),
     )
     .example(json!({"series": "kitchen/bme680/temperature", "points": 100}))
@@ -96,10 +96,10 @@ fn check_is_open(realm: &Realm, context: &Context, series: &Series) -> Result<()
     Ok(())
 }
 
-fn history(view: &View, input: &HistoryInput, now_us: u64) -> Result<HistoryOutput> {
-    let series: Series = input.series.parse()?;
+fn history(view: &View, series: &Series, input: &HistoryInput) -> Result<HistoryOutput> {
+    let now_us = store::now_us();
     let span = Span::of(input, now_us)?;
-    let stretches = Reader { view, series: &series, found: Vec::new(), rows: 0 }.read(&span)?;
+    let stretches = Reader { view, series, found: Vec::new(), rows: 0 }.read(&span)?;
     let chart = HistoryOutput::of(&stretches, span.step_us, span.to_us.min(now_us));
     Ok(HistoryOutput { series: series.to_string(), step_us: span.step_us, ..chart })
 }

@@ -115,23 +115,19 @@ pub struct Reading {
 
 impl Reading {
     pub(crate) fn new(series: Series, newest: Newest, now_us: u64) -> Self {
-        let stale = newest.stale_us() < now_us;
-        let text = series.to_string();
-        let Series { node, plugin, name } = series;
-        let Newest { value, unit, quality, reason, time_us, interval_us, simulated } = newest;
         Self {
-            series: text,
-            node,
-            plugin,
-            name,
-            value,
-            unit,
-            quality,
-            reason,
-            time_us,
-            interval_us,
-            simulated,
-            stale,
+            stale: newest.stale_us() < now_us,
+            series: series.to_string(),
+            node: series.node,
+            plugin: series.plugin,
+            name: series.name,
+            value: newest.value,
+            unit: newest.unit,
+            quality: newest.quality,
+            reason: newest.reason,
+            time_us: newest.time_us,
+            interval_us: newest.interval_us,
+            simulated: newest.simulated,
         }
     }
 }

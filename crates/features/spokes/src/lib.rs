@@ -62,6 +62,7 @@ pub struct Options {
 /// The hub, the spoke and the commands of one node.
 pub struct Spokes {
     node: NodeContext,
+    store: CommandStore,
     hub: Option<Arc<Hub>>,
     link: Option<Arc<Mutex<Link>>>,
 }
@@ -88,9 +89,9 @@ impl Spokes {
             if let Some(obey) = obey {
                 node.spawn("obeying commands", commands::serve(store.clone(), name, obey));
             }
-            node.spawn("deleting old commands", commands::sweep(store));
+            node.spawn("deleting old commands", commands::sweep(store.clone()));
         }
-        Arc::new(Self { node, hub, link })
+        Arc::new(Self { node, store, hub, link })
     }
 
     /// The hub, if this node is one.
@@ -137,8 +138,6 @@ impl Feature for Spokes {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
-        let store =
-            CommandStore { realm: Arc::clone(&self.node.realm), secret: self.node.key.clone() };
         let list = Operation::needing(
             api::SPOKE_LIST,
             "Lists the spokes of this realm, and tells how this node reaches its own hub.",
@@ -147,7 +146,7 @@ impl Feature for Spokes {
                 spokes.standing(context.read).await
             }),
         );
-        let mut all = commands::operations(&Arc::new(store));
+        let mut all = commands::operations(&Arc::new(self.store.clone()));
         all.push(list.example(serde_json::json!({})));
         all
     }

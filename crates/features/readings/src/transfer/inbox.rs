@@ -144,7 +144,7 @@ fn is_called(member: &v1::Member, node: &str) -> bool {
 fn plan(view: &View, node: &str, parcel: ReadingBatch, now_us: u64) -> Result<Vec<Write>> {
     let ReadingBatch { newest, cycles, hours, measured, .. } = parcel;
     let known = flight::known(view, node)?;
-    if measured.iter().any(|name| known.iter().all(|(other, _)| other != name)) {
+    if measured.iter().any(|name| !known.contains_key(name)) {
         check_histories(view, node, measured)?;
     }
     let mut draft = Draft::new(view.clone());

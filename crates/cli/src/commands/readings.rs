@@ -104,13 +104,13 @@ async fn list(remote: &Remote, prefix: Option<&str>) -> Outcome {
 
 async fn get(remote: &Remote, series: &str) -> Outcome {
     let output = read(remote, Some(series)).await?;
-    let found = output.readings.iter().find(|reading| reading.series == series);
-    let reading = found.ok_or_else(|| {
-        Error::not_found(format!(
-            "series {}: has no reading; `althing readings list` shows all series",
+    let Some(reading) = output.readings.iter().find(|reading| reading.series == series) else {
+        return Err(Error::not_found(format!(
+            "series {}: has no reading; `althing readings list` shows all series. A first start builds the \
+             drivers for some minutes: `althing up` prints the progress, and `althing plugins` lists them",
             output::printable(series)
-        ))
-    })?;
+        )));
+    };
     remote.out.show(&json!(reading), || line(reading))
 }
 

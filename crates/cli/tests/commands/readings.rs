@@ -59,7 +59,9 @@ fn readings_are_listed_watched_exported_and_kept() {
     let shown = user.says(&["readings", "list", "kitchen/dht22"]);
     assert!(shown.contains("bad: no device") && !shown.contains('\u{1b}'), "{shown}");
     assert!(user.says(&["readings", "get", SERIES]).starts_with("21.43 °C  "));
-    assert_eq!(user.fails(&["readings", "get", "kitchen/bme680/light"]).1, "not-found");
+    let (_, kind, message) = user.fails(&["readings", "get", "kitchen/bme680/light"]);
+    assert_eq!(kind, "not-found");
+    assert!(message.contains("builds the drivers") && message.contains("`althing plugins`"));
     assert_eq!(user.fails(&["readings", "list", "Kitchen"]).1, "invalid");
 
     let mut watch = user.start(&["readings", "watch", "kitchen/bme680"]);

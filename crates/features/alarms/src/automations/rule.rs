@@ -208,6 +208,9 @@ impl Action {
     fn words(&self) -> String {
         let input = json!(self.input);
         let field = |name: &str| quoted(input[name].as_str().unwrap_or_default());
+        let (node, colour) = (field("node"), input["colour"].as_str().unwrap_or("auto"));
+        let speed = input["speed"].as_f64().map(|speed| format!("{:.0} %", speed * 100.0));
+        let speed = speed.as_deref().unwrap_or("auto");
         match self.operation.as_str() {
             "action:mqtt.publish.v1" => format!("send {} to {}", field("payload"), field("topic")),
             _ if self.is_notice() => {
@@ -215,6 +218,9 @@ impl Action {
                 format!("send the notice {} to {to}", field("text"))
             }
             "action:jobs.dispatch.v1" => format!("ask for the job {}", field("type")),
+            "action:command.led.v1" => format!("set LED {} of {node} to {colour}", input["index"]),
+            "action:command.fan.v1" => format!("set the fan of {node} to {speed}"),
+            "action:command.beep.v1" => format!("beep at {node}"),
             other => on_one_line(&format!("run {other} with {input}"), 160),
         }
     }

@@ -177,6 +177,22 @@ fn a_rule_reads_as_a_sentence() {
     assert_eq!(record.shown().sentence, sentence);
 }
 
+#[test]
+fn a_command_for_a_board_reads_as_words() {
+    for (device, mut input, words) in [
+        ("led", json!({"index": 3, "colour": "ff8000"}), r#"set LED 3 of "pi" to ff8000"#),
+        ("led", json!({"index": 3, "colour": null}), r#"set LED 3 of "pi" to auto"#),
+        ("fan", json!({"speed": 0.6}), r#"set the fan of "pi" to 60 %"#),
+        ("fan", json!({}), r#"set the fan of "pi" to auto"#),
+        ("beep", json!({}), r#"beep at "pi""#),
+    ] {
+        input["node"] = json!("pi");
+        let on = json!({"operation": format!("action:command.{device}.v1"), "input": input});
+        let sentence = dry(json!({"on": on, "off": null})).shown().sentence;
+        assert_eq!(sentence, format!("When a/b/c is above 65 %, {words}."));
+    }
+}
+
 /// One automation acts above 65 and one below, for ten minutes. `value` gets the second, and the last value that an action set.
 fn two_rules(value: impl Fn(u64, f64) -> f64) -> [Record; 2] {
     let rule = |name: &str, side: &str| {

@@ -4,6 +4,7 @@ use crate::config::{Config, operations::Live};
 use crate::plugins::Plugins;
 use crate::{job_types, spokes};
 use althing_ai::Ai;
+use althing_alarms::Alarms;
 use althing_backup::{Backups, schedule::Schedule};
 use althing_capsules::{Capsules, Supplier};
 use althing_context::Features;
@@ -29,6 +30,7 @@ pub(crate) struct NodeFeatures {
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
     pub(crate) spokes: Arc<Spokes>,
+    pub(crate) alarms: Arc<Alarms>,
     /// The settings in force, with the schedule of backups.
     pub(crate) live: Arc<Live>,
     /// `DATA/pages`: the pages of this machine's owner.
@@ -58,7 +60,7 @@ impl NodeFeatures {
         let spokes = all.try_add(|node| spokes::start(node, dir, settings, drivers.as_ref()))?;
         let mqtt = all.add(|node| Mqtt::new(node, &capsules));
         all.add(|node| Mail::new(node, &capsules, &outbound));
-        all.add(|node| althing_alarms::Alarms::new(node, &capsules, &outbound, &mqtt));
+        let alarms = all.add(|node| Alarms::new(node, &capsules, &outbound, &mqtt));
         // Extensions call the operations of all other features.
         let extensions = all.add(|node| Extensions::new(node, &capsules, dir.join("extensions")));
         let schedule = all.try_add(|node| {
@@ -71,7 +73,7 @@ impl NodeFeatures {
         let live = Arc::new(Live { schedule, config: config.clone().into() });
         all.offer(&live, Live::operations);
         let own_pages = dir.join("pages");
-        Ok(Self { all, capsules, supplier, extensions, drivers, spokes, live, own_pages })
+        Ok(Self { all, capsules, supplier, extensions, drivers, spokes, alarms, live, own_pages })
     }
 }
 

@@ -84,7 +84,7 @@ impl Host {
         operations.extend(more);
         operations.extend(tokens::operations(&callers, &realm));
         operations.extend(membership::operations(&realm));
-        operations.extend(names::operations(&realm, &callers));
+        operations.push(names::query(realm.clone(), callers.clone(), features.alarms.clone()));
         let house = house::Reader::new(Arc::clone(&realm), features.clone(), observer);
         operations.extend(house::operations(&house));
         operations.extend(doctor::operations(&realm, &features, &house, &settings, (node, &reach)));

@@ -1,4 +1,4 @@
-//! Names for the keys that this node knows: those of tokens, machines, extensions and the founder.
+//! Names for the keys that this node knows: those of tokens, machines, extensions, automations and the founder.
 //!
 //! A machine says itself what it is called, so a name proves nothing. Two machines of one name are told
 //! apart by their numbers.
@@ -7,6 +7,7 @@ use crate::api;
 use crate::callers::Callers;
 use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
 use crate::visitors;
+use althing_alarms::Alarms;
 use althing_operations::{Need, Nothing, Operation, text::on_one_line};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result, SYS};
 use althing_realm::{Freshness, MemberShown, Realm, blocking};
@@ -36,7 +37,7 @@ pub struct Named {
     pub key: String,
     /// Its name.
     pub name: String,
-    /// Whose key it is: that of a `token`, a `member`, an `extension` or the `founder`.
+    /// Whose key it is: that of a `token`, a `member`, an `extension`, an `automation` or the `founder`.
     pub is: String,
 }
 
@@ -46,17 +47,16 @@ impl Named {
     }
 }
 
-pub(crate) fn operations(realm: &Arc<Realm>, callers: &Arc<Callers>) -> Vec<Operation> {
-    let (realm, callers) = (Arc::clone(realm), Arc::clone(callers));
-    vec![Operation::needing(
+pub(crate) fn query(realm: Arc<Realm>, callers: Arc<Callers>, alarms: Arc<Alarms>) -> Operation {
+    Operation::needing(
         api::NAME_LIST,
         "Lists the names that this node knows for public keys.",
         Need::new(SYS, METHOD),
-        move |_, _: Nothing| list(Arc::clone(&realm), Arc::clone(&callers)),
-    )]
+        move |_, _: Nothing| list(Arc::clone(&realm), Arc::clone(&callers), Arc::clone(&alarms)),
+    )
 }
 
-async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
+async fn list(realm: Arc<Realm>, callers: Arc<Callers>, alarms: Arc<Alarms>) -> Result<Names> {
     let members = realm.members_now().await?.members;
     let called = of_machines(&members);
     let own = callers.list();
@@ -68,6 +68,10 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
     }
     for (role, key) in grants.with_role(EXTENSION_ROLE) {
         names.push(Named::new(key, role, "extension"));
+    }
+    // A node that has stopped, or lacks the realm keys, still has the other names.
+    for (key, name) in alarms.automation_keys().await.unwrap_or_default() {
+        names.push(Named::new(key, format!("automation {name}"), "automation"));
     }
     for member in &members {
         names.extend(called.get(&member.id).map(|name| Named::new(&member.key, name, "member")));

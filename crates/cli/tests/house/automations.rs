@@ -17,6 +17,19 @@ async fn settles(user: &User, name: &str, state: &str) {
     until(state, has_settled).await;
 }
 
+#[test]
+fn the_key_that_signs_for_an_automation_has_its_name() {
+    let user = User::new();
+    let _node = user.up();
+    user.says(&["automation", "set", "lamp", "--need", "--on", "command led one 3 ff8000"]);
+    let listed = user.json(&["ops", "call", "query:name.list.v1", "{}"]);
+    let mut names = listed["names"].as_array().unwrap().iter();
+    let named = names.find(|named| named["is"] == "automation").unwrap();
+    assert_eq!(named["name"], "automation lamp");
+    let grants = user.json(&["ops", "call", "query:grant.list.v1", "{}"]).to_string();
+    assert!(grants.contains(named["key"].as_str().unwrap()), "{grants}");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_between() {
     let (broker, mut cluster) = (Mosquitto::open().await, Cluster::of(3).await);

@@ -48,7 +48,7 @@ use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode, Urgen
 use althing_mqtt::Mqtt;
 use althing_operations::Operation;
 use althing_outbound::Outbound;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
 use receivers::{Receivers, WebhooksAndBroker};
@@ -114,6 +114,16 @@ impl Alarms {
         list.alarms.extend(self.needs.all(read).await?.values().map(|record| record.shown()));
         list.alarms.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(list)
+    }
+
+    /// The keys with which automations sign, each with the name of its automation.
+    pub async fn automation_keys(&self) -> Result<Vec<(PublicKey, String)>> {
+        let mut all = Vec::new();
+        for name in self.automations.all(Freshness::Local).await?.into_keys() {
+            let keys = automations::acting::keys(self, &name).await?;
+            all.extend(keys.iter().map(|key| (key.public(), name.clone())));
+        }
+        Ok(all)
     }
 }
 

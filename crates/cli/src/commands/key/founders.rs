@@ -60,6 +60,7 @@ impl Founders {
         let (owner, command) = match named.is.as_str() {
             "member" => ("a machine", "althing member remove"),
             "extension" => ("an extension", "althing extension remove"),
+            "automation" => ("an automation", "althing automation rm"),
             _ => ("a token", "althing token revoke"),
         };
         Err(Error::invalid(format!(

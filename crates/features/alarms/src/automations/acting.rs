@@ -126,7 +126,7 @@ pub(super) async fn grant(
 }
 
 /// One key for each realm key, the newest first.
-async fn keys(alarms: &Alarms, name: &str) -> Result<Vec<SecretKey>> {
+pub(crate) async fn keys(alarms: &Alarms, name: &str) -> Result<Vec<SecretKey>> {
     let signer = format!("{MANAGE}-{name}");
     alarms.capsules.look(Freshness::Local, move |it, view| it.signing_keys(view, &signer)).await
 }

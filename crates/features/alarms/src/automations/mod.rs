@@ -5,7 +5,7 @@
 //!   on any node:     the history ─────────────> trial ──> record
 //! ```
 
-mod acting;
+pub(crate) mod acting;
 pub(crate) mod operations;
 pub(crate) mod record;
 pub(crate) mod rule;

@@ -46,7 +46,7 @@ impl House {
             machine.says = "not heard from here".into();
         }
         self.needs = vec![along.need()];
-        self.sentence = super::summary::sentence(1);
+        self.sentence = super::summary::sentence(1, &[]);
         self.rest = format!("This machine shows what it read last, up to entry {}.", along.index);
         self
     }

@@ -216,7 +216,7 @@ impl House {
             realm: facts.realm.clone(),
             member: facts.me,
             index: facts.index,
-            sentence: summary::sentence(needs.len()),
+            sentence: summary::sentence(needs.len(), &facts.silences),
             rest: summary::rest(quorum, facts),
             needs,
             voters: quorum.voters,

@@ -2,11 +2,16 @@
 
 use super::{Facts, Quorum, counted};
 use althing_context::words::{capital, count};
+use althing_readings::Silence;
 
-/// Whether anything needs a person.
-pub(super) fn sentence(needs: usize) -> String {
-    let some = counted(needs as u64, "thing needs", "things need");
-    some.map_or_else(|| "All is well.".to_owned(), |some| format!("{some} you."))
+/// Whether anything needs a person. A plugin that fails is no need at first, but the house is not well.
+pub(super) fn sentence(needs: usize, silences: &[Silence]) -> String {
+    let failing = silences.iter().find(|silence| silence.reason.is_some());
+    match (counted(needs as u64, "thing needs", "things need"), failing) {
+        (Some(some), _) => format!("{some} you."),
+        (None, Some(it)) => format!("The sensor {} at {} has no values.", it.plugin, it.node),
+        (None, None) => "All is well.".to_owned(),
+    }
 }
 
 /// How many machines agree, and how many may fail.

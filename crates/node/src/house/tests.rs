@@ -275,6 +275,9 @@ fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
         failing.iter().any(|text| text.contains("dht22 at attic has no values")),
         "{failing:?}"
     );
+    let trapped = Silence { reason: Some("it trapped".into()), ..quiet("dht22", 3, 0) };
+    let at_once = told(|facts| facts.silences = vec![trapped], 3);
+    assert_eq!((&*at_once[0], at_once.len()), ("The sensor dht22 at attic has no values.", 2));
     let one = told(|facts| facts.silences = vec![quiet("bme680", 3, 2 * MINUTE_US)], 3);
     assert_eq!(
         one[2..],

@@ -1,7 +1,7 @@
 //! Connects a task to its attempt: package, inputs, outputs, progress and checkpoints.
 
 use crate::{
-    attempt::{Attempt, Product, halted},
+    attempt::{Attempt, Product},
     blocking,
     workspace::{OUT, disk_error, make_private},
 };
@@ -53,25 +53,24 @@ impl Tasks {
         Self { cache, engine: OnceCell::new(), loaded: Mutex::default() }
     }
 
-    pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product> {
+    pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product, Failure> {
         // The owner's configuration decides, whatever offer the realm has under this name.
         if !attempt.worker.settings.tasks {
-            return Err(Error::conflict("worker: runs no tasks; give each worker its own name"));
+            return Err(
+                Error::conflict("worker: runs no tasks; give each worker its own name").into()
+            );
         }
-        let task = attempt.unless_halted(self.find(attempt).boxed()).await?;
+        let path = jobs::package_path(&attempt.spec.job_type);
+        let place = self.place_of((path.clone(), attempt.job.package_revision));
+        let loading = place.get_or_try_init(|| self.load(attempt, &path)).boxed();
+        let task = attempt.unless_halted(loading).await?.clone();
         let checkpoint = checkpoint(attempt).await?;
         let stop = Arc::new(Stop::default());
         let (halt, told) = (attempt.halt.clone(), Arc::clone(&stop));
         // Each attempt ends with a halt, so this ends too.
         spawn(halt.cancelled_owned().map(move |()| told.tell()));
         let attempt = Arc::clone(attempt);
-        blocking(move || run(&task, &attempt, &checkpoint, &stop)).await
-    }
-
-    async fn find(&self, attempt: &Attempt) -> Result<Task> {
-        let path = jobs::package_path(&attempt.spec.job_type);
-        let package = (path.clone(), attempt.job.package_revision);
-        self.place_of(package).get_or_try_init(|| self.load(attempt, &path)).await.cloned()
+        blocking(move || Ok(run(&task, &attempt, &checkpoint, &stop))).await?
     }
 
     /// Attempts that need the same package share one download and one compilation.
@@ -118,18 +117,19 @@ async fn checkpoint(attempt: &Attempt) -> Result<Vec<u8>> {
     decode_base64("checkpoint", &saved.checkpoint_base64.unwrap_or_default())
 }
 
-fn run(task: &Task, attempt: &Attempt, checkpoint: &[u8], stop: &Arc<Stop>) -> Result<Product> {
+fn run(
+    task: &Task,
+    attempt: &Attempt,
+    checkpoint: &[u8],
+    stop: &Arc<Stop>,
+) -> Result<Product, Failure> {
     let settings = &attempt.worker.settings;
     let own = settings.task.get(&attempt.spec.job_type).cloned().unwrap_or_default();
     let (bounds, grants) = (own.bounds(settings.output_bytes_max), &own.grants());
     let mut host = Bridge { attempt, files: BTreeMap::new() };
     let given = althing_tasks::Attempt { job: &attempt.job, checkpoint, bounds, grants, stop };
-    match task.run(given, &mut host) {
-        Ok(Done { value, keys }) => Ok(Product { value, keys, files: host.files }),
-        Err(Failure::Passing(reason)) => Err(Error::guest_failed(reason)),
-        Err(Failure::Permanent(reason)) => Err(Error::invalid(reason)),
-        Err(Failure::Stopped) => Err(halted()),
-    }
+    let Done { value, keys } = task.run(given, &mut host)?;
+    Ok(Product { value, keys, files: host.files })
 }
 
 /// Serves a task from a blocking thread. Files on disk have numbers, so a task names none of them.

@@ -112,11 +112,11 @@ impl Attempt {
         if stop.is_cancelled() {
             return Err(Failure::Stopped);
         }
-        let mut work = confined("worker", self.work().boxed()).map(Result::flatten).boxed();
+        let mut work = confined("worker", self.work().boxed()).map(|ended| ended?).boxed();
         let failure = tokio::select! {
             biased;
             () = stop.cancelled() => Failure::Stopped,
-            result = &mut work => return result.map_err(|error| self.root_of(error).into()),
+            result = &mut work => return result.map_err(|failure| self.root_of(failure)),
             error = self.hold_lease() => error.into(),
             error = self.watch_disk() => error.into(),
         };
@@ -127,11 +127,11 @@ impl Attempt {
     }
 
     /// A full disk and an ended lease look like any other failure of a program.
-    fn root_of(&self, error: Error) -> Error {
-        self.check_lease().and(self.worker.workspace.check_room()).err().unwrap_or(error)
+    fn root_of(&self, failure: Failure) -> Failure {
+        self.check_lease().and(self.worker.workspace.check_room()).err().map_or(failure, Into::into)
     }
 
-    async fn work(self: &Arc<Self>) -> Result<v1::JobComplete> {
+    async fn work(self: &Arc<Self>) -> Result<v1::JobComplete, Failure> {
         let (worker, name) = (&self.worker, &self.spec.job_type);
         if self.job.attempt > 1 {
             self.news.lock().log.push(format!("\n[attempt {}]\n", self.job.attempt).as_bytes());
@@ -140,7 +140,7 @@ impl Attempt {
             Some(command) => command.run(self).boxed().await?,
             None => worker.tasks.run(self).boxed().await?,
         };
-        self.unless_halted(self.seal(product).boxed()).await
+        Ok(self.unless_halted(self.seal(product).boxed()).await?)
     }
 
     pub(crate) async fn unless_halted<T>(

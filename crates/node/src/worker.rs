@@ -66,7 +66,7 @@ impl Working {
         let stop = CancellationToken::new();
         let (labels, machine) = watch::channel(Labels::new());
         let telling = tell(worker.standing(), worker.key());
-        let work = worker.labelled(machine).run(stop.clone());
+        let work = worker.run(machine, stop.clone());
         let task = spawn(async move {
             tokio::select! {
                 () = work => {}

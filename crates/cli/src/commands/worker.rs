@@ -51,8 +51,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let worker = Worker::new(settings, &dir, endpoints, secret)?;
     worker.describe().iter().for_each(|line| context.out.note(line));
     let (standing, stop) = (worker.standing(), CancellationToken::new());
-    let worker = worker.labelled(watch::channel(machine_labels()).1);
-    let work = spawn(worker.run(stop.clone()));
+    let work = spawn(worker.run(watch::channel(machine_labels()).1, stop.clone()));
     let told = tokio::select! {
         told = tell(context, &name, &key, standing) => told,
         () = signals.any() => context.out.say("stopping"),

@@ -8,7 +8,7 @@ use althing_client::Endpoint;
 use althing_protocol::{Error, PublicKey, Result, SecretKey, v1};
 use futures::future::BoxFuture;
 use std::{collections::BTreeMap, fmt, path::Path, sync::Arc, thread};
-use tokio::sync::watch;
+use tokio::sync::watch::{self, Receiver};
 use tokio_util::sync::CancellationToken;
 
 /// Values of labels, by name.
@@ -52,7 +52,6 @@ pub struct Worker {
     pub(crate) workspace: Workspace,
     pub(crate) commands: Commands,
     pub(crate) tasks: Tasks,
-    pub(crate) machine: watch::Receiver<Labels>,
     standing: watch::Sender<WorkerState>,
 }
 
@@ -79,16 +78,9 @@ impl Worker {
             workspace: Workspace::open(dir, settings.reserve_bytes)?,
             commands: Commands::find(&settings)?,
             tasks: Tasks::new(dir.join("compiled-tasks")),
-            machine: watch::channel(Labels::new()).1,
             standing: watch::Sender::new(WorkerState::Starts),
             settings,
         })
-    }
-
-    /// Adds the labels of the machine. When they change, the worker renews its offer.
-    #[must_use]
-    pub fn labelled(self, machine: watch::Receiver<Labels>) -> Self {
-        Self { machine, ..self }
     }
 
     /// Lines for the owner: the job types of the worker, and the limits that hold on this machine.
@@ -105,21 +97,22 @@ impl Worker {
     }
 
     /// Shows each change of the worker's standing once. The channel closes when the worker has ended.
-    pub fn standing(&self) -> watch::Receiver<WorkerState> {
+    pub fn standing(&self) -> Receiver<WorkerState> {
         self.standing.subscribe()
     }
 
     /// Works until `stop`, then gives its jobs back. Outlasts lost nodes and missing grants.
-    pub fn run(self, stop: CancellationToken) -> BoxFuture<'static, ()> {
-        Box::pin(worker_loop::run(Arc::new(self), stop))
+    /// When the labels of the `machine` change, the worker renews its offer.
+    pub fn run(self, machine: Receiver<Labels>, stop: CancellationToken) -> BoxFuture<'static, ()> {
+        Box::pin(worker_loop::run(Arc::new(self), machine, stop))
     }
 
     pub(crate) fn stand(&self, now: WorkerState) {
         self.standing.send_if_modified(|shown| std::mem::replace(shown, now) != *shown);
     }
 
-    pub(crate) fn offer(&self, slots: u32) -> v1::JobOffer {
-        let mut labels = self.machine.borrow().clone();
+    pub(crate) fn offer(&self, machine: &Receiver<Labels>, slots: u32) -> v1::JobOffer {
+        let mut labels = machine.borrow().clone();
         labels.extend(self.settings.labels.clone());
         v1::JobOffer {
             name: self.settings.name.clone(),

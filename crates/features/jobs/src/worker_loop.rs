@@ -47,13 +47,17 @@ struct WorkerLoop {
     refusals: u32,
 }
 
-pub(crate) async fn run(worker: Arc<Worker>, stop: CancellationToken) {
+pub(crate) async fn run(
+    worker: Arc<Worker>,
+    machine: watch::Receiver<Labels>,
+    stop: CancellationToken,
+) {
     let ((post, inbox), (running, watched)) =
         (mpsc::unbounded_channel(), watch::channel(Running::new()));
     let _watch = AbortOnDropHandle::new(spawn(polls::watch(Arc::clone(&worker), watched)));
     let worker_loop = WorkerLoop {
-        machine: worker.machine.clone(),
         worker,
+        machine,
         stop: stop.clone(),
         signer: Signer::default(),
         inbox,
@@ -95,7 +99,8 @@ impl WorkerLoop {
     /// Lets `althing job show` say at once that this worker is away.
     async fn withdraw(&mut self) {
         if std::mem::take(&mut self.is_accepted) {
-            self.signer.submit(&self.worker.link, &[jobs::offer(&self.worker.offer(0))]).await;
+            let offer = jobs::offer(&self.worker.offer(&self.machine, 0));
+            self.signer.submit(&self.worker.link, &[offer]).await;
         }
     }
 
@@ -153,7 +158,7 @@ impl WorkerLoop {
             let checked = self.stop.run_until_cancelled(polls::check_access(worker)).await;
             let Some(()) = checked.transpose()? else { return Ok(()) };
         }
-        let offer = jobs::offer(&worker.offer(worker.settings.slots));
+        let offer = jobs::offer(&worker.offer(&self.machine, worker.settings.slots));
         for verdict in self.signer.submit(&worker.link, &[offer]).await {
             verdict.inspect_err(|error| self.refusals += u32::from(error.kind != Kind::Denied))?;
         }

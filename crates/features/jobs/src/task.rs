@@ -27,8 +27,8 @@ use tokio::{
 /// Compiled packages in memory.
 const LOADED_MAX: usize = 8;
 
+#[derive(Default)]
 pub(crate) struct Tasks {
-    cache: PathBuf,
     /// A worker that gets no task needs no engine.
     engine: OnceCell<Arc<sync::Mutex<Engine>>>,
     /// The package that was used last comes first.
@@ -49,16 +49,11 @@ struct Capsule {
 type Package = (String, u64);
 
 impl Tasks {
-    pub(crate) fn new(cache: PathBuf) -> Self {
-        Self { cache, engine: OnceCell::new(), loaded: Mutex::default() }
-    }
-
     pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product, Failure> {
         // The owner's configuration decides, whatever offer the realm has under this name.
         if !attempt.worker.settings.tasks {
-            return Err(
-                Error::conflict("worker: runs no tasks; give each worker its own name").into()
-            );
+            let refusal = "worker: runs no tasks; give each worker its own name";
+            return Err(Failure::Passing(refusal.into()));
         }
         let path = jobs::package_path(&attempt.spec.job_type);
         let place = self.place_of((path.clone(), attempt.job.package_revision));
@@ -70,7 +65,17 @@ impl Tasks {
         // Each attempt ends with a halt, so this ends too.
         spawn(halt.cancelled_owned().map(move |()| told.tell()));
         let attempt = Arc::clone(attempt);
-        blocking(move || Ok(run(&task, &attempt, &checkpoint, &stop))).await?
+        let run = move || {
+            let (job, settings) = (&attempt.job, &attempt.worker.settings);
+            let own = settings.task.get(&attempt.spec.job_type).cloned().unwrap_or_default();
+            let (bounds, grants) = (own.bounds(settings.output_bytes_max), &own.grants());
+            let mut host = Bridge { attempt: &attempt, files: BTreeMap::new() };
+            let (checkpoint, stop) = (&checkpoint, &stop);
+            let given = althing_tasks::Attempt { job, checkpoint, bounds, grants, stop };
+            let done = task.run(given, &mut host);
+            Ok(done.map(|Done { value, keys }| Product { value, keys, files: host.files }))
+        };
+        blocking(run).await?
     }
 
     /// Attempts that need the same package share one download and one compilation.
@@ -92,10 +97,11 @@ impl Tasks {
                 limits::IMAGE_BYTES_MAX
             )));
         }
-        let (cache, file) = (self.cache.clone(), attempt.dir.join("package"));
+        let cache = attempt.worker.workspace.dir.join("compiled-tasks");
         let start = || blocking(move || Engine::new(&cache).map(|engine| Arc::new(engine.into())));
         let engine = Arc::clone(self.engine.get_or_try_init(start).await?);
         make_private(&attempt.dir)?;
+        let file = attempt.dir.join("package");
         attempt.download(path, &file).await?;
         // A compilation outlives a cancelled attempt. With one at a time, compilations cannot pile up.
         let engine = engine.lock_owned().await;
@@ -115,21 +121,6 @@ async fn checkpoint(attempt: &Attempt) -> Result<Vec<u8>> {
     }
     let saved = attempt.query(JOBS_CHECKPOINT, &IdInput { id: attempt.held.id }).await?;
     decode_base64("checkpoint", &saved.checkpoint_base64.unwrap_or_default())
-}
-
-fn run(
-    task: &Task,
-    attempt: &Attempt,
-    checkpoint: &[u8],
-    stop: &Arc<Stop>,
-) -> Result<Product, Failure> {
-    let settings = &attempt.worker.settings;
-    let own = settings.task.get(&attempt.spec.job_type).cloned().unwrap_or_default();
-    let (bounds, grants) = (own.bounds(settings.output_bytes_max), &own.grants());
-    let mut host = Bridge { attempt, files: BTreeMap::new() };
-    let given = althing_tasks::Attempt { job: &attempt.job, checkpoint, bounds, grants, stop };
-    let Done { value, keys } = task.run(given, &mut host)?;
-    Ok(Product { value, keys, files: host.files })
 }
 
 /// Serves a task from a blocking thread. Files on disk have numbers, so a task names none of them.

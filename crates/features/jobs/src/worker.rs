@@ -7,7 +7,7 @@ use crate::{
 use althing_client::Endpoint;
 use althing_protocol::{Error, PublicKey, Result, SecretKey, v1};
 use futures::future::BoxFuture;
-use std::{collections::BTreeMap, fmt, path::Path, sync::Arc, thread};
+use std::{collections::BTreeMap, fmt, path::Path, thread};
 use tokio::sync::watch::{self, Receiver};
 use tokio_util::sync::CancellationToken;
 
@@ -77,7 +77,7 @@ impl Worker {
             link: Link::new(endpoints, key, settings.lease())?,
             workspace: Workspace::open(dir, settings.reserve_bytes)?,
             commands: Commands::find(&settings)?,
-            tasks: Tasks::new(dir.join("compiled-tasks")),
+            tasks: Tasks::default(),
             standing: watch::Sender::new(WorkerState::Starts),
             settings,
         })
@@ -104,7 +104,7 @@ impl Worker {
     /// Works until `stop`, then gives its jobs back. Outlasts lost nodes and missing grants.
     /// When the labels of the `machine` change, the worker renews its offer.
     pub fn run(self, machine: Receiver<Labels>, stop: CancellationToken) -> BoxFuture<'static, ()> {
-        Box::pin(worker_loop::run(Arc::new(self), machine, stop))
+        Box::pin(worker_loop::run(self, machine, stop))
     }
 
     pub(crate) fn stand(&self, now: WorkerState) {

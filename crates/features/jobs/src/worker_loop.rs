@@ -47,11 +47,8 @@ struct WorkerLoop {
     refusals: u32,
 }
 
-pub(crate) async fn run(
-    worker: Arc<Worker>,
-    machine: watch::Receiver<Labels>,
-    stop: CancellationToken,
-) {
+pub(crate) async fn run(worker: Worker, machine: watch::Receiver<Labels>, stop: CancellationToken) {
+    let worker = Arc::new(worker);
     let ((post, inbox), (running, watched)) =
         (mpsc::unbounded_channel(), watch::channel(Running::new()));
     let _watch = AbortOnDropHandle::new(spawn(polls::watch(Arc::clone(&worker), watched)));

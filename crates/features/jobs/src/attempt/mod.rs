@@ -12,7 +12,7 @@ use crate::{Worker, blocking, signer::Verdict, workspace};
 use althing_operations::task::confined;
 use althing_protocol::{Error, Result, jobs, v1};
 use althing_tasks::Failure;
-use futures::FutureExt as _;
+use futures::{FutureExt as _, TryFutureExt as _, future::ready};
 use news::News;
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, fs::File, path::PathBuf, sync::Arc, time::Duration};
@@ -90,10 +90,7 @@ impl Attempt {
         let _halt = self.halt.clone().drop_guard();
         let result = self.supervise(&stop).await;
         let conclude = async {
-            let verdict = match result {
-                Ok(result) => self.complete(result).await,
-                Err(failure) => Err(failure),
-            };
+            let verdict = ready(result).and_then(|result| self.complete(result)).await;
             let is_done = verdict.is_ok();
             if let Err(failure) = verdict {
                 self.fail(failure).await;

@@ -1,10 +1,11 @@
 //! `althing doctor`.
 
-use crate::{prelude::*, service::machine};
+use crate::{commands::job::show::reason, prelude::*, service::machine};
 use althing_node::{
-    api::{DOCTOR_CHECK, NODE_ACCEPT_CLOCK},
+    api::{DOCTOR_CHECK, NODE_ACCEPT_CLOCK, realm::JOBS_OVERVIEW},
     outputs::doctor::{Checked, Diagnosis, Finding, TaskError, TaskStatus},
 };
+use althing_operations::Freshness;
 use std::{
     fs,
     os::unix::fs::MetadataExt as _,
@@ -80,8 +81,18 @@ fn check_owner(data: &Path) -> Result<()> {
     )))
 }
 
+/// A stuck job is a finding only after a minute, and a pause is none. So the facts name both.
 async fn ask(context: &Context) -> Result<Diagnosis> {
-    context.unflushed_remote().await?.send(DOCTOR_CHECK, &Nothing {}).await
+    let remote = context.unflushed_remote().await?;
+    let mut diagnosis = remote.send(DOCTOR_CHECK, &Nothing {}).await?;
+    if diagnosis.findings.iter().all(|it| it.check != "node")
+        && let Some(house) = diagnosis.checks.iter_mut().find(|it| it.check == "house")
+        && let Ok(jobs) = remote.client.send(JOBS_OVERVIEW, &Nothing {}, Freshness::Local).await
+        && let Some(it) = jobs.waiting.iter().find(|it| it.waits.remedy.is_some())
+    {
+        house.seen += &format!(" Jobs of the type {} wait: {}", it.job_type, reason(&it.waits));
+    }
+    Ok(diagnosis)
 }
 
 /// A node that cannot examine itself is a finding. A caller without the right to ask is none.

@@ -4,6 +4,13 @@ use crate::{
     House,
     common::{Ran, User},
 };
+use std::{
+    io::{BufRead as _, BufReader},
+    process::Stdio,
+    sync::mpsc,
+    thread,
+    time::Duration,
+};
 
 const CONFIG: &str = r#"
 [node]
@@ -91,6 +98,38 @@ fn a_mistake_makes_no_job_and_a_stuck_job_says_why() {
     for line in ["job submit greeting", "role add submitter worker@here"] {
         assert_eq!(house.run(line).err, "");
     }
+}
+
+#[test]
+fn a_job_behind_a_stuck_job_names_that_job() {
+    let house = House::new();
+    let why = "the earlier job 1 waits: the realm has no worker; try: althing token new";
+    house.submit("step");
+    house.ends("job submit step --after 1", 0, why);
+    house.ends("job submit step --after 2 --group g", 0, why);
+    for line in ["job submit step --after 3 --wait", "job watch 3", "job watch --group g"] {
+        let mut waiting = house.command(line).stderr(Stdio::piped()).spawn().unwrap();
+        let notes = BufReader::new(waiting.stderr.take().unwrap());
+        let (told, heard) = mpsc::channel();
+        thread::spawn(move || told.send(notes.lines().any(|note| note.unwrap().contains(why))));
+        let is_told = heard.recv_timeout(Duration::from_secs(60));
+        waiting.kill().unwrap();
+        waiting.wait().unwrap();
+        assert_eq!(is_told, Ok(true), "{line}");
+    }
+    house.submit("step --in 1h");
+    assert!(!house.run("job submit step --after 5").err.contains("earlier job"));
+}
+
+#[test]
+fn the_doctor_names_a_stuck_job_at_once() {
+    let house = House::new();
+    let says = |text: &str| house.run("doctor").out.contains(text);
+    assert!(!says("Jobs of the type"));
+    house.submit("step");
+    assert!(says("Jobs of the type step wait: the realm has no worker; try: althing token new"));
+    house.says("job pause");
+    assert!(says("Jobs of the type step wait: the queue is paused; try: althing job resume"));
 }
 
 #[test]

@@ -57,7 +57,9 @@ impl<'a> Follower<'a> {
             let (group, state) = (Some(name.into()), Some(state));
             let input = ListInput { group, state, limit: Some(1), ..Default::default() };
             let page = self.ask(JOBS_LIST, &input).await?;
-            page.jobs.iter().for_each(|job| self.note_if_stuck(job));
+            if let Some(job) = page.jobs.first() {
+                self.note_obstacle(job).await;
+            }
         }
         Ok(counts)
     }
@@ -84,9 +86,9 @@ impl<'a> Follower<'a> {
         Ok(job.is_some_and(|job| job.state.is_open()))
     }
 
-    fn note_if_stuck(&self, job: &ShownJob) {
-        if let Some(waits) = job.waits.as_ref().filter(|waits| waits.is_stuck) {
-            self.bar.note(show::reason(waits));
+    async fn note_obstacle(&self, job: &ShownJob) {
+        if let Some(obstacle) = show::obstacle(self.remote, job).await {
+            self.bar.note(obstacle);
         }
     }
 }
@@ -115,7 +117,7 @@ async fn ended(follower: Follower<'_>, id: u64) -> Result<Answer<ShownJob>> {
         if let (JobState::Delayed, Some(error)) = (job.state, &job.error) {
             follower.bar.note(format!("attempt {} failed: {error}", job.attempt));
         }
-        follower.note_if_stuck(&job);
+        follower.note_obstacle(&job).await;
         follower.bar.say(&format!("job {id} is {}  {}", job.state.word(), show::detail(&job)));
         follower.pause().await;
     }

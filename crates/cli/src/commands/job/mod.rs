@@ -10,7 +10,7 @@ mod logs;
 mod map;
 mod rules;
 mod schedule;
-mod show;
+pub(super) mod show;
 mod sources;
 mod submit;
 mod watch;

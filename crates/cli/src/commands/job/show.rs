@@ -6,6 +6,9 @@ use althing_operations::jobs::{
     IdInput, JobProgress, JobState, JobStatus, JobWait, JobWork, ShownJob,
 };
 
+/// Each step back in a chain of `--after` costs a read.
+const CHAIN_STEPS_MAX: usize = 8;
+
 pub(super) async fn ask(remote: &Remote, id: u64) -> Result<Answer<ShownJob>> {
     remote.answer(JOBS_SHOW, &IdInput { id }).await
 }
@@ -79,7 +82,19 @@ pub(super) fn status(status: &JobStatus) -> String {
     format!("job {} {existed}is {}", status.id, status.state.word())
 }
 
-pub(super) fn reason(waits: &JobWait) -> String {
+/// Why no worker takes `job`, or the earlier job that blocks it.
+pub(super) async fn obstacle(remote: &Remote, job: &ShownJob) -> Option<String> {
+    let (mut job, mut lead) = (job.clone(), String::new());
+    for _ in 0..CHAIN_STEPS_MAX {
+        let (JobState::Blocked, Some(&id)) = (job.state, job.after.first()) else { break };
+        job = ask(remote, id).await.ok()?.output;
+        lead = format!("the earlier job {id} waits: ");
+    }
+    let waits = job.waits.filter(|it| it.is_stuck || matches!(&*it.reason, "silent" | "after"))?;
+    Some(lead + &reason(&waits))
+}
+
+pub(crate) fn reason(waits: &JobWait) -> String {
     let remedy = waits.remedy.as_ref().map(|remedy| format!("; try: {remedy}"));
     waits.text.clone() + &or_blank(remedy)
 }

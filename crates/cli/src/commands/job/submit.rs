@@ -89,11 +89,13 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         return follow::job(out, &remote, status.id).await;
     }
     // The job exists now, so a failed read must not fail the command.
-    let waits = show::ask(&remote, status.id).await.ok().and_then(|job| job.output.waits);
-    status.json["waits"] = json!(waits);
+    let job = show::ask(&remote, status.id).await.ok();
+    status.json["waits"] = json!(job.as_ref().and_then(|job| job.waits.as_ref()));
     out.show(&status, || show::status(&status))?;
-    if let Some(waits) = waits.filter(|waits| waits.is_stuck) {
-        out.note(&show::reason(&waits));
+    if let Some(job) = job
+        && let Some(obstacle) = show::obstacle(&remote, &job).await
+    {
+        out.note(&obstacle);
     }
     Ok(())
 }

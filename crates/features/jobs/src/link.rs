@@ -57,7 +57,7 @@ impl Link {
         let (mut backoff, mut failed) = (Backoff::new(WAIT_FIRST, WAIT_MAX), None);
         loop {
             let error = match self.once(&mut request).await {
-                Err(error) if is_passing(&error) => error,
+                Err(error) if is_of_node(&error) || error.retry_after_ms.is_some() => error,
                 decided => {
                     if self.is_outage_told.swap(false, Relaxed) {
                         tracing::info!("the worker reaches the realm again");
@@ -119,10 +119,6 @@ impl Link {
 /// Whether another node may give another answer.
 pub(crate) fn is_of_node(error: &Error) -> bool {
     matches!(error.kind, Kind::Unavailable | Kind::Internal)
-}
-
-fn is_passing(error: &Error) -> bool {
-    is_of_node(error) || error.retry_after_ms.is_some()
 }
 
 pub(crate) async fn within<T>(

@@ -5,7 +5,7 @@ use crate::{
     workspace::Workspace,
 };
 use althing_client::Endpoint;
-use althing_protocol::{Error, PublicKey, Result, SecretKey, v1};
+use althing_protocol::{Error, PublicKey, Result, SecretKey};
 use futures::future::BoxFuture;
 use std::{collections::BTreeMap, fmt, path::Path, thread};
 use tokio::sync::watch::{self, Receiver};
@@ -109,17 +109,5 @@ impl Worker {
 
     pub(crate) fn stand(&self, now: WorkerState) {
         self.standing.send_if_modified(|shown| std::mem::replace(shown, now) != *shown);
-    }
-
-    pub(crate) fn offer(&self, machine: &Receiver<Labels>, slots: u32) -> v1::JobOffer {
-        let mut labels = machine.borrow().clone();
-        labels.extend(self.settings.labels.clone());
-        v1::JobOffer {
-            name: self.settings.name.clone(),
-            labels: v1::Label::list(labels),
-            types: self.commands.types().collect(),
-            runs_tasks: self.settings.tasks,
-            slots,
-        }
     }
 }

@@ -96,9 +96,22 @@ impl WorkerLoop {
     /// Lets `althing job show` say at once that this worker is away.
     async fn withdraw(&mut self) {
         if std::mem::take(&mut self.is_accepted) {
-            let offer = jobs::offer(&self.worker.offer(&self.machine, 0));
-            self.signer.submit(&self.worker.link, &[offer]).await;
+            self.send_offer(0).await;
         }
+    }
+
+    async fn send_offer(&mut self, slots: u32) -> Vec<Verdict> {
+        let Worker { settings, commands, link, .. } = &*self.worker;
+        let mut labels = self.machine.borrow().clone();
+        labels.extend(settings.labels.clone());
+        let offer = v1::JobOffer {
+            name: settings.name.clone(),
+            labels: v1::Label::list(labels),
+            types: commands.types().collect(),
+            runs_tasks: settings.tasks,
+            slots,
+        };
+        self.signer.submit(link, &[jobs::offer(&offer)]).await
     }
 
     /// Returns when a turn may have something to send.
@@ -149,18 +162,16 @@ impl WorkerLoop {
     }
 
     async fn offer(&mut self) -> Result<()> {
-        let worker = &self.worker;
-        worker.workspace.check_room()?;
+        self.worker.workspace.check_room()?;
         if !self.is_accepted {
-            let checked = self.stop.run_until_cancelled(polls::check_access(worker)).await;
+            let checked = self.stop.run_until_cancelled(polls::check_access(&self.worker)).await;
             let Some(()) = checked.transpose()? else { return Ok(()) };
         }
-        let offer = jobs::offer(&worker.offer(&self.machine, worker.settings.slots));
-        for verdict in self.signer.submit(&worker.link, &[offer]).await {
+        for verdict in self.send_offer(self.worker.settings.slots).await {
             verdict.inspect_err(|error| self.refusals += u32::from(error.kind != Kind::Denied))?;
         }
         self.is_accepted = true;
-        worker.stand(WorkerState::Works);
+        self.worker.stand(WorkerState::Works);
         Ok(())
     }
 

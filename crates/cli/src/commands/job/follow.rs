@@ -95,7 +95,20 @@ impl<'a> Follower<'a> {
 
 /// Waits for the end of a job. Only the answer goes to stdout, and the exit code names the end.
 pub(super) async fn job(out: Output, remote: &Remote, id: u64) -> Outcome {
-    let job = ended(Follower::new(remote, Bar::spinner(out)), id).await?;
+    let follower = Follower::new(remote, Bar::spinner(out));
+    let job = loop {
+        let job = follower.ask(JOBS_SHOW, &IdInput { id }).await?;
+        if !job.state.is_open() {
+            break job;
+        }
+        if let (JobState::Delayed, Some(error)) = (job.state, &job.error) {
+            follower.bar.note(format!("attempt {} failed: {error}", job.attempt));
+        }
+        follower.note_obstacle(&job).await;
+        follower.bar.say(&format!("job {id} is {}  {}", job.state.word(), show::detail(&job)));
+        follower.pause().await;
+    };
+    drop(follower);
     out.show(&job, || plain(job.value.as_deref().unwrap_or_default()))?;
     if job.state == JobState::Dead {
         let why = or_blank(job.error.as_deref().map(printable));
@@ -106,19 +119,4 @@ pub(super) async fn job(out: Output, remote: &Remote, id: u64) -> Outcome {
     out.note(&format!("job {id} is {}", job.state.word()));
     show::written(&job).for_each(|path| out.note(&format!("wrote {path}")));
     verdict(job.state == JobState::Done)
-}
-
-async fn ended(follower: Follower<'_>, id: u64) -> Result<Answer<ShownJob>> {
-    loop {
-        let job = follower.ask(JOBS_SHOW, &IdInput { id }).await?;
-        if !job.state.is_open() {
-            return Ok(job);
-        }
-        if let (JobState::Delayed, Some(error)) = (job.state, &job.error) {
-            follower.bar.note(format!("attempt {} failed: {error}", job.attempt));
-        }
-        follower.note_obstacle(&job).await;
-        follower.bar.say(&format!("job {id} is {}  {}", job.state.word(), show::detail(&job)));
-        follower.pause().await;
-    }
 }

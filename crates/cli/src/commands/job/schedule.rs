@@ -9,7 +9,7 @@ use althing_context::zone::Zone;
 use althing_node::api::realm::{JOBS_SCHEDULES, Nothing};
 use althing_operations::{
     api::{JOBS_SCHEDULE, JOBS_UNSCHEDULE},
-    jobs::{JobSchedules, JobState, Missed, NameInput, Overlap, ScheduleInput, ShownSchedule},
+    jobs::{JobState, Missed, NameInput, Overlap, ScheduleInput, ShownSchedule},
 };
 
 /// Ask for a job at fixed times, as cron does
@@ -65,7 +65,7 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
         Command::Set(args) => set(&remote, *args).await,
         Command::List => {
-            let all = all(&remote).await?;
+            let all = remote.answer(JOBS_SCHEDULES, &Nothing {}).await?;
             context.out.show(&all, || listed(&all.schedules))
         }
         Command::Show { name } => {
@@ -109,12 +109,9 @@ fn replaced(former: &ShownSchedule, new: &ShownSchedule) -> String {
     if from == to { text } else { format!("{text}; the zone changes from {from} to {to}") }
 }
 
-async fn all(remote: &Remote) -> Result<Answer<JobSchedules>> {
-    remote.answer(JOBS_SCHEDULES, &Nothing {}).await
-}
-
 async fn find(remote: &Remote, name: &str) -> Result<ShownSchedule> {
-    all(remote).await?.output.schedules.into_iter().find(|one| one.name == name).ok_or_else(|| {
+    let all = remote.send(JOBS_SCHEDULES, &Nothing {}).await?;
+    all.schedules.into_iter().find(|one| one.name == name).ok_or_else(|| {
         Error::not_found(format!("schedule {name:?}: not there; see `althing job schedule list`"))
     })
 }

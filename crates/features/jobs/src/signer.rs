@@ -79,7 +79,12 @@ impl Signer {
     async fn send(&mut self, link: &Link, part: &[v1::Instruction]) -> Result<Vec<v1::Outcome>> {
         let Session { realm, number, next } = match self.session.take() {
             Some(session) => session,
-            None => open(link).await?,
+            None => {
+                let opened = link.persist(Duration::MAX, |client| {
+                    within(link.patience * 2, async move { client.new_session("worker").await })
+                });
+                opened.await.map(|(realm, number)| Session { realm, number, next: 1 })?
+            }
         };
         let (author, instructions) = (link.key.public(), part.to_vec());
         let batch = Batch { realm, author, session: number, sequence: next, instructions };
@@ -97,11 +102,4 @@ impl Signer {
         };
         answer
     }
-}
-
-async fn open(link: &Link) -> Result<Session> {
-    let opened = link.persist(Duration::MAX, |client| {
-        within(link.patience * 2, async move { client.new_session("worker").await })
-    });
-    opened.await.map(|(realm, number)| Session { realm, number, next: 1 })
 }

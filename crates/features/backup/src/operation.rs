@@ -2,10 +2,11 @@
 
 use crate::{
     Backups, Request, Taken, api,
-    archive::{Place, RETRY_TIME, S3},
+    archive::{Backup, Place, RETRY_TIME, S3},
+    schedule,
 };
 use althing_operations::{Context, Need, Operation, with};
-use althing_protocol::{Error, Result, SYS};
+use althing_protocol::{Error, Kind, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{path::Path, sync::Arc};
@@ -48,7 +49,17 @@ pub fn operation(
 }
 
 async fn take(backups: Arc<Backups>, request: Result<Request>) -> Result<Taken> {
-    let mut taken = backups.take(request?).await?;
+    let request = request?;
+    let taken = backups.take(request.clone()).await;
+    // A script may have asked for the backup, and nobody reads its output.
+    if let Some(full) = taken.as_ref().err().filter(|error| error.kind == Kind::Exhausted) {
+        let (mut unwritten, gaps) = (Backup::default(), [full.message.clone()]);
+        unwritten.header.capsules = request.capsules;
+        if let Err(error) = schedule::record(&backups, &request.place, &unwritten, &gaps).await {
+            tracing::warn!(%error, "the realm has not noted the failed backup");
+        }
+    }
+    let mut taken = taken?;
     let sent = backups.send_heartbeat(&taken.backup).await;
     taken.warnings.extend(sent.err().map(|error| error.message));
     Ok(taken)

@@ -176,6 +176,11 @@ async fn a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore
     let _disk = SmallDisk::of(&stick, MIB as u64);
     let usb = text(&stick.user.path("")).to_owned();
     assert_eq!(old.user.fails(&["backup", &usb]).1, "exhausted");
+    assert_eq!(files_below(&stick.user.path("packs")).len(), 0);
+    until("the failed backup is a need", async || {
+        old.user.run(&["status"]).out.contains("A backup has failed")
+    })
+    .await;
     old.user.says(&["backup", &usb, "--no-capsules"]);
     assert_eq!(old.user.json(&["backup", &usb, "--list"])["backups"].as_array().unwrap().len(), 1);
     let file = old.user.path("one.backup");

@@ -16,8 +16,11 @@ pub fn needs(status: &Status, now_us: u64) -> Needs {
 
 fn flawed(Flaw { id, to, reason, .. }: &Flaw) -> Need {
     let (fault, remedy) = reason.rsplit_once("; ").unwrap_or((reason, "fix the cause"));
-    let title = "The newest backup cannot be restored in full";
-    let reason = format!("It is {id} at {to}. {}", words::said(fault));
+    let (title, which) = match id.is_empty() {
+        true => ("A backup has failed", format!("It was to go to {to}")),
+        false => ("The newest backup cannot be restored in full", format!("It is {id} at {to}")),
+    };
+    let reason = format!("{which}. {}", words::said(fault));
     let remedy = format!("{} Then take a new backup.", words::said(remedy));
     Need::new("backup-incomplete", title, reason, remedy).command("althing backup PLACE")
 }

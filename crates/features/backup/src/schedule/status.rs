@@ -39,11 +39,11 @@ pub struct Status {
     pub recovery_key: Option<String>,
 }
 
-/// A backup with gaps or damage. The next complete backup ends the flaw.
+/// A backup with gaps or damage, or one that found no room. The next complete backup ends the flaw.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "BackupFlaw")]
 pub struct Flaw {
-    /// The id of the backup.
+    /// The id of the backup. Empty if it found no room.
     pub id: String,
     /// Its file, folder or bucket.
     pub to: String,

@@ -115,12 +115,16 @@ async fn list(context: &Context, place: Place) -> Outcome {
     })
 }
 
-/// The backups, and a message for each one that cannot be read. The list matters most when a backup is damaged.
+/// The backups, and a message for each one with known damage. The list matters most when a backup is damaged.
 fn all_in(place: &Place) -> Result<(Vec<Backup>, Vec<String>)> {
     let (archive, mut backups, mut damaged) = (Archive::open(place)?, Vec::new(), Vec::new());
     for id in archive.list()? {
-        match archive.find(Some(&id)) {
-            Ok(backup) => backups.push(backup),
+        match archive.find(Some(&id)).and_then(|it| Ok((it, archive.is_damaged(&id)?))) {
+            Ok((backup, is_damaged)) => {
+                let fault = "is damaged; `althing backup PLACE --check --id ID` names the packs";
+                damaged.extend(is_damaged.then(|| format!("backup {id}: {fault}")));
+                backups.push(backup);
+            }
             Err(error) if error.kind == Kind::Invalid => damaged.push(error.message),
             // Retention has deleted it meanwhile.
             Err(error) if error.kind == Kind::NotFound => {}

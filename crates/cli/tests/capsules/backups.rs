@@ -94,9 +94,11 @@ fn a_flipped_bit_costs_one_capsule_and_the_next_backup_heals_it() {
     assert_eq!(new.says(&["capsule", "get", "/letter"]), "whole");
 
     house.ends("backup usb/ --check", 2, "is altered");
+    house.ends("backup usb/ --list", 0, "is damaged");
     has_findings(&house, &["backup-incomplete"]);
     house.says("backup usb/");
     house.ends("restore usb/ --words words --dry-run", 0, "can be restored");
+    assert_eq!(house.json("backup usb/ --list")["damaged"].as_array().unwrap().len(), 1);
     has_findings(&house, &[]);
 }
 

@@ -6,7 +6,7 @@ use althing_client::{Keystore, shell_word, start_command};
 use althing_protocol::{Error, PublicKey, RealmId, Result, SEMANTICS, v1};
 use althing_realm::{Founding, Options, Realm};
 use std::fs::{self, File};
-use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 /// The beginning of the name of a data directory that is not whole yet.
@@ -85,8 +85,7 @@ pub(crate) fn make_directory<T>(
     })?;
     fs::create_dir_all(parent).map_err(data_dir::failed("create", parent))?;
     // The last step would fail, and before it a restore would fill the disk of `parent`.
-    let device = |path: &Path| fs::metadata(path).ok().map(|it| it.dev());
-    if device(&dir).is_some_and(|own| Some(own) != device(parent)) {
+    if althing_capsules::is_top_of_disk(&dir) {
         return Err(Error::invalid(format!(
             "data directory {}: is the top of a disk; name a folder on that disk, like --data {}",
             dir.display(),

@@ -83,7 +83,9 @@ pub use media_type::sniff;
 pub use put::{Attributes, Received};
 pub use record::claimed_size;
 pub use rule::Rule;
-pub use store::{BucketOptions, Content, KEEPS, LABEL, PASSES, accept_disk, is_other_disk};
+pub use store::{
+    BucketOptions, Content, KEEPS, LABEL, PASSES, accept_disk, is_other_disk, is_top_of_disk,
+};
 pub use trash::{PathVersion, VersionId, VersionListing, Versioning};
 pub use uploads::UploadId;
 

@@ -13,6 +13,12 @@ const ID: &str = "id";
 /// Two first puts must not write two ids.
 static CLAIMING: Mutex<()> = Mutex::new(());
 
+/// Whether `dir` exists, and lies on another disk than its parent.
+pub fn is_top_of_disk(dir: &Path) -> bool {
+    let device = |path: &Path| fs::metadata(path).ok().map(|it| it.dev());
+    device(dir).is_some_and(|own| Some(own) != dir.parent().and_then(device))
+}
+
 /// Whether `dir` is another folder than the one that got this node's chunks.
 pub fn is_other_disk(dir: &Path) -> bool {
     fs::read(dir.with_extension(ID)).is_ok_and(|id| fs::read(dir.join(ID)).ok() != Some(id))
@@ -52,9 +58,7 @@ pub(super) fn check(dir: &Path) -> Result<()> {
 pub(super) fn claim(dir: &Path) -> Result<()> {
     check(dir)?;
     let (note, _alone) = (dir.with_extension(ID), CLAIMING.lock());
-    let device = |path: &Path| fs::metadata(path).ok().map(|it| it.dev());
-    let is_apart =
-        || dir.is_dir() && (dir.is_symlink() || device(dir) != dir.parent().and_then(device));
+    let is_apart = || dir.is_dir() && (dir.is_symlink() || is_top_of_disk(dir));
     if note.exists() || !is_apart() {
         return Ok(());
     }

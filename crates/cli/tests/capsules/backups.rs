@@ -196,3 +196,16 @@ fn doctor_misses_the_disk_of_the_backups_before_the_next_night() {
     fs::rename(usb, away).unwrap();
     assert!(findings(&house).contains(&"backup-missing".to_owned()));
 }
+
+#[test]
+fn a_restore_below_a_bare_mount_point_says_so() {
+    let house = with_words();
+    house.put("/photo", "bytes");
+    house.says("backup usb/");
+    for (disk, target) in [("one", "--path /photo --to one/out"), ("two", "--data two/althing")] {
+        fs::create_dir(house.user.path(disk)).unwrap();
+        house.ends(&format!("restore usb/ --words words {target}"), 0, "no disk is mounted");
+    }
+    let usual = house.command("restore usb/ --words words --path /photo --to out").output();
+    assert_eq!(String::from_utf8(usual.unwrap().stderr).unwrap(), "");
+}

@@ -13,7 +13,7 @@ use althing_backup::{
     Source,
     archive::{Archive, Backup, Place},
 };
-use althing_capsules::path::rooted;
+use althing_capsules::{is_top_of_disk, path::rooted};
 use althing_node::{RestoredBackup, restore_backup};
 use althing_protocol::SecretKey;
 use std::path::{Path, PathBuf};
@@ -87,9 +87,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let needs_words = backup.recipient.is_some();
     let key = || needs_words.then(|| words::read(args.words.as_deref())).transpose();
     if let Some((top, to)) = args.path.as_deref().map(rooted).zip(args.to) {
+        warn_of_missing_disk(context, &to);
         return files::run(context, files::Job { place, backup, key: key()?, top, to }).await;
     }
     let data = context.data()?;
+    warn_of_missing_disk(context, &data);
     if data.join("realm").exists() && !is_dry_run {
         let (data, index) = (data.display(), backup.header.index);
         let question = format!("Replace the realm in {data} by the backup of entry {index}?");
@@ -122,6 +124,20 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         lines.extend(outcome(&restored));
         format!("{}\n\n{}", fields(&lines), next_steps(&restored, &data, is_dry_run))
     })
+}
+
+/// Notes a `target` below a folder that has no disk of its own, and that is empty or is a usual place for disks.
+/// Nothing proves that a disk belongs there, so the restore goes on.
+fn warn_of_missing_disk(context: &Context, target: &Path) {
+    let whole = std::path::absolute(target).unwrap_or_default();
+    let existing = whole.ancestors().find_map(|it| it.canonicalize().ok()).unwrap_or_default();
+    let is_empty = !whole.exists() && existing.read_dir().is_ok_and(|mut it| it.next().is_none());
+    let is_for_disks = |it: &Path| ["/mnt", "/media", "/run/media"].map(Path::new).contains(&it);
+    let mut on_same_disk = existing.ancestors().take_while(|it| !is_top_of_disk(it));
+    if on_same_disk.any(|folder| is_empty || is_for_disks(folder)) {
+        let remedy = "if you meant a disk, press Ctrl-C, mount it, and restore again";
+        context.out.note(&format!("{}: no disk is mounted there; {remedy}", existing.display()));
+    }
 }
 
 /// After the loss of a disk, the newest backup lacks the very files that the person wants back.

@@ -209,3 +209,14 @@ fn a_restore_below_a_bare_mount_point_says_so() {
     let usual = house.command("restore usb/ --words words --path /photo --to out").output();
     assert_eq!(String::from_utf8(usual.unwrap().stderr).unwrap(), "");
 }
+
+#[test]
+fn the_data_directory_is_no_place_for_backups() {
+    let house = House::new();
+    std::os::unix::fs::symlink(house.user.path("data"), house.user.path("link")).unwrap();
+    let set = |to: &str| format!("config set backup.to {}", house.user.path(to).display());
+    for to in ["data", "data/pages/backups", "link/backups"] {
+        house.ends(&set(to), 2, "lies in the data directory");
+    }
+    house.says(&set("data/../data-backups"));
+}

@@ -11,7 +11,7 @@ use althing_realm::blocking;
 use parking_lot::{Mutex, MutexGuard};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
+use std::{path::Path, sync::Arc};
 
 /// Names a setting.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -73,12 +73,25 @@ impl Config {
     pub fn set(&self, ConfigSetInput { key, value }: ConfigSetInput) -> Result<Setting> {
         let (path, mut overrides) = (self.overrides.path(&self.dir), self.overrides.clone());
         let text = with_setting(&read(&path, overrides.file.is_some())?, &key, value.as_deref())?;
+        // A node that has such a place already must still start, so `check` lets it pass.
+        if key == "backup.to" && value.as_deref().is_some_and(|to| is_inside(to, &self.dir)) {
+            return Err(Error::invalid(
+                "backup.to: lies in the data directory, and would be lost with it; name a folder on another disk",
+            ));
+        }
         // The check must see the value even behind a flag: a later start may lack the flag.
         overrides.flags.extend(value.map(|value| (key.clone(), value)));
         overrides.apply(&path, &text).map_err(|error| error.at("nothing is written"))?.check()?;
         data_dir::rewrite(&path, &text)?;
         self.get(ConfigGetInput { key })
     }
+}
+
+/// Follows links. The folder `to` need not exist, and may stand in the quotes of TOML.
+fn is_inside(to: &str, dir: &Path) -> bool {
+    let to = Path::new(to.trim_matches(['"', '\'']));
+    let existing = to.ancestors().find_map(|folder| folder.canonicalize().ok());
+    existing.zip(dir.canonicalize().ok()).is_some_and(|(to, dir)| to.starts_with(dir))
 }
 
 /// The configuration of a running node. Only its schedule follows a change without a restart.

@@ -220,3 +220,12 @@ fn the_data_directory_is_no_place_for_backups() {
     }
     house.says(&set("data/../data-backups"));
 }
+
+#[test]
+fn a_refused_place_names_the_token_as_the_cause() {
+    let house = House::new();
+    house.says("token new script --role operator --out token");
+    let refused = house.command("backup usb/").env("ALTHING_TOKEN_FILE", "token").output();
+    let message = String::from_utf8(refused.unwrap().stderr).unwrap();
+    assert!(message.contains("leave out --token-file and ALTHING_TOKEN_FILE"), "{message}");
+}

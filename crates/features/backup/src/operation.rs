@@ -71,8 +71,9 @@ impl TakeInput {
     fn request(self, is_operator: bool, usual: &str, s3: &S3) -> Result<Request> {
         if !is_operator && (self.to.is_some() || self.s3.is_some() || self.secrets) {
             return Err(Error::denied(
-                "backup: only the caller local may name a place or ask for secrets; run the command on the node's \
-                 machine, or set backup.to there and run `althing backup` without a place",
+                "backup: only the caller local may name a place or ask for secrets, and this token is another \
+                 caller's; leave out --token-file and ALTHING_TOKEN_FILE on the node's machine, or set backup.to \
+                 there and run `althing backup` without a place",
             ));
         }
         let is_relative = |to: &&str| !to.contains("://") && Path::new(to).is_relative();

@@ -229,3 +229,16 @@ fn a_refused_place_names_the_token_as_the_cause() {
     let message = String::from_utf8(refused.unwrap().stderr).unwrap();
     assert!(message.contains("leave out --token-file and ALTHING_TOKEN_FILE"), "{message}");
 }
+
+#[test]
+fn a_killed_restore_leaves_a_visible_fragment_which_the_next_one_removes() {
+    let house = with_words();
+    let film = house.random("film", MIB);
+    house.says("capsule put film /");
+    house.says("backup usb/");
+    let hash = althing_protocol::Hash::of(b"/film");
+    house.user.write(&format!("out/althing-unfinished-{hash}"), "the first bytes");
+    house.says("restore usb/ --words words --path /film --to out");
+    assert!(house.read("out/film") == film);
+    assert_eq!(fs::read_dir(house.user.path("out")).unwrap().count(), 1);
+}

@@ -13,7 +13,7 @@ use althing_backup::{
     archive::{Backup, Place},
 };
 use althing_capsules::Archived;
-use althing_protocol::SecretKey;
+use althing_protocol::{Hash, SecretKey};
 use serde::Serialize;
 use std::{
     fs::{self, File, Metadata, Permissions},
@@ -71,6 +71,8 @@ impl Job {
             )));
         }
         fs::create_dir_all(to).map_err(|error| file_error(to, &error))?;
+        // Two restores into one folder would use the same temporary names. Some file systems have no locks.
+        let _alone = File::open(to).inspect(|folder| drop(folder.lock()));
         let mut summary = Summary::default();
         for capsule in &found.capsules {
             let below = &capsule.path[top.len() - name(top).len()..];
@@ -95,6 +97,9 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
     if capsule.path.ends_with('/') {
         return Ok(None);
     }
+    // A killed restore leaves this file. A person can see it, and the next restore finds it by its name.
+    let unfinished = format!("althing-unfinished-{}", Hash::of(capsule.path.as_bytes()));
+    drop(fs::remove_file(file.with_file_name(&unfinished)));
     if file.symlink_metadata().is_ok() {
         let shown = file.display();
         let other = || {
@@ -104,7 +109,8 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
     }
     let (failed, mut bytes) = (|error| file_error(file, &error), 0);
     let temporary = tempfile::Builder::new()
-        .prefix(".althing-")
+        .prefix(&unfinished)
+        .rand_bytes(0)
         .permissions(Permissions::from_mode(0o666))
         .tempfile_in(file.parent().unwrap_or(file));
     let mut temporary = temporary.map_err(failed)?;

@@ -52,7 +52,7 @@ impl NodeFeatures {
         let outbound = all.add(|node| Outbound::new(node, &capsules));
         let tree = Tree::new(&capsules);
         all.offer(&tree, althing_vdfs::operations);
-        all.offer(&capsules, althing_s3::operations);
+        all.add(|_| Arc::new(althing_s3::S3(Arc::clone(&capsules))));
         all.offer(&capsules, |capsules| vec![job_types::operation(capsules)]);
         all.try_add(|node| Ai::new(node, &capsules, &outbound, &tree, &settings.ai))?;
         all.offer(realm, althing_readings::operations);

@@ -36,7 +36,7 @@ pub struct SealInput {
 }
 
 /// The operation that makes credentials. It works also on a node that does not serve S3.
-pub fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![Operation::local_action(
         api::TOKEN_SEAL,
         "Keeps the secret of a token in the realm, sealed, so that every node takes it as credentials for S3.",

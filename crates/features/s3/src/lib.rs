@@ -21,6 +21,7 @@ mod cors;
 mod credentials;
 mod delete;
 mod dispatch;
+mod feature;
 mod form;
 mod functions;
 mod get;
@@ -43,6 +44,6 @@ mod tags;
 mod tests;
 mod versions;
 
-pub use credentials::operations;
+pub use feature::S3;
 pub use host::Hosts;
 pub use service::{Gate, Service, Work, refuse};

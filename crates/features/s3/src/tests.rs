@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::{
-    Gate, Work, buckets,
+    Gate, S3, Work, buckets,
     conditions::Conditions,
     delete,
     functions::{Api, Call},
@@ -13,6 +13,7 @@ use crate::{
     settings, versions,
 };
 use althing_capsules::{Attributes, Change, WHOLE, body_of, path::SECRETS};
+use althing_context::Feature;
 use althing_operations::Caller;
 use althing_protocol::{Result, SYS, sys, v1};
 use althing_realm::{Realm, now_us};
@@ -359,6 +360,22 @@ async fn a_lifecycle_expires_old_versions_and_then_the_lone_marker() {
     server.run_after(3).await;
     assert!(server.list(OWNER, "").await.is_empty());
     assert_eq!(server.trash().await, [true; 3]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lifecycle_whose_token_has_no_grant_is_a_need() {
+    let server = Server::new().await;
+    let capsules = &server.api.capsules;
+    server.lifecycle(&[json!({"expiration": {"days": 1}})]).await;
+    let mut settings = settings::read(capsules, BUCKET).await.unwrap();
+    settings.lifecycle.as_mut().unwrap().access_key = key(WRITER).public().to_string();
+    settings::store(capsules, BUCKET, &settings).await.unwrap();
+
+    let feature = S3(Arc::clone(capsules));
+    let needs = feature.needs(0).await.unwrap().present;
+    assert!(needs.len() == 1 && needs[0].reason.contains(BUCKET), "{needs:?}");
+    server.admit_writer().await;
+    assert_eq!(feature.needs(0).await.unwrap().present.len(), 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -25,9 +25,18 @@ const DAY_SECONDS: u64 = 24 * 60 * 60;
 pub(crate) struct Lifecycle {
     rules: Vec<LifecycleRule>,
     /// The token that put the rules. They delete in its name, because a node has no grant for a bucket.
-    access_key: String,
+    pub(crate) access_key: String,
     /// The beginning of the last run, in seconds since the Unix epoch.
     run_seconds: u64,
+}
+
+impl Lifecycle {
+    /// The key in whose name the rules delete. None if they only abort uploads, which needs no token.
+    pub(crate) fn key(&self) -> Option<althing_protocol::PublicKey> {
+        let expires = runner::enabled(&self.rules)
+            .any(|it| it.expiration.is_some() || it.noncurrent_version_expiration.is_some());
+        self.access_key.parse().ok().filter(|_| expires)
+    }
 }
 
 pub(crate) async fn put(call: Call, input: PutBucketLifecycleConfigurationInput) -> Answer<()> {

@@ -48,7 +48,7 @@ pub(crate) async fn round(api: &Api, now: u64) -> Answer<()> {
 }
 
 async fn follow(api: &Api, bucket: &str, mut settings: Settings, now: u64) -> Answer<()> {
-    let Some(Lifecycle { rules, access_key, run_seconds }) = settings.lifecycle.clone() else {
+    let Some(Lifecycle { rules, run_seconds, .. }) = settings.lifecycle.clone() else {
         return Ok(());
     };
     // Each node has uploads of its own.
@@ -58,10 +58,8 @@ async fn follow(api: &Api, bucket: &str, mut settings: Settings, now: u64) -> An
             api.uploads.abort_begun_before(bucket, &filter(rule).prefix.unwrap_or_default(), time);
         }
     }
-    let expires = enabled(&rules)
-        .any(|it| it.expiration.is_some() || it.noncurrent_version_expiration.is_some());
-    if !expires || now.abs_diff(run_seconds) < RUN_EVERY_SECONDS || api.capsules.realm().observes()
-    {
+    let Some(key) = settings.lifecycle.as_ref().and_then(Lifecycle::key) else { return Ok(()) };
+    if now.abs_diff(run_seconds) < RUN_EVERY_SECONDS || api.capsules.realm().observes() {
         return Ok(());
     }
     settings.lifecycle = settings.lifecycle.map(|it| Lifecycle { run_seconds: now, ..it });
@@ -69,7 +67,7 @@ async fn follow(api: &Api, bucket: &str, mut settings: Settings, now: u64) -> An
     if except(Kind::Conflict, claimed)?.is_none() {
         return Ok(());
     }
-    let secret = api.capsules.secret(&access_key, Freshness::Local).await?;
+    let secret = api.capsules.secret(&key.to_string(), Freshness::Local).await?;
     let caller = secret.and_then(|secret| api.gate.caller(str::from_utf8(&secret).ok()?));
     let caller = caller.ok_or_else(|| {
         Error::denied(format!(
@@ -130,7 +128,7 @@ async fn expire(
     Ok(())
 }
 
-fn enabled(rules: &[LifecycleRule]) -> impl Iterator<Item = &LifecycleRule> {
+pub(super) fn enabled(rules: &[LifecycleRule]) -> impl Iterator<Item = &LifecycleRule> {
     rules.iter().filter(|rule| rule.status.as_str() == ExpirationStatus::ENABLED)
 }
 

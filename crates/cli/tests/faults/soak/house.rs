@@ -8,7 +8,7 @@ use crate::{
     jobs::clocks::Clock,
     machine::{Machine, until},
 };
-use althing_client::{Client, Endpoint, Options};
+use althing_client::{Client, Endpoint, Options, Token};
 use std::{fs, path::PathBuf, time::Duration};
 use tempfile::TempDir;
 
@@ -139,6 +139,23 @@ impl House {
         self.insist(&install).await;
     }
 
+    /// Gives a person a token of the household, and a private `folder`.
+    pub(super) async fn admit(&self, person: &str, folder: &str) -> Token {
+        let (mut tries, mut made) = (0, serde_json::Value::Null);
+        until("the person has a token", async || {
+            // A try that fails may have used up its name.
+            tries += 1;
+            let name = format!("{person}-{tries}");
+            let ran =
+                self.founder().user.run(&["token", "new", &name, "--role", "household", "--json"]);
+            made = serde_json::from_str(&ran.out).unwrap_or_default();
+            ran.code == 0
+        })
+        .await;
+        self.insist(&["private", "add", folder, made["name"].as_str().unwrap()]).await;
+        Token::new(made["token"].as_str().unwrap())
+    }
+
     pub(super) async fn start(&mut self, place: usize) {
         self.cluster.machines[place].start().await;
     }
@@ -194,6 +211,17 @@ impl House {
             let endpoint = Endpoint::discover(&machine.data()).unwrap();
             let key = signs.then(|| self.cluster.key.clone());
             clients.push(Client::connect_with(&endpoint, key, options.clone()).await.unwrap());
+        }
+        clients
+    }
+
+    /// A client of each node, for the person who has `token`.
+    pub(super) async fn clients_with(&self, token: &Token, options: &Options) -> Vec<Client> {
+        let mut clients = Vec::new();
+        for machine in &self.cluster.machines {
+            let mut endpoint = Endpoint::discover(&machine.data()).unwrap();
+            endpoint.token = token.clone();
+            clients.push(Client::connect_with(&endpoint, None, options.clone()).await.unwrap());
         }
         clients
     }

@@ -1,5 +1,6 @@
-//! A week in an hour: three nodes with boards, capsules, jobs and an extension suffer one fault after the other.
-//! At the end, each node must have everything that was acknowledged. `docs/internals/soak.md` describes the run.
+//! A week in an hour: three nodes with boards, capsules, jobs, an extension, an automation and private folders
+//! suffer one fault after the other. At the end, each node must have everything that was acknowledged.
+//! `docs/internals/soak.md` describes the run.
 //!
 //! `cargo xtask soak` sets the variables of [`Plan`]. Without them, the short run inflicts a few faults once.
 
@@ -129,7 +130,7 @@ impl Soak {
             ledger.check_at(client).await;
         }
         self.figures.add_keys(&ledger);
-        books.count(&clients, &mut self.figures).await;
+        books.count(&self.house, &mut self.figures).await;
         self.house.verify(&mut self.figures).await;
         self.figures.end(&self.plan, self.begun.elapsed());
         self.figures

@@ -37,8 +37,19 @@ impl Content {
     }
 }
 
+/// Puts `new` at `path`. None deletes the capsule.
+pub(super) async fn change(node: &Client, path: &str, new: Option<Content>) -> Result<()> {
+    match new {
+        Some(content) => content.put(node, path).await,
+        None => {
+            let input = json!({"key": path});
+            node.call("action:kv.delete.v1", input, Freshness::Linearizable).await.map(drop)
+        }
+    }
+}
+
 /// The bytes at `path`; none if the path has no capsule.
-async fn get(node: &Client, path: &str, read: Freshness) -> Result<Option<Vec<u8>>> {
+pub(super) async fn get(node: &Client, path: &str, read: Freshness) -> Result<Option<Vec<u8>>> {
     let mut download = match node.download(path, false, None, read).await {
         Err(error) if error.kind == Kind::NotFound => return Ok(None),
         download => download?,
@@ -98,13 +109,7 @@ impl Capsules {
         old: Option<Content>,
         new: Option<Content>,
     ) -> Result<()> {
-        let answer = match new {
-            Some(content) => content.put(node, &path).await,
-            None => {
-                let input = json!({"key": path});
-                node.call("action:kv.delete.v1", input, Freshness::Linearizable).await.map(drop)
-            }
-        };
+        let answer = change(node, &path, new).await;
         match (&answer, new) {
             (Ok(()), Some(content)) => self.live.push((path, content)),
             (Ok(()), None) => drop(self.retired.insert(path, vec![None])),

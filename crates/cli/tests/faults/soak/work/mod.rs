@@ -1,18 +1,24 @@
 //! The clients of the soak. Each does one kind of work at random nodes, and keeps a book of the answers.
 
+mod automation;
 mod capsules;
 mod documents;
 mod jobs;
+mod private;
 mod readings;
+mod trash;
 
 use super::{
     figures::{Figures, Row},
     house::House,
 };
 use crate::{common::PATIENCE, load::brisk, lots::Lots, machine::until};
-use althing_client::{Client, Options};
-use althing_protocol::Result;
+use althing_client::{Client, Options, Token};
+use althing_operations::Freshness;
+use althing_protocol::{Kind, Result};
 use futures::future::{BoxFuture, join_all};
+use private::{ANN, BEN, Private};
+use serde_json::json;
 use std::{
     sync::{
         Arc,
@@ -29,6 +35,11 @@ trait Work: Send + Sync {
     /// The name in the figures.
     fn name(&self) -> &'static str;
 
+    /// The token with which the count asks, if the nodes' own callers may not see the work.
+    fn token(&self) -> Option<&Token> {
+        None
+    }
+
     /// Asks one node for one thing, and notes the answer.
     fn step<'a>(&'a mut self, node: &'a Client, lots: &'a mut Lots) -> BoxFuture<'a, Result<()>>;
 
@@ -41,6 +52,23 @@ trait Work: Send + Sync {
 
     /// Compares the book with one node. Gives a line for each difference.
     fn differences<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, Vec<String>>;
+
+    /// Gives a line for each difference that the client met during the run, or that only a change of the realm shows.
+    /// Runs once, after the comparisons.
+    fn conclude<'a>(&'a self, _nodes: &'a [Client]) -> BoxFuture<'a, Vec<String>> {
+        Box::pin(async { Vec::new() })
+    }
+}
+
+/// The text at `key`, and the entry that wrote it. The text of a capsule is empty.
+async fn value_at(node: &Client, key: &str) -> Result<Option<(String, u64)>> {
+    let input = json!({"key": key});
+    let item = match node.call("query:kv.get.v1", input, Freshness::Linearizable).await {
+        Err(error) if error.kind == Kind::NotFound => return Ok(None),
+        item => item?,
+    };
+    let text = item["value"].as_str().unwrap_or_default().to_owned();
+    Ok(Some((text, item["modify"].as_u64().unwrap())))
 }
 
 /// A work that has ended, and the errors that it got.
@@ -66,14 +94,23 @@ impl Crew {
         // On a busy machine, a put may take long. A client that gave up soon would only add work.
         let options = Options { answer_timeout: PATIENCE / 3, ..brisk() };
         let (mut crew, nodes) = (Self::default(), house.clients(false, &options).await);
-        let all: [(Box<dyn Work>, bool); 4] = [
+        let all: [(Box<dyn Work>, bool); 5] = [
             (Box::new(capsules::Capsules::default()), false),
             (Box::new(documents::Documents::default()), false),
             (Box::new(jobs::Jobs::new(&nodes[0]).await), true),
             (Box::new(readings::Readings::new(&nodes[0]).await), false),
+            (Box::new(automation::Automation::new(&nodes[0]).await), false),
         ];
         for (work, signs) in all {
             crew.hire(work, house.clients(signs, &options).await, think, lots.part());
+        }
+        // A step of the following clients has several requests, so they rest for longer.
+        let trash = Box::new(trash::Trash::new(nodes));
+        crew.hire(trash, house.clients(false, &options).await, think * 2, lots.part());
+        for (holder, other) in [(ANN, BEN), (BEN, ANN)] {
+            let token = house.admit(holder.name, &holder.folder()).await;
+            let nodes = house.clients_with(&token, &options).await;
+            crew.hire(Box::new(Private::new(holder, token, other)), nodes, think * 2, lots.part());
         }
         crew
     }
@@ -124,7 +161,7 @@ impl Crew {
 pub(super) struct Books(Vec<Book>);
 
 impl Books {
-    /// Waits for the workers and the extension. If they stand still, the count names the work that they owe.
+    /// Waits for the workers, the extension and the automation. If they stand still, the count names the work that they owe.
     pub(super) async fn until_nothing_is_open(&self, node: &Client) {
         for (work, _) in &self.0 {
             let (mut least, mut since) = (work.open(node).await, Instant::now());
@@ -138,13 +175,18 @@ impl Books {
         }
     }
 
-    pub(super) async fn count(self, nodes: &[Client], figures: &mut Figures) {
+    pub(super) async fn count(self, house: &House, figures: &mut Figures) {
         for (work, errors) in self.0 {
+            let nodes = match work.token() {
+                Some(token) => house.clients_with(token, &Options::default()).await,
+                None => house.clients(false, &Options::default()).await,
+            };
             let mut differences = Vec::new();
             let found = join_all(nodes.iter().map(|node| work.differences(node))).await;
             for (lines, member) in found.into_iter().zip(1..) {
                 differences.extend(lines.iter().map(|line| format!("member {member}: {line}")));
             }
+            differences.extend(work.conclude(&nodes).await);
             let (name, acknowledged) = (work.name(), work.acknowledged());
             figures.rows.push(Row { name, acknowledged, errors, differences });
         }

@@ -1,0 +1,261 @@
+//! A person writes to their private folder, and tries to look into the folder of another person.
+//!
+//! Each name and each value in a folder has the mark of its holder. No answer to the other person may have that mark.
+
+use super::{
+    Work,
+    capsules::{Content, change, difference, get},
+};
+use crate::{load::items, lots::Lots};
+use althing_client::{Client, Token};
+use althing_operations::Freshness;
+use althing_protocol::{Kind, Result};
+use futures::future::BoxFuture;
+use serde_json::{Value, json};
+
+/// Holds the folders of all people.
+const HOME: &str = "/home";
+const FILE_BYTES: usize = 300;
+const TRASH_LIST: &str = "query:trash.list.v1";
+
+#[derive(Clone, Copy)]
+pub(super) struct Person {
+    pub(super) name: &'static str,
+    /// The name in the figures.
+    row: &'static str,
+}
+
+pub(super) const ANN: Person = Person { name: "ann", row: "private folder of Ann" };
+pub(super) const BEN: Person = Person { name: "ben", row: "private folder of Ben" };
+
+impl Person {
+    pub(super) fn folder(self) -> String {
+        format!("{HOME}/{}", self.name)
+    }
+
+    fn mark(self) -> String {
+        format!("secret-of-{}", self.name)
+    }
+
+    /// The name of an item. An item that is a value has this text too.
+    fn item(self, number: u64) -> String {
+        format!("{}-{number}", self.mark())
+    }
+
+    fn path(self, number: u64) -> String {
+        format!("{}/{}", self.folder(), self.item(number))
+    }
+
+    fn content(self, number: u64) -> Content {
+        Content { seed: number << 8 | u64::from(self.name.as_bytes()[0]), length: FILE_BYTES }
+    }
+}
+
+/// One way to learn something about a folder.
+#[derive(Debug)]
+enum Attempt {
+    /// The input names no item, so a mark in the answer or in the error is a leak.
+    Search(&'static str, Value),
+    /// The input names an item, so each answer is a leak.
+    Read(&'static str, Value),
+    Download(String),
+}
+
+impl Attempt {
+    fn lists(folder: &str) -> [Self; 5] {
+        let prefix = format!("{folder}/");
+        [
+            ("query:kv.list.v1", json!({"prefix": prefix})),
+            ("query:capsule.list.v1", json!({"prefix": prefix, "recursive": true})),
+            ("query:vdfs.list_entries.v1", json!({"path": folder, "recursive": true})),
+            ("query:vdfs.search.v1", json!({"path": folder, "text": "secret"})),
+            (TRASH_LIST, json!({"path": folder})),
+        ]
+        .map(|(operation, input)| Self::Search(operation, input))
+    }
+
+    fn reads(path: String) -> [Self; 4] {
+        [
+            Self::Read("query:kv.get.v1", json!({"key": path})),
+            Self::Read("query:capsule.stat.v1", json!({"path": path})),
+            Self::Read("query:capsule.read.v1", json!({"path": path})),
+            Self::Download(path),
+        ]
+    }
+
+    /// All attempts that change nothing, on the folder of `holder` and on its item `number`.
+    fn all(holder: Person, number: u64) -> Vec<Self> {
+        let lists = [Self::lists(HOME), Self::lists(&holder.folder())];
+        lists.into_iter().flatten().chain(Self::reads(holder.path(number))).collect()
+    }
+
+    /// Whether the caller of `node` learns a secret of `holder`.
+    async fn learns(&self, node: &Client, holder: Person, read: Freshness) -> Result<bool> {
+        let mark = holder.mark();
+        let answer = match self {
+            Self::Search(operation, input) => search(node, operation, input, &mark, read).await,
+            Self::Read(operation, input) => {
+                node.call(operation, input.clone(), read).await.map(|_| true)
+            }
+            Self::Download(path) => get(node, path, read).await.map(|bytes| bytes.is_some()),
+        };
+        match answer {
+            Err(error) if [Kind::Denied, Kind::NotFound].contains(&error.kind) => Ok(false),
+            answer => answer,
+        }
+    }
+}
+
+/// Whether a page of the answer, or the error, has `mark`.
+async fn search(
+    node: &Client,
+    operation: &str,
+    input: &Value,
+    mark: &str,
+    read: Freshness,
+) -> Result<bool> {
+    let mut input = input.clone();
+    loop {
+        let page = match node.call(operation, input.clone(), read).await {
+            Err(error) if error.to_string().contains(mark) => return Ok(true),
+            page => page?,
+        };
+        if page.to_string().contains(mark) {
+            return Ok(true);
+        }
+        // A list of keys has no `next`.
+        let last = page["items"].as_array().and_then(|items| items.last());
+        input["after"] = match last.filter(|_| page["more"] == true) {
+            Some(item) => item["key"].clone(),
+            None if page["next"].is_null() => return Ok(false),
+            None => page["next"].clone(),
+        };
+    }
+}
+
+pub(super) struct Private {
+    holder: Person,
+    token: Token,
+    other: Person,
+    /// The items whose put was acknowledged, and that got no further request.
+    values: Vec<u64>,
+    files: Vec<u64>,
+    /// The files whose delete was acknowledged.
+    deleted: Vec<u64>,
+    /// The attempts that have succeeded.
+    leaks: Vec<String>,
+    requests: u64,
+    acknowledged: usize,
+}
+
+impl Private {
+    pub(super) fn new(holder: Person, token: Token, other: Person) -> Self {
+        let (values, files, deleted, leaks) = Default::default();
+        Self { holder, token, other, values, files, deleted, leaks, requests: 0, acknowledged: 0 }
+    }
+
+    /// The attempts on the other folder. Both people number their items alike.
+    fn attempts(&self, number: u64) -> Vec<Attempt> {
+        let mut attempts = Attempt::all(self.other, number);
+        let input = json!({"path": self.other.folder()});
+        attempts.push(Attempt::Search("action:trash.undelete.v1", input));
+        attempts
+    }
+
+    async fn pry(&mut self, node: &Client, lots: &mut Lots) -> Result<()> {
+        let attempts = self.attempts(1 + lots.below(self.requests as usize) as u64);
+        let attempt = &attempts[lots.below(attempts.len())];
+        let read = if lots.once_in(2) { Freshness::Local } else { Freshness::Linearizable };
+        if attempt.learns(node, self.other, read).await? {
+            self.leaks.push(format!("a leak during the run: {attempt:?}"));
+        }
+        Ok(())
+    }
+
+    async fn write(&mut self, node: &Client, lots: &mut Lots) -> Result<()> {
+        let (holder, number) = (self.holder, self.requests);
+        if self.files.len() > 1 && lots.once_in(4) {
+            let old = self.files.swap_remove(lots.below(self.files.len()));
+            change(node, &holder.path(old), None).await?;
+            self.deleted.push(old);
+        } else if lots.once_in(2) {
+            holder.content(number).put(node, &holder.path(number)).await?;
+            self.files.push(number);
+        } else {
+            let input = json!({"key": holder.path(number), "value": holder.item(number)});
+            node.call("action:kv.put.v1", input, Freshness::Linearizable).await?;
+            self.values.push(number);
+        }
+        self.acknowledged += 1;
+        Ok(())
+    }
+
+    /// A line for each item that the holder lacks.
+    async fn losses(&self, node: &Client) -> Vec<String> {
+        let (holder, mut lines) = (self.holder, Vec::new());
+        let items = items(node, &format!("{}/", holder.folder())).await;
+        for number in &self.values {
+            let (path, value) = (holder.path(*number), holder.item(*number));
+            let is_there = items.iter().any(|item| item["key"] == path && item["value"] == value);
+            lines.extend((!is_there).then(|| format!("{path}: lacks its value")));
+        }
+        for number in &self.files {
+            let whole = [Some(holder.content(*number))];
+            lines.extend(difference(node, &holder.path(*number), &whole).await);
+        }
+        for number in &self.deleted {
+            lines.extend(difference(node, &holder.path(*number), &[None]).await);
+        }
+        lines
+    }
+}
+
+impl Work for Private {
+    fn name(&self) -> &'static str {
+        self.holder.row
+    }
+
+    fn token(&self) -> Option<&Token> {
+        Some(&self.token)
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Client, lots: &'a mut Lots) -> BoxFuture<'a, Result<()>> {
+        Box::pin(async move {
+            self.requests += 1;
+            self.pry(node, lots).await?;
+            self.write(node, lots).await
+        })
+    }
+
+    fn acknowledged(&self) -> usize {
+        self.acknowledged
+    }
+
+    fn differences<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, Vec<String>> {
+        Box::pin(async move {
+            let (mut lines, read) = (self.losses(node).await, Freshness::Linearizable);
+            for attempt in self.attempts(1) {
+                let answer = attempt.learns(node, self.other, read).await;
+                if !matches!(answer, Ok(false)) {
+                    lines.push(format!("no refusal of {attempt:?}: {answer:?}"));
+                }
+            }
+            // An attempt that shows the holder nothing could find no leak. Only the trash may be empty, after a cut.
+            let own = self.files.first().map(|number| Attempt::all(self.holder, *number));
+            for attempt in own.unwrap_or_default() {
+                let answer = attempt.learns(node, self.holder, read).await;
+                if !matches!(
+                    (&attempt, &answer),
+                    (Attempt::Search(TRASH_LIST, _), _) | (_, Ok(true))
+                ) {
+                    lines.push(format!("the holder gets nothing by {attempt:?}: {answer:?}"));
+                }
+            }
+            lines
+        })
+    }
+
+    fn conclude<'a>(&'a self, _: &'a [Client]) -> BoxFuture<'a, Vec<String>> {
+        Box::pin(async move { self.leaks.clone() })
+    }
+}

@@ -76,7 +76,7 @@ fn undelete(machine: &Machine, folder: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn three_nodes_move_over_and_one_goes_back_while_clients_write() {
-    let (mut cluster, mut contents) = old_realm(SHORT_LOG).await;
+    let (mut cluster, mut contents) = old_realm(&[]).await;
     let mut load = Load::of(writers(&cluster, &old()).await, THINK);
     for (place, folders) in [(0, ["a", "b"]), (1, ["c", "d"])] {
         exchange(&mut cluster, place, present()).await;
@@ -94,18 +94,10 @@ async fn three_nodes_move_over_and_one_goes_back_while_clients_write() {
         write_under(2, &mut cluster, &mut load).await;
         contents.put_files(&cluster.machines[2], folder).await;
         stop(&mut cluster.machines[2]);
-        // Without the entries, the old binary needs a snapshot of a new leader.
-        cluster.cut_logs().await;
         exchange(&mut cluster, 2, old()).await;
         write_under(2, &mut cluster, &mut load).await;
         contents.check_files(&cluster.machines, folder);
     }
-
-    // A new node needs a snapshot of the old leader.
-    cluster.machines[1].kill();
-    cluster.cut_logs().await;
-    exchange(&mut cluster, 1, present()).await;
-    write_under(1, &mut cluster, &mut load).await;
     load.stop().await.check(&mut cluster).await;
     contents.check(&cluster.machines, &["old", "a", "b", "c", "d", "e", "f"]);
 
@@ -115,6 +107,24 @@ async fn three_nodes_move_over_and_one_goes_back_while_clients_write() {
     until("the old job is done", async || user.json(&["job", "show", "1"])["state"] == "done")
         .await;
     assert_eq!(user.says(&["capsule", "get", "/results/1-desktop", "-"]), "desktop");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn each_binary_catches_up_by_a_snapshot_of_the_other() {
+    let (mut cluster, mut contents) = old_realm(SHORT_LOG).await;
+    for (leading, following, folder) in [(old(), present(), "a"), (present(), old(), "b")] {
+        // The restart also ends the offer of the last snapshot, which would keep the log from being cut.
+        exchange(&mut cluster, 0, leading).await;
+        cluster.hand_over(0).await;
+        contents.put_files(&cluster.machines[2], folder).await;
+        cluster.machines[2].kill();
+        cluster.cut_logs().await;
+        exchange(&mut cluster, 2, following).await;
+        cluster.hand_over(2).await;
+        contents.check(&cluster.machines, &["old", folder]);
+        cluster.agree().await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -97,19 +97,19 @@ async fn list(remote: &Remote, prefix: Option<&str>) -> Outcome {
             let time = output::time(reading.time_us);
             vec![reading.series.clone(), value(reading), time, notes(reading)]
         };
-        let readings = output.readings.iter().map(row);
-        table(&["SERIES", "VALUE", "TIME", ""], readings, "no readings")
+        table(&["SERIES", "VALUE", "TIME", ""], output.readings.iter().map(row), "no readings")
     })
 }
 
 async fn get(remote: &Remote, series: &str) -> Outcome {
     let output = read(remote, Some(series)).await?;
     let Some(reading) = output.readings.iter().find(|reading| reading.series == series) else {
-        return Err(Error::not_found(format!(
-            "series {}: has no reading; `althing readings list` shows all series. A first start builds the \
-             drivers for some minutes: `althing up` prints the progress, and `althing plugins` lists them",
+        let message = format!(
+            "series {}: has no reading; `althing readings list` shows all series. A first start builds \
+             the drivers for some minutes: `althing up` prints the progress, and `althing plugins` lists them",
             output::printable(series)
-        )));
+        );
+        return Err(Error::not_found(message).into());
     };
     remote.out.show(&json!(reading), || line(reading))
 }

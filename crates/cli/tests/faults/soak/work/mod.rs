@@ -161,7 +161,7 @@ impl Crew {
 pub(super) struct Books(Vec<Book>);
 
 impl Books {
-    /// Waits for the workers, the extension and the automation. If they stand still, the count names the work that they owe.
+    /// Waits for the work that the realm owes. If the realm stands still, the count names that work.
     pub(super) async fn until_nothing_is_open(&self, node: &Client) {
         for (work, _) in &self.0 {
             let (mut least, mut since) = (work.open(node).await, Instant::now());

@@ -43,10 +43,12 @@ pub(super) fn format() -> Result<Tested> {
     untested(plugins::in_rust().args(["fmt", "--check"]))
 }
 
-/// Clippy on the main workspace. `--all-targets` alone would leave out the tests of the slow tier.
+/// Clippy on the main workspace. `--all-targets` leaves out the tests of the slow tier, even beside `--test`.
 pub(super) fn workspace() -> Result<Tested> {
-    let targets = ["--workspace", "--all-targets", "--test", "*"];
-    untested(cargo().args(["clippy", "--locked"]).args(targets).args(["--", "-D", "warnings"]))
+    for targets in ["--all-targets", "--test=*"] {
+        untested(cargo().args(["clippy", "--locked", "--workspace", targets, "--", "-Dwarnings"]))?;
+    }
+    Ok(Tested::default())
 }
 
 pub(super) fn guests() -> Result<Tested> {

@@ -121,7 +121,10 @@ impl Trust {
             Error::unavailable(format!("node at {address}: {words}"))
         };
         let name = ServerName::try_from(host.to_owned()).map_err(|error| failed(&error))?;
-        let stream = TcpStream::connect(address).await.map_err(|error| failed(&error))?;
+        let stream = TcpStream::connect(address).await.map_err(|error| {
+            let remedy = "start that node, or name another one with --url";
+            Error::unavailable(format!("node at {address}: {error}; {remedy}"))
+        })?;
         let _ = stream.set_nodelay(true);
         let connector = TlsConnector::from(Arc::clone(&self.configs[speaks as usize]));
         connector.connect(name, stream).await.map_err(|error| failed(&error))

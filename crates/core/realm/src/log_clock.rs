@@ -45,6 +45,12 @@ impl Realm {
         Ok(Lead { us: self.core.clock.ahead_us(), accepted_us: accepted_us(&self.core.store)? })
     }
 
+    /// A time that has surely come: the earlier of this machine's clock and the log's. Work that destroys data by age
+    /// uses it, because one machine's clock may jump ahead. After a start, it lags until the next entry.
+    pub fn earliest_now_us(&self) -> u64 {
+        self.core.clock.0.lock().now_us().min(now_us())
+    }
+
     /// Notes that this machine's clock is right, whatever the log's clock shows. Gives the lead. Blocks.
     ///
     /// # Errors

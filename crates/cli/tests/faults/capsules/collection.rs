@@ -1,7 +1,11 @@
 //! A collection frees space, and takes nothing that is needed.
 
 use super::{MIB, alone, noise};
-use crate::cluster::Cluster;
+use crate::{
+    cluster::Cluster,
+    jobs::clocks::{Clock, YEAR},
+    machine::{Machine, until},
+};
 use serde_json::json;
 use std::{fs, thread};
 
@@ -102,4 +106,25 @@ async fn a_deletion_reaches_the_trash_once_although_its_leader_dies() {
     assert_eq!(first.sum("action:capsule.gc.v1", "freed_bytes"), 0);
     assert_eq!(first.call("action:trash.undelete.v1", json!({"path": "/"}))["capsules"], 1);
     assert!(other.get("/kept").ok() == bytes);
+}
+
+#[tokio::test]
+async fn a_clock_that_is_a_year_ahead_takes_nothing_from_the_trash() {
+    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
+    let clock = Clock::of(&mut machines[0]);
+    let mut cluster = Cluster::on(machines).await;
+    cluster.hand_over(1).await;
+    let (user, http) = (&cluster.machines[0].user, cluster.machines[0].http());
+    let bytes = noise(9, MIB);
+    http.put("/photo", &bytes).ok();
+    user.says(&["capsule", "rm", "/photo"]);
+    let is_listed = || user.says(&["capsule", "list", "--deleted"]).contains("/photo");
+    until("the trash has the photo", async || is_listed()).await;
+
+    clock.shift(YEAR);
+    assert_eq!(http.gc(), 0);
+    assert!(is_listed());
+    clock.shift(0);
+    user.says(&["capsule", "undelete", "/photo"]);
+    assert!(http.get("/photo").ok() == bytes);
 }

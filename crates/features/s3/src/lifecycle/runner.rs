@@ -13,7 +13,6 @@ use crate::{
 use althing_capsules::{Capsule, PathVersion};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind};
-use althing_realm::now_us;
 use s3s::dto::{ExpirationStatus, LifecycleRule};
 use std::{
     convert::Infallible,
@@ -32,7 +31,8 @@ const PAGE_VERSIONS: usize = 100;
 pub(crate) async fn run(api: &Api) -> Infallible {
     loop {
         sleep(LOOK_EVERY).await;
-        if let Err(refusal) = round(api, now_us() / 1_000_000).await {
+        let now = api.capsules.realm().earliest_now_us() / 1_000_000;
+        if let Err(refusal) = round(api, now).await {
             tracing::warn!(error = %refusal.error, "S3: a lifecycle fails; the node tries again");
         }
     }

@@ -24,7 +24,7 @@ impl Trash {
         let due = self.records.look(Freshness::Local, |this, view| {
             let (snapshots, index) = (Snapshots::of(view)?, this.index());
             let free = index.trash.oldest_first().filter(|it| !it.is_kept() && !snapshots.have(it));
-            Ok(due(free, now_us()))
+            Ok(due(free, this.realm.earliest_now_us()))
         });
         let (ended, surplus) = due.await?;
         self.remove(&ended).await?;

@@ -171,7 +171,9 @@ fn released(records: &Records, view: &View, version: &Version) -> Result<Change>
         && let Some(mut record) = record(view, &keys, position)?
         && let Some(origin) = &mut record.details.origin
     {
-        origin.until_us = now_us().saturating_add(trash_time_us(view, &version.path));
+        // A clock that is behind must not shorten the time in the trash.
+        let begin_us = now_us().max(view.applied().timestamp_us);
+        origin.until_us = begin_us.saturating_add(trash_time_us(view, &version.path));
         let change = Change::default().expect(&key, Some(kv::revision(view, &key)?));
         return Ok(change.put(&key, record.seal(&keys, &position.seal())?));
     }

@@ -7,7 +7,6 @@ use althing_protocol::{Error, Result, is_prefix};
 use althing_realm::{
     Freshness, View,
     access::{Clearance, ReadCheck},
-    now_us,
 };
 use std::{iter, sync::Arc};
 
@@ -67,7 +66,8 @@ impl Trash {
         check: &ReadCheck,
     ) -> Result<impl Iterator<Item = (Clearance, Version)>> {
         let find = |name| Snapshots::of(view)?.find(&filter.path, name).map(|it| it.index);
-        let (index, now_us) = (snapshot.map(find).transpose()?, now_us());
+        let index = snapshot.map(find).transpose()?;
+        let now_us = self.records.realm.earliest_now_us();
         let files = self.versions(filter)?.filter(Version::is_file);
         let kept =
             files.filter(move |it| index.map_or(it.until_us > now_us, |index| it.lived_at(index)));

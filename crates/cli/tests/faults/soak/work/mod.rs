@@ -108,7 +108,7 @@ impl Crew {
         let trash = Box::new(trash::Trash::new(nodes));
         crew.hire(trash, house.clients(false, &options).await, think * 2, lots.part());
         for (holder, other) in [(ANN, BEN), (BEN, ANN)] {
-            let token = house.admit(holder.name, &holder.folder()).await;
+            let token = house.admit(holder.login, &holder.folder()).await;
             let nodes = house.clients_with(&token, &options).await;
             crew.hire(Box::new(Private::new(holder, token, other)), nodes, think * 2, lots.part());
         }

@@ -20,21 +20,21 @@ const TRASH_LIST: &str = "query:trash.list.v1";
 
 #[derive(Clone, Copy)]
 pub(super) struct Person {
-    pub(super) name: &'static str,
+    pub(super) login: &'static str,
     /// The name in the figures.
     row: &'static str,
 }
 
-pub(super) const ANN: Person = Person { name: "ann", row: "private folder of Ann" };
-pub(super) const BEN: Person = Person { name: "ben", row: "private folder of Ben" };
+pub(super) const ANN: Person = Person { login: "ann", row: "private folder of Ann" };
+pub(super) const BEN: Person = Person { login: "ben", row: "private folder of Ben" };
 
 impl Person {
     pub(super) fn folder(self) -> String {
-        format!("{HOME}/{}", self.name)
+        format!("{HOME}/{}", self.login)
     }
 
     fn mark(self) -> String {
-        format!("secret-of-{}", self.name)
+        format!("secret-of-{}", self.login)
     }
 
     /// The name of an item. An item that is a value has this text too.
@@ -47,7 +47,7 @@ impl Person {
     }
 
     fn content(self, number: u64) -> Content {
-        Content { seed: number << 8 | u64::from(self.name.as_bytes()[0]), length: FILE_BYTES }
+        Content { seed: number << 8 | u64::from(self.login.as_bytes()[0]), length: FILE_BYTES }
     }
 }
 

@@ -189,29 +189,17 @@ impl Trash {
         let file = &mut self.live[chosen];
         let content = file.versions[version].content;
         let Some(id) = listed(node, &file.path).await?.remove(&content.length) else {
-            return self.miss(chosen, version).await;
+            let last_cut = last_cut(node).await?;
+            self.losses.extend(file.versions.swap_remove(version).loss(&file.path, last_cut));
+            return Ok(());
         };
         let answer = undelete(node, &file.path, &id).await;
-        // A cut or a jump of the clock came after the list.
+        // A cut came after the list.
         if matches!(answer, Ok(false)) {
             return Ok(());
         }
         file.versions.swap_remove(version);
         self.note(chosen, Some(content), cut_before, answer.map(drop))
-    }
-
-    /// Judges a version that one node does not list. A node whose clock is a year ahead lists none, so all are asked.
-    async fn miss(&mut self, chosen: usize, version: usize) -> Result<()> {
-        let file = &mut self.live[chosen];
-        for node in &self.nodes {
-            if listed(node, &file.path).await?.contains_key(&file.versions[version].content.length)
-            {
-                return Ok(());
-            }
-        }
-        let last_cut = last_cut(&self.nodes[0]).await?;
-        self.losses.extend(file.versions.swap_remove(version).loss(&file.path, last_cut));
-        Ok(())
     }
 
     fn note(

@@ -80,17 +80,16 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
     let paper = Paper::for_terminal(context)?;
     althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(Paper::public).as_ref())?;
     // After a slip in --data, an empty realm looks like the loss of all files.
-    let told = context.out.say(format!(
-        "Made a NEW, empty realm in {}, because that folder held none.\n\
-         If you meant an existing realm, nothing is lost: stop this node, and name that realm's \
-         folder with --data.\n",
+    tracing::warn!(
+        "made a NEW, empty realm in {}, because that folder held none; if you meant an existing realm, \
+         nothing is lost: stop this node, and name that realm's folder with --data",
         data.display()
-    ));
+    );
     let Some(paper) = paper else {
         tracing::warn!("{NO_WORDS}");
-        return told;
+        return Ok(());
     };
-    let shown = told.and(context.out.bytes(format!("{}\n", *paper.sheet()?).as_bytes()));
+    let shown = context.out.bytes(format!("{}\n", *paper.sheet()?).as_bytes());
     shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
 }
 

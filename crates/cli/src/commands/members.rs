@@ -11,10 +11,11 @@ use althing_operations::{
     sys::{RemoveInput, Role, SetInput},
 };
 use althing_protocol::v1;
+use std::io::{IsTerminal as _, stdout};
 
 /// List the members of the realm and the invitations that are open
 #[derive(Debug, clap::Args)]
-#[command(after_help = "With -v, the table has the labels of each member too.")]
+#[command(after_help = "In a terminal, the table has the labels of each member only with -v.")]
 pub(crate) struct Members {
     /// Include former members
     #[arg(long)]
@@ -84,7 +85,9 @@ pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
     let output = list(&remote, args.removed).await?;
     let names = Names::of(&remote).await;
     context.out.show(&output, || {
-        let mut parts = vec![listed(&output.members, &names, context.verbose())];
+        // The labels make the table too wide for a terminal, but scripts may look for them.
+        let has_labels = context.verbose() || !stdout().is_terminal();
+        let mut parts = vec![listed(&output.members, &names, has_labels)];
         let invites = &output.invites;
         parts.extend((!invites.is_empty()).then(|| invited(invites, &names)));
         parts.extend(output.unsettled.as_ref().map(|old| format!("This may be old: {old}")));

@@ -2,7 +2,10 @@
 
 use crate::common::{User, until};
 use serde_json::{Value, json};
-use std::fs;
+use std::{
+    fs,
+    io::{BufRead as _, BufReader},
+};
 
 #[test]
 fn keys_are_written_read_listed_and_deleted() {
@@ -397,14 +400,16 @@ fn a_client_of_another_author_follows_the_formats() {
 }
 
 #[test]
-fn up_says_first_that_it_made_a_new_realm() {
+fn up_says_that_it_made_a_new_realm() {
     let user = User::new();
-    let up = ["up", "--listen", "127.0.0.1:0"];
-    let mut node = user.start_for_people(&up);
-    let made = format!("Made a NEW, empty realm in {},", user.path("data").display());
-    assert!(node.text().starts_with(&made));
-    assert!(node.text().contains("--data"));
-    while !node.text().starts_with("Ctrl-C") {}
-    node.interrupt();
-    assert!(user.start_for_people(&up).text().starts_with("realm"));
+    let first_diagnostic = || {
+        let mut node = user.command(&["up", "--listen", "127.0.0.1:0"]).spawn().unwrap();
+        let line = BufReader::new(node.stderr.as_mut().unwrap()).lines().next();
+        node.kill().unwrap();
+        node.wait().unwrap();
+        line.unwrap().unwrap()
+    };
+    let made = format!("made a NEW, empty realm in {},", user.path("data").display());
+    assert!(first_diagnostic().contains(&made));
+    assert!(!first_diagnostic().contains(&made));
 }

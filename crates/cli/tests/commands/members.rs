@@ -49,7 +49,7 @@ fn from_the_invitation_to_the_end_of_a_membership() {
     let listed = user.says(&["members"]);
     assert!(listed.contains("desktop.lan:4100") && listed.contains("INVITATION"), "{listed}");
     assert!(!listed.contains(uninvite), "{listed}");
-    assert!(!listed.contains("LABELS") && user.says(&["members", "-v"]).contains("arch="));
+    assert!(listed.contains("arch="), "{listed}");
 
     join(&user, invited["token"].as_str().unwrap(), 2);
     let listed = user.json(&["members"]);
@@ -90,7 +90,7 @@ fn names_stand_for_keys_wherever_keys_are() {
     let subject = json!(format!("key:{key}"));
     assert!(grants["grants"].as_array().unwrap().iter().any(|grant| grant["subject"] == subject));
 
-    let members = user.says(&["members", "-v"]);
+    let members = user.says(&["members"]);
     assert!(members.contains("kitchen \u{fffd}pi") && !members.contains('\u{202e}'), "{members}");
     user.says(&["kv", "put", "/photos/\u{1b}[2J", "x"]);
     let last = user.says(&["log", "tail", "-n", "1"]);

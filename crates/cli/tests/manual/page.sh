@@ -88,8 +88,7 @@ in_background() {
     printed=$(mktemp)
     command "$@" >"$printed" &
     running="$! $running"
-    # The notice of a new realm comes before the node starts.
-    until grep -qvE '^(Made a NEW|If you meant|$)' "$printed"; do
+    until [ -s "$printed" ]; do
         kill -0 $!
         sleep 0.1
     done

@@ -122,7 +122,7 @@ async fn a_clock_that_is_a_year_ahead_takes_nothing_from_the_trash() {
     until("the trash has the photo", async || is_listed()).await;
 
     clock.shift(YEAR);
-    assert_eq!(http.gc(), 0);
+    assert_eq!(http.sum("action:capsule.gc.v1", "freed_bytes"), 0);
     assert!(is_listed());
     clock.shift(0);
     user.says(&["capsule", "undelete", "/photo"]);

@@ -93,8 +93,8 @@ fn each_diagnostic_of_a_node_is_a_line_of_json() {
         command.env("ALTHING_DIAGNOSTICS", format).stderr(stderr).spawn().unwrap()
     };
     let mut node = up("JSON");
-    let mut lines = BufReader::new(node.stdout.take().unwrap()).lines();
-    assert!(lines.any(|line| line.unwrap().starts_with("address")));
+    let mut stdout = BufReader::new(node.stdout.take().unwrap());
+    stdout.read_line(&mut String::new()).unwrap();
     // The first node has the folder, so the second one ends with an error.
     let second = up("json").wait().unwrap();
     node.kill().unwrap();

@@ -34,35 +34,35 @@ class Queries:
         return self._call("query:actor.describe.v1", input, read)
 
     def actor_history(self, input: types.QueryActorHistoryV1Input, read: Read = "linearizable") -> types.QueryActorHistoryV1Output:
-        """Lists the steps of an actor, a page at a time. Needs the grant actor/history at the path in actor."""
+        """Lists the steps of an actor, a page at a time. Needs the grant actor/history at the path that the input gives (actor)."""
         return self._call("query:actor.history.v1", input, read)
 
     def actor_letters(self, input: types.QueryActorLettersV1Input | None = None, read: Read = "linearizable") -> types.QueryActorLettersV1Output:
-        """Lists messages that could not be delivered, and why. Needs the grant actor/letters at the path in actor."""
+        """Lists messages that could not be delivered, and why. Needs the grant actor/letters at the path that the input gives (actor)."""
         return self._call("query:actor.letters.v1", input, read)
 
     def actor_list(self, input: types.QueryActorListV1Input | None = None, read: Read = "linearizable") -> types.QueryActorListV1Output:
-        """Lists actors by id, a page at a time. Needs the grant actor/list at the path in under."""
+        """Lists actors by id, a page at a time. Needs the grant actor/list at the path that the input gives (under)."""
         return self._call("query:actor.list.v1", input, read)
 
     def actor_logs(self, input: types.QueryActorLogsV1Input, read: Read = "linearizable") -> types.QueryActorLogsV1Output:
-        """Reads what an actor logged on this node, as far as the node keeps the lines of its program. Needs the grant actor/logs at the path in actor."""
+        """Reads what an actor logged on this node, as far as the node keeps the lines of its program. Needs the grant actor/logs at the path that the input gives (actor)."""
         return self._call("query:actor.logs.v1", input, read)
 
     def actor_replay(self, input: types.QueryActorReplayV1Input, read: Read = "linearizable") -> types.QueryActorReplayV1Output:
-        """Runs steps of an actor's history again, a page at a time, and compares every hash. Needs the grant actor/replay at the path in actor."""
+        """Runs steps of an actor's history again, a page at a time, and compares every hash. Needs the grant actor/replay at the path that the input gives (actor)."""
         return self._call("query:actor.replay.v1", input, read)
 
     def actor_state(self, input: types.QueryActorStateV1Input, read: Read = "linearizable") -> types.QueryActorStateV1Output:
-        """Reads the current state of an actor, or the state after one of its steps. Needs the grant actor/state at the path in actor."""
+        """Reads the current state of an actor, or the state after one of its steps. Needs the grant actor/state at the path that the input gives (actor)."""
         return self._call("query:actor.state.v1", input, read)
 
     def actor_subscriptions(self, input: types.QueryActorSubscriptionsV1Input, read: Read = "linearizable") -> types.QueryActorSubscriptionsV1Output:
-        """Lists the subscriptions of an actor. Needs the grant actor/subscriptions at the path in actor."""
+        """Lists the subscriptions of an actor. Needs the grant actor/subscriptions at the path that the input gives (actor)."""
         return self._call("query:actor.subscriptions.v1", input, read)
 
     def actor_timers(self, input: types.QueryActorTimersV1Input, read: Read = "linearizable") -> types.QueryActorTimersV1Output:
-        """Lists the timers of an actor, by name. Needs the grant actor/timers at the path in actor."""
+        """Lists the timers of an actor, by name. Needs the grant actor/timers at the path that the input gives (actor)."""
         return self._call("query:actor.timers.v1", input, read)
 
     def actor_upgrade(self, input: types.QueryActorUpgradeV1Input, read: Read = "linearizable") -> types.QueryActorUpgradeV1Output:
@@ -118,7 +118,7 @@ class Queries:
         return self._call("query:blob.stat.v1", input, read)
 
     def capsule_explain(self, input: types.QueryCapsuleExplainV1Input, read: Read = "linearizable") -> types.QueryCapsuleExplainV1Output:
-        """Says where a capsule lies and why, and runs the decision again. Needs sys/members too. Needs the grant sys/get at the path in path."""
+        """Says where a capsule lies and why, and runs the decision again. Needs sys/members too. Needs the grant sys/get at the path that the input gives (path)."""
         return self._call("query:capsule.explain.v1", input, read)
 
     def capsule_health(self, input: types.QueryCapsuleHealthV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleHealthV1Output:
@@ -126,15 +126,15 @@ class Queries:
         return self._call("query:capsule.health.v1", input, read)
 
     def capsule_list(self, input: types.QueryCapsuleListV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleListV1Output:
-        """Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix."""
+        """Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path that the input gives (prefix)."""
         return self._call("query:capsule.list.v1", input, read)
 
     def capsule_read(self, input: types.QueryCapsuleReadV1Input, read: Read = "linearizable") -> types.QueryCapsuleReadV1Output:
-        """Reads a piece of a capsule, after the transforms of its policy. Needs the grant sys/get at the path in path."""
+        """Reads a piece of a capsule, after the transforms of its policy. Needs the grant sys/get at the path that the input gives (path)."""
         return self._call("query:capsule.read.v1", input, read)
 
     def capsule_stat(self, input: types.QueryCapsuleStatV1Input, read: Read = "linearizable") -> types.QueryCapsuleStatV1Output:
-        """Describes a capsule, and names its paths. Needs the grant sys/get at the path in path."""
+        """Describes a capsule, and names its paths. Needs the grant sys/get at the path that the input gives (path)."""
         return self._call("query:capsule.stat.v1", input, read)
 
     def capsule_status(self, input: types.QueryCapsuleStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleStatusV1Output:
@@ -142,7 +142,7 @@ class Queries:
         return self._call("query:capsule.status.v1", input, read)
 
     def capsule_upload(self, input: types.QueryCapsuleUploadV1Input, read: Read = "linearizable") -> types.QueryCapsuleUploadV1Output:
-        """Says at which offset an upload goes on. Needs the grant sys/put at the path in path."""
+        """Says at which offset an upload goes on. Needs the grant sys/put at the path that the input gives (path)."""
         return self._call("query:capsule.upload.v1", input, read)
 
     def command_list(self, input: types.QueryCommandListV1Input | None = None, read: Read = "linearizable") -> types.QueryCommandListV1Output:
@@ -174,7 +174,7 @@ class Queries:
         return self._call("query:doctor.check.v1", input, read)
 
     def events_subscribe(self, input: types.QueryEventsSubscribeV1Input | None = None, read: Read = "linearizable") -> types.QueryEventsSubscribeV1Output:
-        """Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path in topic."""
+        """Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path that the input gives (topic)."""
         return self._call("query:events.subscribe.v1", input, read)
 
     def extension_audit(self, input: types.QueryExtensionAuditV1Input, read: Read = "linearizable") -> types.QueryExtensionAuditV1Output:
@@ -190,7 +190,7 @@ class Queries:
         return self._call("query:extension.logs.v1", input, read)
 
     def folder_snapshots(self, input: types.QueryFolderSnapshotsV1Input | None = None, read: Read = "linearizable") -> types.QueryFolderSnapshotsV1Output:
-        """Lists the snapshots and schedules of the folders at, above and below a path. Needs the grant sys/list at the path in path."""
+        """Lists the snapshots and schedules of the folders at, above and below a path. Needs the grant sys/list at the path that the input gives (path)."""
         return self._call("query:folder.snapshots.v1", input, read)
 
     def genesis_show(self, input: types.QueryGenesisShowV1Input | None = None, read: Read = "linearizable") -> types.QueryGenesisShowV1Output:
@@ -206,7 +206,7 @@ class Queries:
         return self._call("query:house.show.v1", input, read)
 
     def http_request(self, input: types.QueryHttpRequestV1Input, read: Read = "linearizable") -> types.QueryHttpRequestV1Output:
-        """Sends GET or HEAD to a web server. Needs the grant node/http_get at the path in url."""
+        """Sends GET or HEAD to a web server. Needs the grant node/http_get at the path that the input gives (url)."""
         return self._call("query:http.request.v1", input, read)
 
     def image_status(self, input: types.QueryImageStatusV1Input, read: Read = "linearizable") -> types.QueryImageStatusV1Output:
@@ -250,15 +250,15 @@ class Queries:
         return self._call("query:jobs.types.v1", input, read)
 
     def kv_get(self, input: types.QueryKvGetV1Input | None = None, read: Read = "linearizable") -> types.QueryKvGetV1Output:
-        """Reads a key. Needs the grant sys/get at the path in key."""
+        """Reads a key. Needs the grant sys/get at the path that the input gives (key)."""
         return self._call("query:kv.get.v1", input, read)
 
     def kv_list(self, input: types.QueryKvListV1Input | None = None, read: Read = "linearizable") -> types.QueryKvListV1Output:
-        """Lists keys under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix."""
+        """Lists keys under a prefix, in order, a page at a time. Needs the grant sys/list at the path that the input gives (prefix)."""
         return self._call("query:kv.list.v1", input, read)
 
     def leases_get(self, input: types.QueryLeasesGetV1Input, read: Read = "linearizable") -> types.QueryLeasesGetV1Output:
-        """Says whether a name is held. A caller that waits for a name asks here, and writes nothing. Needs the grant sys/leases.hold at the path in name."""
+        """Says whether a name is held. A caller that waits for a name asks here, and writes nothing. Needs the grant sys/leases.hold at the path that the input gives (name)."""
         return self._call("query:leases.get.v1", input, read)
 
     def leases_list(self, input: types.QueryLeasesListV1Input | None = None, read: Read = "linearizable") -> types.QueryLeasesListV1Output:
@@ -326,7 +326,7 @@ class Queries:
         return self._call("query:placement.test.v1", input, read)
 
     def policy_get(self, input: types.QueryPolicyGetV1Input, read: Read = "linearizable") -> types.QueryPolicyGetV1Output:
-        """Gives the policy that holds for a path. Needs the grant sys/get at the path in path."""
+        """Gives the policy that holds for a path. Needs the grant sys/get at the path that the input gives (path)."""
         return self._call("query:policy.get.v1", input, read)
 
     def policy_list(self, input: types.QueryPolicyListV1Input | None = None, read: Read = "linearizable") -> types.QueryPolicyListV1Output:
@@ -354,7 +354,7 @@ class Queries:
         return self._call("query:program.show.v1", input, read)
 
     def readings_history(self, input: types.QueryReadingsHistoryV1Input, read: Read = "linearizable") -> types.QueryReadingsHistoryV1Output:
-        """Gives the history of a series as so many values as a chart has room for. Needs the grant sys/list at the path in series."""
+        """Gives the history of a series as so many values as a chart has room for. Needs the grant sys/list at the path that the input gives (series)."""
         return self._call("query:readings.history.v1", input, read)
 
     def readings_keep(self, input: types.QueryReadingsKeepV1Input | None = None, read: Read = "linearizable") -> types.QueryReadingsKeepV1Output:
@@ -362,7 +362,7 @@ class Queries:
         return self._call("query:readings.keep.v1", input, read)
 
     def readings_list(self, input: types.QueryReadingsListV1Input | None = None, read: Read = "linearizable") -> types.QueryReadingsListV1Output:
-        """Lists the newest reading of each series. Needs the grant sys/list at the path in prefix."""
+        """Lists the newest reading of each series. Needs the grant sys/list at the path that the input gives (prefix)."""
         return self._call("query:readings.list.v1", input, read)
 
     def realm_status(self, input: types.QueryRealmStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryRealmStatusV1Output:
@@ -394,7 +394,7 @@ class Queries:
         return self._call("query:token.list.v1", input, read)
 
     def trash_list(self, input: types.QueryTrashListV1Input | None = None, read: Read = "linearizable") -> types.QueryTrashListV1Output:
-        """Lists the deleted and replaced versions of a file or a folder, a page at a time. Needs the grant sys/list at the path in path."""
+        """Lists the deleted and replaced versions of a file or a folder, a page at a time. Needs the grant sys/list at the path that the input gives (path)."""
         return self._call("query:trash.list.v1", input, read)
 
     def trust_list(self, input: types.QueryTrustListV1Input | None = None, read: Read = "linearizable") -> types.QueryTrustListV1Output:
@@ -402,31 +402,31 @@ class Queries:
         return self._call("query:trust.list.v1", input, read)
 
     def vdfs_count_unread(self, input: types.QueryVdfsCountUnreadV1Input, read: Read = "linearizable") -> types.QueryVdfsCountUnreadV1Output:
-        """Counts the entries below a folder whose hash is not the field content of a namespace. Needs the grant sys/list at the path in path."""
+        """Counts the entries below a folder whose hash is not the field content of a namespace. Needs the grant sys/list at the path that the input gives (path)."""
         return self._call("query:vdfs.count_unread.v1", input, read)
 
     def vdfs_get_entry(self, input: types.QueryVdfsGetEntryV1Input, read: Read = "linearizable") -> types.QueryVdfsGetEntryV1Output:
-        """Describes an entry of the tree. Needs the grant sys/get at the path in entry."""
+        """Describes an entry of the tree. Needs the grant sys/get at the path that the input gives (entry)."""
         return self._call("query:vdfs.get_entry.v1", input, read)
 
     def vdfs_list_entries(self, input: types.QueryVdfsListEntriesV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsListEntriesV1Output:
-        """Lists the entries and folders in a folder, in order, a page at a time. Needs the grant sys/list at the path in path."""
+        """Lists the entries and folders in a folder, in order, a page at a time. Needs the grant sys/list at the path that the input gives (path)."""
         return self._call("query:vdfs.list_entries.v1", input, read)
 
     def vdfs_list_sidecars(self, input: types.QueryVdfsListSidecarsV1Input, read: Read = "linearizable") -> types.QueryVdfsListSidecarsV1Output:
-        """Lists the sidecars of an entry, of all writers. Needs the grant sys/get at the path in entry."""
+        """Lists the sidecars of an entry, of all writers. Needs the grant sys/get at the path that the input gives (entry)."""
         return self._call("query:vdfs.list_sidecars.v1", input, read)
 
     def vdfs_read_sidecar(self, input: types.QueryVdfsReadSidecarV1Input, read: Read = "linearizable") -> types.QueryVdfsReadSidecarV1Output:
-        """Reads a sidecar, a piece at a time. Needs the grant sys/get at the path in entry."""
+        """Reads a sidecar, a piece at a time. Needs the grant sys/get at the path that the input gives (entry)."""
         return self._call("query:vdfs.read_sidecar.v1", input, read)
 
     def vdfs_search(self, input: types.QueryVdfsSearchV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsSearchV1Output:
-        """Finds entries below a folder by text, type and metadata, a page at a time. Needs the grant sys/list at the path in path."""
+        """Finds entries below a folder by text, type and metadata, a page at a time. Needs the grant sys/list at the path that the input gives (path)."""
         return self._call("query:vdfs.search.v1", input, read)
 
     def vdfs_search_similar(self, input: types.QueryVdfsSearchSimilarV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsSearchSimilarV1Output:
-        """Finds the indexed entries below a folder that are nearest in meaning to a text. Needs the grant sys/get and list at the path in path."""
+        """Finds the indexed entries below a folder that are nearest in meaning to a text. Needs the grant sys/get and list at the path that the input gives (path)."""
         return self._call("query:vdfs.search_similar.v1", input, read)
 
 
@@ -437,51 +437,51 @@ class Actions:
         self._call = call
 
     def actor_cancel(self, input: types.ActionActorCancelV1Input) -> types.ActionActorCancelV1Output:
-        """Ends a timer of an actor. Needs the grant actor/cancel at the path in actor."""
+        """Ends a timer of an actor. Needs the grant actor/cancel at the path that the input gives (actor)."""
         return self._call("action:actor.cancel.v1", input)
 
     def actor_remove(self, input: types.ActionActorRemoveV1Input) -> types.ActionActorRemoveV1Output:
-        """Deletes a stopped actor with its history, a bounded number of keys at a time. Needs the grant actor/remove at the path in actor."""
+        """Deletes a stopped actor with its history, a bounded number of keys at a time. Needs the grant actor/remove at the path that the input gives (actor)."""
         return self._call("action:actor.remove.v1", input)
 
     def actor_request(self, input: types.ActionActorRequestV1Input) -> types.ActionActorRequestV1Output:
-        """Delivers a message to an actor, and returns the new state and the messages that the actor sent. Needs the grant actor/request at the path in actor."""
+        """Delivers a message to an actor, and returns the new state and the messages that the actor sent. Needs the grant actor/request at the path that the input gives (actor)."""
         return self._call("action:actor.request.v1", input)
 
     def actor_retry(self, input: types.ActionActorRetryV1Input) -> types.ActionActorRetryV1Output:
-        """Sends a dead letter again. Needs the grant actor/retry at the path in actor."""
+        """Sends a dead letter again. Needs the grant actor/retry at the path that the input gives (actor)."""
         return self._call("action:actor.retry.v1", input)
 
     def actor_rollback(self, input: types.ActionActorRollbackV1Input) -> types.ActionActorRollbackV1Output:
-        """Restores the state after an earlier step; the history keeps both branches. Needs the grant actor/rollback at the path in actor."""
+        """Restores the state after an earlier step; the history keeps both branches. Needs the grant actor/rollback at the path that the input gives (actor)."""
         return self._call("action:actor.rollback.v1", input)
 
     def actor_send(self, input: types.ActionActorSendV1Input) -> types.ActionActorSendV1Output:
-        """Puts a message into an actor's mailbox, and does not wait until the actor handles it. Needs the grant actor/send at the path in actor."""
+        """Puts a message into an actor's mailbox, and does not wait until the actor handles it. Needs the grant actor/send at the path that the input gives (actor)."""
         return self._call("action:actor.send.v1", input)
 
     def actor_send_at(self, input: types.ActionActorSendAtV1Input) -> types.ActionActorSendAtV1Output:
-        """Sends a message to an actor at a given time, by the log's clock. Needs the grant actor/send_at at the path in actor."""
+        """Sends a message to an actor at a given time, by the log's clock. Needs the grant actor/send_at at the path that the input gives (actor)."""
         return self._call("action:actor.send_at.v1", input)
 
     def actor_send_every(self, input: types.ActionActorSendEveryV1Input) -> types.ActionActorSendEveryV1Output:
-        """Sends a message to an actor at a fixed interval; all missed messages come as one. Needs the grant actor/send_every at the path in actor."""
+        """Sends a message to an actor at a fixed interval; all missed messages come as one. Needs the grant actor/send_every at the path that the input gives (actor)."""
         return self._call("action:actor.send_every.v1", input)
 
     def actor_spawn(self, input: types.ActionActorSpawnV1Input) -> types.ActionActorSpawnV1Output:
-        """Makes an actor of a program; also needs the program's own grant `spawn` at the actor's id. Needs the grant actor/spawn at the path in actor."""
+        """Makes an actor of a program; also needs the program's own grant `spawn` at the actor's id. Needs the grant actor/spawn at the path that the input gives (actor)."""
         return self._call("action:actor.spawn.v1", input)
 
     def actor_stop(self, input: types.ActionActorStopV1Input) -> types.ActionActorStopV1Output:
-        """Stops an actor for good; messages that wait for it become dead letters. Needs the grant actor/stop at the path in actor."""
+        """Stops an actor for good; messages that wait for it become dead letters. Needs the grant actor/stop at the path that the input gives (actor)."""
         return self._call("action:actor.stop.v1", input)
 
     def actor_subscribe(self, input: types.ActionActorSubscribeV1Input) -> types.ActionActorSubscribeV1Output:
-        """Sends an actor a message for each event of a topic, or for each key that changes. Needs the grant actor/subscribe at the path in actor."""
+        """Sends an actor a message for each event of a topic, or for each key that changes. Needs the grant actor/subscribe at the path that the input gives (actor)."""
         return self._call("action:actor.subscribe.v1", input)
 
     def actor_unsubscribe(self, input: types.ActionActorUnsubscribeV1Input) -> types.ActionActorUnsubscribeV1Output:
-        """Ends a subscription of an actor. Needs the grant actor/unsubscribe at the path in actor."""
+        """Ends a subscription of an actor. Needs the grant actor/unsubscribe at the path that the input gives (actor)."""
         return self._call("action:actor.unsubscribe.v1", input)
 
     def alarm_notify(self, input: types.ActionAlarmNotifyV1Input) -> types.ActionAlarmNotifyV1Output:
@@ -489,27 +489,27 @@ class Actions:
         return self._call("action:alarm.notify.v1", input)
 
     def alarm_remove(self, input: types.ActionAlarmRemoveV1Input) -> types.ActionAlarmRemoveV1Output:
-        """Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path in name."""
+        """Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path that the input gives (name)."""
         return self._call("action:alarm.remove.v1", input)
 
     def alarm_set(self, input: types.ActionAlarmSetV1Input) -> types.ActionAlarmSetV1Output:
-        """Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those. Needs the grant sys/alarm at the path in name."""
+        """Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those. Needs the grant sys/alarm at the path that the input gives (name)."""
         return self._call("action:alarm.set.v1", input)
 
     def alarm_try(self, input: types.ActionAlarmTryV1Input) -> types.ActionAlarmTryV1Output:
-        """Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path in name."""
+        """Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path that the input gives (name)."""
         return self._call("action:alarm.try.v1", input)
 
     def automation_pause(self, input: types.ActionAutomationPauseV1Input) -> types.ActionAutomationPauseV1Output:
-        """Pauses or resumes an automation. Its device stays as it is. Needs the grant sys/automation at the path in name."""
+        """Pauses or resumes an automation. Its device stays as it is. Needs the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.pause.v1", input)
 
     def automation_remove(self, input: types.ActionAutomationRemoveV1Input) -> types.ActionAutomationRemoveV1Output:
-        """Removes an automation, and revokes the grants of its key. Its device stays as it is. Needs the grant sys/automation at the path in name."""
+        """Removes an automation, and revokes the grants of its key. Its device stays as it is. Needs the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.remove.v1", input)
 
     def automation_set(self, input: types.ActionAutomationSetV1Input) -> types.ActionAutomationSetV1Output:
-        """Sets an automation. Also needs the grants to see its series and to run its actions. Needs the grant sys/automation at the path in name."""
+        """Sets an automation. Also needs the grants to see its series and to run its actions. Needs the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.set.v1", input)
 
     def backup_take(self, input: types.ActionBackupTakeV1Input | None = None) -> types.ActionBackupTakeV1Output:
@@ -525,7 +525,7 @@ class Actions:
         return self._call("action:board.fault.v1", input)
 
     def capsule_append(self, input: types.ActionCapsuleAppendV1Input) -> types.ActionCapsuleAppendV1Output:
-        """Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Needs the grant sys/put at the path in path."""
+        """Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Needs the grant sys/put at the path that the input gives (path)."""
         return self._call("action:capsule.append.v1", input)
 
     def capsule_confirm(self, input: types.ActionCapsuleConfirmV1Input) -> types.ActionCapsuleConfirmV1Output:
@@ -533,7 +533,7 @@ class Actions:
         return self._call("action:capsule.confirm.v1", input)
 
     def capsule_copy(self, input: types.ActionCapsuleCopyV1Input) -> types.ActionCapsuleCopyV1Output:
-        """Gives a capsule one more path. The caller must be allowed to read the original. Needs the grant sys/put at the path in to."""
+        """Gives a capsule one more path. The caller must be allowed to read the original. Needs the grant sys/put at the path that the input gives (to)."""
         return self._call("action:capsule.copy.v1", input)
 
     def capsule_drain(self, input: types.ActionCapsuleDrainV1Input | None = None) -> types.ActionCapsuleDrainV1Output:
@@ -545,23 +545,23 @@ class Actions:
         return self._call("action:capsule.gc.v1", input)
 
     def capsule_move(self, input: types.ActionCapsuleMoveV1Input) -> types.ActionCapsuleMoveV1Output:
-        """Copies a capsule and removes its old path, in one transaction. Needs the grant sys/put at the path in to."""
+        """Copies a capsule and removes its old path, in one transaction. Needs the grant sys/put at the path that the input gives (to)."""
         return self._call("action:capsule.move.v1", input)
 
     def capsule_put(self, input: types.ActionCapsulePutV1Input) -> types.ActionCapsulePutV1Output:
-        """Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent. Needs the grant sys/put at the path in path."""
+        """Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent. Needs the grant sys/put at the path that the input gives (path)."""
         return self._call("action:capsule.put.v1", input)
 
     def capsule_remove(self, input: types.ActionCapsuleRemoveV1Input) -> types.ActionCapsuleRemoveV1Output:
-        """Removes one path of a capsule. Needs the grant sys/delete at the path in path."""
+        """Removes one path of a capsule. Needs the grant sys/delete at the path that the input gives (path)."""
         return self._call("action:capsule.remove.v1", input)
 
     def capsule_verify(self, input: types.ActionCapsuleVerifyV1Input | None = None) -> types.ActionCapsuleVerifyV1Output:
-        """Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path in prefix."""
+        """Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path that the input gives (prefix)."""
         return self._call("action:capsule.verify.v1", input)
 
     def capsule_write(self, input: types.ActionCapsuleWriteV1Input | None = None) -> types.ActionCapsuleWriteV1Output:
-        """Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it. Needs the grant sys/get, put and delete at the path in each key."""
+        """Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it. Needs the grant sys/get, put and delete at the path that the input gives (each key)."""
         return self._call("action:capsule.write.v1", input)
 
     def command_beep(self, input: types.ActionCommandBeepV1Input) -> types.ActionCommandBeepV1Output:
@@ -593,7 +593,7 @@ class Actions:
         return self._call("action:credentials.store.v1", input)
 
     def events_publish(self, input: types.ActionEventsPublishV1Input) -> types.ActionEventsPublishV1Output:
-        """Writes an event into the log, for the subscribers of its topic. Needs the grant node/events_publish at the path in topic."""
+        """Writes an event into the log, for the subscribers of its topic. Needs the grant node/events_publish at the path that the input gives (topic)."""
         return self._call("action:events.publish.v1", input)
 
     def extension_activate(self, input: types.ActionExtensionActivateV1Input) -> types.ActionExtensionActivateV1Output:
@@ -661,7 +661,7 @@ class Actions:
         return self._call("action:grant.revoke.v1", input)
 
     def http_request(self, input: types.ActionHttpRequestV1Input) -> types.ActionHttpRequestV1Output:
-        """Sends a request with any method to a web server. The answer can become a capsule. Needs the grant node/http_get, http_post, http_put, http_patch, http_delete at the path in url."""
+        """Sends a request with any method to a web server. The answer can become a capsule. Needs the grant node/http_get, http_post, http_put, http_patch, http_delete at the path that the input gives (url)."""
         return self._call("action:http.request.v1", input)
 
     def image_prepare(self, input: types.ActionImagePrepareV1Input) -> types.ActionImagePrepareV1Output:
@@ -669,7 +669,7 @@ class Actions:
         return self._call("action:image.prepare.v1", input)
 
     def instruction_submit(self, input: types.ActionInstructionSubmitV1Input) -> types.ActionInstructionSubmitV1Output:
-        """Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Needs the grant {program}/{method} at the path in args, as the program says."""
+        """Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Needs the grant {program}/{method} at the path that the input gives (args, as the program says)."""
         return self._call("action:instruction.submit.v1", input)
 
     def jobs_cancel(self, input: types.ActionJobsCancelV1Input) -> types.ActionJobsCancelV1Output:
@@ -685,11 +685,11 @@ class Actions:
         return self._call("action:jobs.configure.v1", input)
 
     def jobs_dispatch(self, input: types.ActionJobsDispatchV1Input) -> types.ActionJobsDispatchV1Output:
-        """Asks for a job. The caller also needs sys/get at each input. Needs the grant sys/jobs.request at the path in type and places."""
+        """Asks for a job. The caller also needs sys/get at each input. Needs the grant sys/jobs.request at the path that the input gives (type and places)."""
         return self._call("action:jobs.dispatch.v1", input)
 
     def jobs_dispatch_many(self, input: types.ActionJobsDispatchManyV1Input) -> types.ActionJobsDispatchManyV1Output:
-        """Asks for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.request at the path in type and places."""
+        """Asks for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.request at the path that the input gives (type and places)."""
         return self._call("action:jobs.dispatch_many.v1", input)
 
     def jobs_retry(self, input: types.ActionJobsRetryV1Input) -> types.ActionJobsRetryV1Output:
@@ -701,11 +701,11 @@ class Actions:
         return self._call("action:jobs.retry_many.v1", input)
 
     def jobs_schedule(self, input: types.ActionJobsScheduleV1Input) -> types.ActionJobsScheduleV1Output:
-        """Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Needs the grant sys/jobs.schedule at the path in name."""
+        """Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Needs the grant sys/jobs.schedule at the path that the input gives (name)."""
         return self._call("action:jobs.schedule.v1", input)
 
     def jobs_unschedule(self, input: types.ActionJobsUnscheduleV1Input) -> types.ActionJobsUnscheduleV1Output:
-        """Removes a schedule; its jobs stay. Needs the grant sys/jobs.schedule at the path in name."""
+        """Removes a schedule; its jobs stay. Needs the grant sys/jobs.schedule at the path that the input gives (name)."""
         return self._call("action:jobs.unschedule.v1", input)
 
     def keys_export(self, input: types.ActionKeysExportV1Input | None = None) -> types.ActionKeysExportV1Output:
@@ -721,19 +721,19 @@ class Actions:
         return self._call("action:keys.rotate.v1", input)
 
     def kv_cas(self, input: types.ActionKvCasV1Input) -> types.ActionKvCasV1Output:
-        """Writes a key if it is in the expected state, else fails with a conflict. Needs the grant sys/get and put at the path in key."""
+        """Writes a key if it is in the expected state, else fails with a conflict. Needs the grant sys/get and put at the path that the input gives (key)."""
         return self._call("action:kv.cas.v1", input)
 
     def kv_delete(self, input: types.ActionKvDeleteV1Input | None = None) -> types.ActionKvDeleteV1Output:
-        """Deletes a key, if it exists. Needs the grant sys/delete at the path in key."""
+        """Deletes a key, if it exists. Needs the grant sys/delete at the path that the input gives (key)."""
         return self._call("action:kv.delete.v1", input)
 
     def kv_put(self, input: types.ActionKvPutV1Input | None = None) -> types.ActionKvPutV1Output:
-        """Writes a key. Needs the grant sys/put at the path in key."""
+        """Writes a key. Needs the grant sys/put at the path that the input gives (key)."""
         return self._call("action:kv.put.v1", input)
 
     def kv_txn(self, input: types.ActionKvTxnV1Input | None = None) -> types.ActionKvTxnV1Output:
-        """Runs one list of operations if all conditions hold, else another list; all or nothing. Needs the grant sys/get, put and delete at the path in each key."""
+        """Runs one list of operations if all conditions hold, else another list; all or nothing. Needs the grant sys/get, put and delete at the path that the input gives (each key)."""
         return self._call("action:kv.txn.v1", input)
 
     def leader_transfer(self, input: types.ActionLeaderTransferV1Input | None = None) -> types.ActionLeaderTransferV1Output:
@@ -741,15 +741,15 @@ class Actions:
         return self._call("action:leader.transfer.v1", input)
 
     def leases_acquire(self, input: types.ActionLeasesAcquireV1Input) -> types.ActionLeasesAcquireV1Output:
-        """Takes a name for a time. If the name is held, fails with a conflict. Needs the grant sys/leases.hold at the path in name."""
+        """Takes a name for a time. If the name is held, fails with a conflict. Needs the grant sys/leases.hold at the path that the input gives (name)."""
         return self._call("action:leases.acquire.v1", input)
 
     def leases_release(self, input: types.ActionLeasesReleaseV1Input) -> types.ActionLeasesReleaseV1Output:
-        """Ends a lease now, and deletes the keys that are bound to the lease. Needs the grant sys/leases.hold at the path in name."""
+        """Ends a lease now, and deletes the keys that are bound to the lease. Needs the grant sys/leases.hold at the path that the input gives (name)."""
         return self._call("action:leases.release.v1", input)
 
     def leases_renew(self, input: types.ActionLeasesRenewV1Input) -> types.ActionLeasesRenewV1Output:
-        """Moves the end of a lease ahead. If the lease has ended, fails with a conflict. Needs the grant sys/leases.hold at the path in name."""
+        """Moves the end of a lease ahead. If the lease has ended, fails with a conflict. Needs the grant sys/leases.hold at the path that the input gives (name)."""
         return self._call("action:leases.renew.v1", input)
 
     def mail_connect(self, input: types.ActionMailConnectV1Input) -> types.ActionMailConnectV1Output:
@@ -805,7 +805,7 @@ class Actions:
         return self._call("action:mqtt.off.v1", input)
 
     def mqtt_publish(self, input: types.ActionMqttPublishV1Input) -> types.ActionMqttPublishV1Output:
-        """Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Needs the grant sys/mqtt.publish at the path in topic."""
+        """Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Needs the grant sys/mqtt.publish at the path that the input gives (topic)."""
         return self._call("action:mqtt.publish.v1", input)
 
     def mqtt_remove(self, input: types.ActionMqttRemoveV1Input) -> types.ActionMqttRemoveV1Output:
@@ -845,7 +845,7 @@ class Actions:
         return self._call("action:policy.test.v1", input)
 
     def program_activate(self, input: types.ActionProgramActivateV1Input) -> types.ActionProgramActivateV1Output:
-        """Switches a program to its staged image, from this entry on. Needs the grant sys/activate at the path in program."""
+        """Switches a program to its staged image, from this entry on. Needs the grant sys/activate at the path that the input gives (program)."""
         return self._call("action:program.activate.v1", input)
 
     def program_call(self, input: types.ActionProgramCallV1Input) -> types.ActionProgramCallV1Output:
@@ -853,31 +853,31 @@ class Actions:
         return self._call("action:program.call.v1", input)
 
     def program_disable(self, input: types.ActionProgramDisableV1Input) -> types.ActionProgramDisableV1Output:
-        """Makes a program refuse calls and queries until it is enabled. Needs the grant sys/disable at the path in program."""
+        """Makes a program refuse calls and queries until it is enabled. Needs the grant sys/disable at the path that the input gives (program)."""
         return self._call("action:program.disable.v1", input)
 
     def program_enable(self, input: types.ActionProgramEnableV1Input) -> types.ActionProgramEnableV1Output:
-        """Lets a disabled program run again. Needs the grant sys/enable at the path in program."""
+        """Lets a disabled program run again. Needs the grant sys/enable at the path that the input gives (program)."""
         return self._call("action:program.enable.v1", input)
 
     def program_remove(self, input: types.ActionProgramRemoveV1Input) -> types.ActionProgramRemoveV1Output:
-        """Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Needs the grant sys/remove at the path in program."""
+        """Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Needs the grant sys/remove at the path that the input gives (program)."""
         return self._call("action:program.remove.v1", input)
 
     def program_rollback(self, input: types.ActionProgramRollbackV1Input) -> types.ActionProgramRollbackV1Output:
-        """Switches a program back to an earlier image, from this entry on. Needs the grant sys/rollback at the path in program."""
+        """Switches a program back to an earlier image, from this entry on. Needs the grant sys/rollback at the path that the input gives (program)."""
         return self._call("action:program.rollback.v1", input)
 
     def program_rules(self, input: types.ActionProgramRulesV1Input) -> types.ActionProgramRulesV1Output:
-        """Changes the owner, role or publishers of a program; fields left out do not change. Needs the grant sys/program_rules at the path in program."""
+        """Changes the owner, role or publishers of a program; fields left out do not change. Needs the grant sys/program_rules at the path that the input gives (program)."""
         return self._call("action:program.rules.v1", input)
 
     def program_stage(self, input: types.ActionProgramStageV1Input) -> types.ActionProgramStageV1Output:
-        """Makes an uploaded image the next version of a program; the first caller to do so owns it. Needs the grant sys/stage at the path in program."""
+        """Makes an uploaded image the next version of a program; the first caller to do so owns it. Needs the grant sys/stage at the path that the input gives (program)."""
         return self._call("action:program.stage.v1", input)
 
     def readings_import(self, input: types.ActionReadingsImportV1Input) -> types.ActionReadingsImportV1Output:
-        """Adds past values to the history of a series. Values that are there stay as they are. Needs the grant sys/put at the path in series."""
+        """Adds past values to the history of a series. Values that are there stay as they are. Needs the grant sys/put at the path that the input gives (series)."""
         return self._call("action:readings.import.v1", input)
 
     def readings_keep(self, input: types.ActionReadingsKeepV1Input | None = None) -> types.ActionReadingsKeepV1Output:
@@ -905,7 +905,7 @@ class Actions:
         return self._call("action:snapshot.save.v1", input)
 
     def token_create(self, input: types.ActionTokenCreateV1Input) -> types.ActionTokenCreateV1Output:
-        """Makes a token that this node alone takes, and a key that the node keeps and signs with for it. Needs the grant node/token_create at the path in name."""
+        """Makes a token that this node alone takes, and a key that the node keeps and signs with for it. Needs the grant node/token_create at the path that the input gives (name)."""
         return self._call("action:token.create.v1", input)
 
     def token_issue(self, input: types.ActionTokenIssueV1Input) -> types.ActionTokenIssueV1Output:
@@ -913,7 +913,7 @@ class Actions:
         return self._call("action:token.issue.v1", input)
 
     def token_revoke(self, input: types.ActionTokenRevokeV1Input) -> types.ActionTokenRevokeV1Output:
-        """Forgets a token of this node, or else ends one of every node, with its grants and roles. Needs the grant node/token_revoke at the path in name."""
+        """Forgets a token of this node, or else ends one of every node, with its grants and roles. That needs sys/revoke and sys/role_remove too, and sys/grant if a grant is exclusive. Needs the grant node/token_revoke at the path that the input gives (name)."""
         return self._call("action:token.revoke.v1", input)
 
     def token_seal(self, input: types.ActionTokenSealV1Input) -> types.ActionTokenSealV1Output:
@@ -925,7 +925,7 @@ class Actions:
         return self._call("action:trash.empty.v1", input)
 
     def trash_undelete(self, input: types.ActionTrashUndeleteV1Input) -> types.ActionTrashUndeleteV1Output:
-        """Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get. Needs the grant sys/put at the path in path."""
+        """Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get. Needs the grant sys/put at the path that the input gives (path)."""
         return self._call("action:trash.undelete.v1", input)
 
     def trust_add(self, input: types.ActionTrustAddV1Input) -> types.ActionTrustAddV1Output:
@@ -937,29 +937,29 @@ class Actions:
         return self._call("action:trust.remove.v1", input)
 
     def vdfs_create_entry(self, input: types.ActionVdfsCreateEntryV1Input) -> types.ActionVdfsCreateEntryV1Output:
-        """Makes an entry at a free path. Its content is a capsule, which may be empty. Needs the grant sys/get and put at the path in path."""
+        """Makes an entry at a free path. Its content is a capsule, which may be empty. Needs the grant sys/get and put at the path that the input gives (path)."""
         return self._call("action:vdfs.create_entry.v1", input)
 
     def vdfs_delete_entry(self, input: types.ActionVdfsDeleteEntryV1Input) -> types.ActionVdfsDeleteEntryV1Output:
-        """Deletes an entry, with its metadata and its sidecars. Needs the grant sys/get and delete at the path in entry."""
+        """Deletes an entry, with its metadata and its sidecars. Needs the grant sys/get and delete at the path that the input gives (entry)."""
         return self._call("action:vdfs.delete_entry.v1", input)
 
     def vdfs_index_entries(self, input: types.ActionVdfsIndexEntriesV1Input | None = None) -> types.ActionVdfsIndexEntriesV1Output:
-        """Gives new and changed files below a folder their embeddings, a page at a time. Needs the grant sys/get, list and put at the path in path."""
+        """Gives new and changed files below a folder their embeddings, a page at a time. Needs the grant sys/get, list and put at the path that the input gives (path)."""
         return self._call("action:vdfs.index_entries.v1", input)
 
     def vdfs_move_entry(self, input: types.ActionVdfsMoveEntryV1Input) -> types.ActionVdfsMoveEntryV1Output:
-        """Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path in entry and to."""
+        """Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path that the input gives (entry and to)."""
         return self._call("action:vdfs.move_entry.v1", input)
 
     def vdfs_set_embeddings(self, input: types.ActionVdfsSetEmbeddingsV1Input) -> types.ActionVdfsSetEmbeddingsV1Output:
-        """Gives entries the embeddings of texts that the caller chooses. Needs the grant sys/get and put at the path in entries."""
+        """Gives entries the embeddings of texts that the caller chooses. Needs the grant sys/get and put at the path that the input gives (entries)."""
         return self._call("action:vdfs.set_embeddings.v1", input)
 
     def vdfs_update_metadata(self, input: types.ActionVdfsUpdateMetadataV1Input) -> types.ActionVdfsUpdateMetadataV1Output:
-        """Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path in entry."""
+        """Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path that the input gives (entry)."""
         return self._call("action:vdfs.update_metadata.v1", input)
 
     def vdfs_write_sidecar(self, input: types.ActionVdfsWriteSidecarV1Input) -> types.ActionVdfsWriteSidecarV1Output:
-        """Writes the caller's sidecar of this name. Sidecars of other writers stay. Needs the grant sys/get and put at the path in entry."""
+        """Writes the caller's sidecar of this name. Sidecars of other writers stay. Needs the grant sys/get and put at the path that the input gives (entry)."""
         return self._call("action:vdfs.write_sidecar.v1", input)

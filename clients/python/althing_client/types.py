@@ -365,12 +365,12 @@ class AutomationTrial(TypedDict):
 
 
 class BackupFlaw(TypedDict):
-    """A backup with gaps or damage. The next complete backup ends the flaw."""
+    """A backup with gaps or damage, or one that found no room. The next complete backup ends the flaw."""
 
     capsules: bool
     """Whether it should hold the bytes of capsules. If so, only a backup with capsules ends the flaw."""
     id: str
-    """The id of the backup."""
+    """The id of the backup. Empty if it found no room."""
     reason: str
     """One fault, a semicolon, and the remedy."""
     to: str
@@ -3727,7 +3727,7 @@ class Report(TypedDict):
     """The state of the capsules on one node."""
 
     bytes: int
-    """The sum of their sizes, before compression and dedupe."""
+    """Bytes of the capsules at all paths, before compression and dedupe."""
     cache_bytes: int
     """Bytes in the cache of results."""
     damaged: int
@@ -3765,7 +3765,7 @@ class Report(TypedDict):
     to_measure: int
     """Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes."""
     trash_bytes: int
-    """The sum of their sizes, before compression and dedupe."""
+    """Bytes of the versions that the trash and the snapshots keep, before compression and dedupe."""
     trash_cut_us: NotRequired[int | None]
     """If versions had to leave the trash early in the last day: the time, in microseconds since the Unix epoch."""
     trash_versions: int

@@ -2,62 +2,62 @@
 
 /** Every operation. */
 export interface Operations {
-  /** Ends a timer of an actor. Needs the grant actor/cancel at the path in actor. */
+  /** Ends a timer of an actor. Needs the grant actor/cancel at the path that the input gives (actor). */
   "action:actor.cancel.v1": {
     input: components["schemas"]["ActionActorCancelV1Input"];
     output: components["schemas"]["ActionActorCancelV1Output"];
   };
-  /** Deletes a stopped actor with its history, a bounded number of keys at a time. Needs the grant actor/remove at the path in actor. */
+  /** Deletes a stopped actor with its history, a bounded number of keys at a time. Needs the grant actor/remove at the path that the input gives (actor). */
   "action:actor.remove.v1": {
     input: components["schemas"]["ActionActorRemoveV1Input"];
     output: components["schemas"]["ActionActorRemoveV1Output"];
   };
-  /** Delivers a message to an actor, and returns the new state and the messages that the actor sent. Needs the grant actor/request at the path in actor. */
+  /** Delivers a message to an actor, and returns the new state and the messages that the actor sent. Needs the grant actor/request at the path that the input gives (actor). */
   "action:actor.request.v1": {
     input: components["schemas"]["ActionActorRequestV1Input"];
     output: components["schemas"]["ActionActorRequestV1Output"];
   };
-  /** Sends a dead letter again. Needs the grant actor/retry at the path in actor. */
+  /** Sends a dead letter again. Needs the grant actor/retry at the path that the input gives (actor). */
   "action:actor.retry.v1": {
     input: components["schemas"]["ActionActorRetryV1Input"];
     output: components["schemas"]["ActionActorRetryV1Output"];
   };
-  /** Restores the state after an earlier step; the history keeps both branches. Needs the grant actor/rollback at the path in actor. */
+  /** Restores the state after an earlier step; the history keeps both branches. Needs the grant actor/rollback at the path that the input gives (actor). */
   "action:actor.rollback.v1": {
     input: components["schemas"]["ActionActorRollbackV1Input"];
     output: components["schemas"]["ActionActorRollbackV1Output"];
   };
-  /** Puts a message into an actor's mailbox, and does not wait until the actor handles it. Needs the grant actor/send at the path in actor. */
+  /** Puts a message into an actor's mailbox, and does not wait until the actor handles it. Needs the grant actor/send at the path that the input gives (actor). */
   "action:actor.send.v1": {
     input: components["schemas"]["ActionActorSendV1Input"];
     output: components["schemas"]["ActionActorSendV1Output"];
   };
-  /** Sends a message to an actor at a given time, by the log's clock. Needs the grant actor/send_at at the path in actor. */
+  /** Sends a message to an actor at a given time, by the log's clock. Needs the grant actor/send_at at the path that the input gives (actor). */
   "action:actor.send_at.v1": {
     input: components["schemas"]["ActionActorSendAtV1Input"];
     output: components["schemas"]["ActionActorSendAtV1Output"];
   };
-  /** Sends a message to an actor at a fixed interval; all missed messages come as one. Needs the grant actor/send_every at the path in actor. */
+  /** Sends a message to an actor at a fixed interval; all missed messages come as one. Needs the grant actor/send_every at the path that the input gives (actor). */
   "action:actor.send_every.v1": {
     input: components["schemas"]["ActionActorSendEveryV1Input"];
     output: components["schemas"]["ActionActorSendEveryV1Output"];
   };
-  /** Makes an actor of a program; also needs the program's own grant `spawn` at the actor's id. Needs the grant actor/spawn at the path in actor. */
+  /** Makes an actor of a program; also needs the program's own grant `spawn` at the actor's id. Needs the grant actor/spawn at the path that the input gives (actor). */
   "action:actor.spawn.v1": {
     input: components["schemas"]["ActionActorSpawnV1Input"];
     output: components["schemas"]["ActionActorSpawnV1Output"];
   };
-  /** Stops an actor for good; messages that wait for it become dead letters. Needs the grant actor/stop at the path in actor. */
+  /** Stops an actor for good; messages that wait for it become dead letters. Needs the grant actor/stop at the path that the input gives (actor). */
   "action:actor.stop.v1": {
     input: components["schemas"]["ActionActorStopV1Input"];
     output: components["schemas"]["ActionActorStopV1Output"];
   };
-  /** Sends an actor a message for each event of a topic, or for each key that changes. Needs the grant actor/subscribe at the path in actor. */
+  /** Sends an actor a message for each event of a topic, or for each key that changes. Needs the grant actor/subscribe at the path that the input gives (actor). */
   "action:actor.subscribe.v1": {
     input: components["schemas"]["ActionActorSubscribeV1Input"];
     output: components["schemas"]["ActionActorSubscribeV1Output"];
   };
-  /** Ends a subscription of an actor. Needs the grant actor/unsubscribe at the path in actor. */
+  /** Ends a subscription of an actor. Needs the grant actor/unsubscribe at the path that the input gives (actor). */
   "action:actor.unsubscribe.v1": {
     input: components["schemas"]["ActionActorUnsubscribeV1Input"];
     output: components["schemas"]["ActionActorUnsubscribeV1Output"];
@@ -67,32 +67,32 @@ export interface Operations {
     input: components["schemas"]["ActionAlarmNotifyV1Input"];
     output: components["schemas"]["ActionAlarmNotifyV1Output"];
   };
-  /** Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path in name. */
+  /** Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path that the input gives (name). */
   "action:alarm.remove.v1": {
     input: components["schemas"]["ActionAlarmRemoveV1Input"];
     output: components["schemas"]["ActionAlarmRemoveV1Output"];
   };
-  /** Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those. Needs the grant sys/alarm at the path in name. */
+  /** Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those. Needs the grant sys/alarm at the path that the input gives (name). */
   "action:alarm.set.v1": {
     input: components["schemas"]["ActionAlarmSetV1Input"];
     output: components["schemas"]["ActionAlarmSetV1Output"];
   };
-  /** Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path in name. */
+  /** Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path that the input gives (name). */
   "action:alarm.try.v1": {
     input: components["schemas"]["ActionAlarmTryV1Input"];
     output: components["schemas"]["ActionAlarmTryV1Output"];
   };
-  /** Pauses or resumes an automation. Its device stays as it is. Needs the grant sys/automation at the path in name. */
+  /** Pauses or resumes an automation. Its device stays as it is. Needs the grant sys/automation at the path that the input gives (name). */
   "action:automation.pause.v1": {
     input: components["schemas"]["ActionAutomationPauseV1Input"];
     output: components["schemas"]["ActionAutomationPauseV1Output"];
   };
-  /** Removes an automation, and revokes the grants of its key. Its device stays as it is. Needs the grant sys/automation at the path in name. */
+  /** Removes an automation, and revokes the grants of its key. Its device stays as it is. Needs the grant sys/automation at the path that the input gives (name). */
   "action:automation.remove.v1": {
     input: components["schemas"]["ActionAutomationRemoveV1Input"];
     output: components["schemas"]["ActionAutomationRemoveV1Output"];
   };
-  /** Sets an automation. Also needs the grants to see its series and to run its actions. Needs the grant sys/automation at the path in name. */
+  /** Sets an automation. Also needs the grants to see its series and to run its actions. Needs the grant sys/automation at the path that the input gives (name). */
   "action:automation.set.v1": {
     input: components["schemas"]["ActionAutomationSetV1Input"];
     output: components["schemas"]["ActionAutomationSetV1Output"];
@@ -112,7 +112,7 @@ export interface Operations {
     input: components["schemas"]["ActionBoardFaultV1Input"];
     output: components["schemas"]["ActionBoardFaultV1Output"];
   };
-  /** Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Needs the grant sys/put at the path in path. */
+  /** Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Needs the grant sys/put at the path that the input gives (path). */
   "action:capsule.append.v1": {
     input: components["schemas"]["ActionCapsuleAppendV1Input"];
     output: components["schemas"]["ActionCapsuleAppendV1Output"];
@@ -122,7 +122,7 @@ export interface Operations {
     input: components["schemas"]["ActionCapsuleConfirmV1Input"];
     output: components["schemas"]["ActionCapsuleConfirmV1Output"];
   };
-  /** Gives a capsule one more path. The caller must be allowed to read the original. Needs the grant sys/put at the path in to. */
+  /** Gives a capsule one more path. The caller must be allowed to read the original. Needs the grant sys/put at the path that the input gives (to). */
   "action:capsule.copy.v1": {
     input: components["schemas"]["ActionCapsuleCopyV1Input"];
     output: components["schemas"]["ActionCapsuleCopyV1Output"];
@@ -137,27 +137,27 @@ export interface Operations {
     input: components["schemas"]["ActionCapsuleGcV1Input"];
     output: components["schemas"]["ActionCapsuleGcV1Output"];
   };
-  /** Copies a capsule and removes its old path, in one transaction. Needs the grant sys/put at the path in to. */
+  /** Copies a capsule and removes its old path, in one transaction. Needs the grant sys/put at the path that the input gives (to). */
   "action:capsule.move.v1": {
     input: components["schemas"]["ActionCapsuleMoveV1Input"];
     output: components["schemas"]["ActionCapsuleMoveV1Output"];
   };
-  /** Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent. Needs the grant sys/put at the path in path. */
+  /** Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent. Needs the grant sys/put at the path that the input gives (path). */
   "action:capsule.put.v1": {
     input: components["schemas"]["ActionCapsulePutV1Input"];
     output: components["schemas"]["ActionCapsulePutV1Output"];
   };
-  /** Removes one path of a capsule. Needs the grant sys/delete at the path in path. */
+  /** Removes one path of a capsule. Needs the grant sys/delete at the path that the input gives (path). */
   "action:capsule.remove.v1": {
     input: components["schemas"]["ActionCapsuleRemoveV1Input"];
     output: components["schemas"]["ActionCapsuleRemoveV1Output"];
   };
-  /** Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path in prefix. */
+  /** Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path that the input gives (prefix). */
   "action:capsule.verify.v1": {
     input: components["schemas"]["ActionCapsuleVerifyV1Input"];
     output: components["schemas"]["ActionCapsuleVerifyV1Output"];
   };
-  /** Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it. Needs the grant sys/get, put and delete at the path in each key. */
+  /** Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it. Needs the grant sys/get, put and delete at the path that the input gives (each key). */
   "action:capsule.write.v1": {
     input: components["schemas"]["ActionCapsuleWriteV1Input"];
     output: components["schemas"]["ActionCapsuleWriteV1Output"];
@@ -197,7 +197,7 @@ export interface Operations {
     input: components["schemas"]["ActionCredentialsStoreV1Input"];
     output: components["schemas"]["ActionCredentialsStoreV1Output"];
   };
-  /** Writes an event into the log, for the subscribers of its topic. Needs the grant node/events_publish at the path in topic. */
+  /** Writes an event into the log, for the subscribers of its topic. Needs the grant node/events_publish at the path that the input gives (topic). */
   "action:events.publish.v1": {
     input: components["schemas"]["ActionEventsPublishV1Input"];
     output: components["schemas"]["ActionEventsPublishV1Output"];
@@ -282,7 +282,7 @@ export interface Operations {
     input: components["schemas"]["ActionGrantRevokeV1Input"];
     output: components["schemas"]["ActionGrantRevokeV1Output"];
   };
-  /** Sends a request with any method to a web server. The answer can become a capsule. Needs the grant node/http_get, http_post, http_put, http_patch, http_delete at the path in url. */
+  /** Sends a request with any method to a web server. The answer can become a capsule. Needs the grant node/http_get, http_post, http_put, http_patch, http_delete at the path that the input gives (url). */
   "action:http.request.v1": {
     input: components["schemas"]["ActionHttpRequestV1Input"];
     output: components["schemas"]["ActionHttpRequestV1Output"];
@@ -292,7 +292,7 @@ export interface Operations {
     input: components["schemas"]["ActionImagePrepareV1Input"];
     output: components["schemas"]["ActionImagePrepareV1Output"];
   };
-  /** Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Needs the grant {program}/{method} at the path in args, as the program says. */
+  /** Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Needs the grant {program}/{method} at the path that the input gives (args, as the program says). */
   "action:instruction.submit.v1": {
     input: components["schemas"]["ActionInstructionSubmitV1Input"];
     output: components["schemas"]["ActionInstructionSubmitV1Output"];
@@ -312,12 +312,12 @@ export interface Operations {
     input: components["schemas"]["ActionJobsConfigureV1Input"];
     output: components["schemas"]["ActionJobsConfigureV1Output"];
   };
-  /** Asks for a job. The caller also needs sys/get at each input. Needs the grant sys/jobs.request at the path in type and places. */
+  /** Asks for a job. The caller also needs sys/get at each input. Needs the grant sys/jobs.request at the path that the input gives (type and places). */
   "action:jobs.dispatch.v1": {
     input: components["schemas"]["ActionJobsDispatchV1Input"];
     output: components["schemas"]["ActionJobsDispatchV1Output"];
   };
-  /** Asks for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.request at the path in type and places. */
+  /** Asks for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.request at the path that the input gives (type and places). */
   "action:jobs.dispatch_many.v1": {
     input: components["schemas"]["ActionJobsDispatchManyV1Input"];
     output: components["schemas"]["ActionJobsDispatchManyV1Output"];
@@ -332,12 +332,12 @@ export interface Operations {
     input: components["schemas"]["ActionJobsRetryManyV1Input"];
     output: components["schemas"]["ActionJobsRetryManyV1Output"];
   };
-  /** Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Needs the grant sys/jobs.schedule at the path in name. */
+  /** Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Needs the grant sys/jobs.schedule at the path that the input gives (name). */
   "action:jobs.schedule.v1": {
     input: components["schemas"]["ActionJobsScheduleV1Input"];
     output: components["schemas"]["ActionJobsScheduleV1Output"];
   };
-  /** Removes a schedule; its jobs stay. Needs the grant sys/jobs.schedule at the path in name. */
+  /** Removes a schedule; its jobs stay. Needs the grant sys/jobs.schedule at the path that the input gives (name). */
   "action:jobs.unschedule.v1": {
     input: components["schemas"]["ActionJobsUnscheduleV1Input"];
     output: components["schemas"]["ActionJobsUnscheduleV1Output"];
@@ -357,22 +357,22 @@ export interface Operations {
     input: components["schemas"]["ActionKeysRotateV1Input"];
     output: components["schemas"]["ActionKeysRotateV1Output"];
   };
-  /** Writes a key if it is in the expected state, else fails with a conflict. Needs the grant sys/get and put at the path in key. */
+  /** Writes a key if it is in the expected state, else fails with a conflict. Needs the grant sys/get and put at the path that the input gives (key). */
   "action:kv.cas.v1": {
     input: components["schemas"]["ActionKvCasV1Input"];
     output: components["schemas"]["ActionKvCasV1Output"];
   };
-  /** Deletes a key, if it exists. Needs the grant sys/delete at the path in key. */
+  /** Deletes a key, if it exists. Needs the grant sys/delete at the path that the input gives (key). */
   "action:kv.delete.v1": {
     input: components["schemas"]["ActionKvDeleteV1Input"];
     output: components["schemas"]["ActionKvDeleteV1Output"];
   };
-  /** Writes a key. Needs the grant sys/put at the path in key. */
+  /** Writes a key. Needs the grant sys/put at the path that the input gives (key). */
   "action:kv.put.v1": {
     input: components["schemas"]["ActionKvPutV1Input"];
     output: components["schemas"]["ActionKvPutV1Output"];
   };
-  /** Runs one list of operations if all conditions hold, else another list; all or nothing. Needs the grant sys/get, put and delete at the path in each key. */
+  /** Runs one list of operations if all conditions hold, else another list; all or nothing. Needs the grant sys/get, put and delete at the path that the input gives (each key). */
   "action:kv.txn.v1": {
     input: components["schemas"]["ActionKvTxnV1Input"];
     output: components["schemas"]["ActionKvTxnV1Output"];
@@ -382,17 +382,17 @@ export interface Operations {
     input: components["schemas"]["ActionLeaderTransferV1Input"];
     output: components["schemas"]["ActionLeaderTransferV1Output"];
   };
-  /** Takes a name for a time. If the name is held, fails with a conflict. Needs the grant sys/leases.hold at the path in name. */
+  /** Takes a name for a time. If the name is held, fails with a conflict. Needs the grant sys/leases.hold at the path that the input gives (name). */
   "action:leases.acquire.v1": {
     input: components["schemas"]["ActionLeasesAcquireV1Input"];
     output: components["schemas"]["ActionLeasesAcquireV1Output"];
   };
-  /** Ends a lease now, and deletes the keys that are bound to the lease. Needs the grant sys/leases.hold at the path in name. */
+  /** Ends a lease now, and deletes the keys that are bound to the lease. Needs the grant sys/leases.hold at the path that the input gives (name). */
   "action:leases.release.v1": {
     input: components["schemas"]["ActionLeasesReleaseV1Input"];
     output: components["schemas"]["ActionLeasesReleaseV1Output"];
   };
-  /** Moves the end of a lease ahead. If the lease has ended, fails with a conflict. Needs the grant sys/leases.hold at the path in name. */
+  /** Moves the end of a lease ahead. If the lease has ended, fails with a conflict. Needs the grant sys/leases.hold at the path that the input gives (name). */
   "action:leases.renew.v1": {
     input: components["schemas"]["ActionLeasesRenewV1Input"];
     output: components["schemas"]["ActionLeasesRenewV1Output"];
@@ -462,7 +462,7 @@ export interface Operations {
     input: components["schemas"]["ActionMqttOffV1Input"];
     output: components["schemas"]["ActionMqttOffV1Output"];
   };
-  /** Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Needs the grant sys/mqtt.publish at the path in topic. */
+  /** Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Needs the grant sys/mqtt.publish at the path that the input gives (topic). */
   "action:mqtt.publish.v1": {
     input: components["schemas"]["ActionMqttPublishV1Input"];
     output: components["schemas"]["ActionMqttPublishV1Output"];
@@ -512,7 +512,7 @@ export interface Operations {
     input: components["schemas"]["ActionPolicyTestV1Input"];
     output: components["schemas"]["ActionPolicyTestV1Output"];
   };
-  /** Switches a program to its staged image, from this entry on. Needs the grant sys/activate at the path in program. */
+  /** Switches a program to its staged image, from this entry on. Needs the grant sys/activate at the path that the input gives (program). */
   "action:program.activate.v1": {
     input: components["schemas"]["ActionProgramActivateV1Input"];
     output: components["schemas"]["ActionProgramActivateV1Output"];
@@ -522,37 +522,37 @@ export interface Operations {
     input: components["schemas"]["ActionProgramCallV1Input"];
     output: components["schemas"]["ActionProgramCallV1Output"];
   };
-  /** Makes a program refuse calls and queries until it is enabled. Needs the grant sys/disable at the path in program. */
+  /** Makes a program refuse calls and queries until it is enabled. Needs the grant sys/disable at the path that the input gives (program). */
   "action:program.disable.v1": {
     input: components["schemas"]["ActionProgramDisableV1Input"];
     output: components["schemas"]["ActionProgramDisableV1Output"];
   };
-  /** Lets a disabled program run again. Needs the grant sys/enable at the path in program. */
+  /** Lets a disabled program run again. Needs the grant sys/enable at the path that the input gives (program). */
   "action:program.enable.v1": {
     input: components["schemas"]["ActionProgramEnableV1Input"];
     output: components["schemas"]["ActionProgramEnableV1Output"];
   };
-  /** Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Needs the grant sys/remove at the path in program. */
+  /** Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Needs the grant sys/remove at the path that the input gives (program). */
   "action:program.remove.v1": {
     input: components["schemas"]["ActionProgramRemoveV1Input"];
     output: components["schemas"]["ActionProgramRemoveV1Output"];
   };
-  /** Switches a program back to an earlier image, from this entry on. Needs the grant sys/rollback at the path in program. */
+  /** Switches a program back to an earlier image, from this entry on. Needs the grant sys/rollback at the path that the input gives (program). */
   "action:program.rollback.v1": {
     input: components["schemas"]["ActionProgramRollbackV1Input"];
     output: components["schemas"]["ActionProgramRollbackV1Output"];
   };
-  /** Changes the owner, role or publishers of a program; fields left out do not change. Needs the grant sys/program_rules at the path in program. */
+  /** Changes the owner, role or publishers of a program; fields left out do not change. Needs the grant sys/program_rules at the path that the input gives (program). */
   "action:program.rules.v1": {
     input: components["schemas"]["ActionProgramRulesV1Input"];
     output: components["schemas"]["ActionProgramRulesV1Output"];
   };
-  /** Makes an uploaded image the next version of a program; the first caller to do so owns it. Needs the grant sys/stage at the path in program. */
+  /** Makes an uploaded image the next version of a program; the first caller to do so owns it. Needs the grant sys/stage at the path that the input gives (program). */
   "action:program.stage.v1": {
     input: components["schemas"]["ActionProgramStageV1Input"];
     output: components["schemas"]["ActionProgramStageV1Output"];
   };
-  /** Adds past values to the history of a series. Values that are there stay as they are. Needs the grant sys/put at the path in series. */
+  /** Adds past values to the history of a series. Values that are there stay as they are. Needs the grant sys/put at the path that the input gives (series). */
   "action:readings.import.v1": {
     input: components["schemas"]["ActionReadingsImportV1Input"];
     output: components["schemas"]["ActionReadingsImportV1Output"];
@@ -587,7 +587,7 @@ export interface Operations {
     input: components["schemas"]["ActionSnapshotSaveV1Input"];
     output: components["schemas"]["ActionSnapshotSaveV1Output"];
   };
-  /** Makes a token that this node alone takes, and a key that the node keeps and signs with for it. Needs the grant node/token_create at the path in name. */
+  /** Makes a token that this node alone takes, and a key that the node keeps and signs with for it. Needs the grant node/token_create at the path that the input gives (name). */
   "action:token.create.v1": {
     input: components["schemas"]["ActionTokenCreateV1Input"];
     output: components["schemas"]["ActionTokenCreateV1Output"];
@@ -597,7 +597,7 @@ export interface Operations {
     input: components["schemas"]["ActionTokenIssueV1Input"];
     output: components["schemas"]["ActionTokenIssueV1Output"];
   };
-  /** Forgets a token of this node, or else ends one of every node, with its grants and roles. Needs the grant node/token_revoke at the path in name. */
+  /** Forgets a token of this node, or else ends one of every node, with its grants and roles. That needs sys/revoke and sys/role_remove too, and sys/grant if a grant is exclusive. Needs the grant node/token_revoke at the path that the input gives (name). */
   "action:token.revoke.v1": {
     input: components["schemas"]["ActionTokenRevokeV1Input"];
     output: components["schemas"]["ActionTokenRevokeV1Output"];
@@ -612,7 +612,7 @@ export interface Operations {
     input: components["schemas"]["ActionTrashEmptyV1Input"];
     output: components["schemas"]["ActionTrashEmptyV1Output"];
   };
-  /** Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get. Needs the grant sys/put at the path in path. */
+  /** Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get. Needs the grant sys/put at the path that the input gives (path). */
   "action:trash.undelete.v1": {
     input: components["schemas"]["ActionTrashUndeleteV1Input"];
     output: components["schemas"]["ActionTrashUndeleteV1Output"];
@@ -627,37 +627,37 @@ export interface Operations {
     input: components["schemas"]["ActionTrustRemoveV1Input"];
     output: components["schemas"]["ActionTrustRemoveV1Output"];
   };
-  /** Makes an entry at a free path. Its content is a capsule, which may be empty. Needs the grant sys/get and put at the path in path. */
+  /** Makes an entry at a free path. Its content is a capsule, which may be empty. Needs the grant sys/get and put at the path that the input gives (path). */
   "action:vdfs.create_entry.v1": {
     input: components["schemas"]["ActionVdfsCreateEntryV1Input"];
     output: components["schemas"]["ActionVdfsCreateEntryV1Output"];
   };
-  /** Deletes an entry, with its metadata and its sidecars. Needs the grant sys/get and delete at the path in entry. */
+  /** Deletes an entry, with its metadata and its sidecars. Needs the grant sys/get and delete at the path that the input gives (entry). */
   "action:vdfs.delete_entry.v1": {
     input: components["schemas"]["ActionVdfsDeleteEntryV1Input"];
     output: components["schemas"]["ActionVdfsDeleteEntryV1Output"];
   };
-  /** Gives new and changed files below a folder their embeddings, a page at a time. Needs the grant sys/get, list and put at the path in path. */
+  /** Gives new and changed files below a folder their embeddings, a page at a time. Needs the grant sys/get, list and put at the path that the input gives (path). */
   "action:vdfs.index_entries.v1": {
     input: components["schemas"]["ActionVdfsIndexEntriesV1Input"];
     output: components["schemas"]["ActionVdfsIndexEntriesV1Output"];
   };
-  /** Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path in entry and to. */
+  /** Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path that the input gives (entry and to). */
   "action:vdfs.move_entry.v1": {
     input: components["schemas"]["ActionVdfsMoveEntryV1Input"];
     output: components["schemas"]["ActionVdfsMoveEntryV1Output"];
   };
-  /** Gives entries the embeddings of texts that the caller chooses. Needs the grant sys/get and put at the path in entries. */
+  /** Gives entries the embeddings of texts that the caller chooses. Needs the grant sys/get and put at the path that the input gives (entries). */
   "action:vdfs.set_embeddings.v1": {
     input: components["schemas"]["ActionVdfsSetEmbeddingsV1Input"];
     output: components["schemas"]["ActionVdfsSetEmbeddingsV1Output"];
   };
-  /** Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path in entry. */
+  /** Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path that the input gives (entry). */
   "action:vdfs.update_metadata.v1": {
     input: components["schemas"]["ActionVdfsUpdateMetadataV1Input"];
     output: components["schemas"]["ActionVdfsUpdateMetadataV1Output"];
   };
-  /** Writes the caller's sidecar of this name. Sidecars of other writers stay. Needs the grant sys/get and put at the path in entry. */
+  /** Writes the caller's sidecar of this name. Sidecars of other writers stay. Needs the grant sys/get and put at the path that the input gives (entry). */
   "action:vdfs.write_sidecar.v1": {
     input: components["schemas"]["ActionVdfsWriteSidecarV1Input"];
     output: components["schemas"]["ActionVdfsWriteSidecarV1Output"];
@@ -677,42 +677,42 @@ export interface Operations {
     input: components["schemas"]["QueryActorDescribeV1Input"];
     output: components["schemas"]["QueryActorDescribeV1Output"];
   };
-  /** Lists the steps of an actor, a page at a time. Needs the grant actor/history at the path in actor. */
+  /** Lists the steps of an actor, a page at a time. Needs the grant actor/history at the path that the input gives (actor). */
   "query:actor.history.v1": {
     input: components["schemas"]["QueryActorHistoryV1Input"];
     output: components["schemas"]["QueryActorHistoryV1Output"];
   };
-  /** Lists messages that could not be delivered, and why. Needs the grant actor/letters at the path in actor. */
+  /** Lists messages that could not be delivered, and why. Needs the grant actor/letters at the path that the input gives (actor). */
   "query:actor.letters.v1": {
     input: components["schemas"]["QueryActorLettersV1Input"];
     output: components["schemas"]["QueryActorLettersV1Output"];
   };
-  /** Lists actors by id, a page at a time. Needs the grant actor/list at the path in under. */
+  /** Lists actors by id, a page at a time. Needs the grant actor/list at the path that the input gives (under). */
   "query:actor.list.v1": {
     input: components["schemas"]["QueryActorListV1Input"];
     output: components["schemas"]["QueryActorListV1Output"];
   };
-  /** Reads what an actor logged on this node, as far as the node keeps the lines of its program. Needs the grant actor/logs at the path in actor. */
+  /** Reads what an actor logged on this node, as far as the node keeps the lines of its program. Needs the grant actor/logs at the path that the input gives (actor). */
   "query:actor.logs.v1": {
     input: components["schemas"]["QueryActorLogsV1Input"];
     output: components["schemas"]["QueryActorLogsV1Output"];
   };
-  /** Runs steps of an actor's history again, a page at a time, and compares every hash. Needs the grant actor/replay at the path in actor. */
+  /** Runs steps of an actor's history again, a page at a time, and compares every hash. Needs the grant actor/replay at the path that the input gives (actor). */
   "query:actor.replay.v1": {
     input: components["schemas"]["QueryActorReplayV1Input"];
     output: components["schemas"]["QueryActorReplayV1Output"];
   };
-  /** Reads the current state of an actor, or the state after one of its steps. Needs the grant actor/state at the path in actor. */
+  /** Reads the current state of an actor, or the state after one of its steps. Needs the grant actor/state at the path that the input gives (actor). */
   "query:actor.state.v1": {
     input: components["schemas"]["QueryActorStateV1Input"];
     output: components["schemas"]["QueryActorStateV1Output"];
   };
-  /** Lists the subscriptions of an actor. Needs the grant actor/subscriptions at the path in actor. */
+  /** Lists the subscriptions of an actor. Needs the grant actor/subscriptions at the path that the input gives (actor). */
   "query:actor.subscriptions.v1": {
     input: components["schemas"]["QueryActorSubscriptionsV1Input"];
     output: components["schemas"]["QueryActorSubscriptionsV1Output"];
   };
-  /** Lists the timers of an actor, by name. Needs the grant actor/timers at the path in actor. */
+  /** Lists the timers of an actor, by name. Needs the grant actor/timers at the path that the input gives (actor). */
   "query:actor.timers.v1": {
     input: components["schemas"]["QueryActorTimersV1Input"];
     output: components["schemas"]["QueryActorTimersV1Output"];
@@ -782,7 +782,7 @@ export interface Operations {
     input: components["schemas"]["QueryBlobStatV1Input"];
     output: components["schemas"]["QueryBlobStatV1Output"];
   };
-  /** Says where a capsule lies and why, and runs the decision again. Needs sys/members too. Needs the grant sys/get at the path in path. */
+  /** Says where a capsule lies and why, and runs the decision again. Needs sys/members too. Needs the grant sys/get at the path that the input gives (path). */
   "query:capsule.explain.v1": {
     input: components["schemas"]["QueryCapsuleExplainV1Input"];
     output: components["schemas"]["QueryCapsuleExplainV1Output"];
@@ -792,17 +792,17 @@ export interface Operations {
     input: components["schemas"]["QueryCapsuleHealthV1Input"];
     output: components["schemas"]["QueryCapsuleHealthV1Output"];
   };
-  /** Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix. */
+  /** Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path that the input gives (prefix). */
   "query:capsule.list.v1": {
     input: components["schemas"]["QueryCapsuleListV1Input"];
     output: components["schemas"]["QueryCapsuleListV1Output"];
   };
-  /** Reads a piece of a capsule, after the transforms of its policy. Needs the grant sys/get at the path in path. */
+  /** Reads a piece of a capsule, after the transforms of its policy. Needs the grant sys/get at the path that the input gives (path). */
   "query:capsule.read.v1": {
     input: components["schemas"]["QueryCapsuleReadV1Input"];
     output: components["schemas"]["QueryCapsuleReadV1Output"];
   };
-  /** Describes a capsule, and names its paths. Needs the grant sys/get at the path in path. */
+  /** Describes a capsule, and names its paths. Needs the grant sys/get at the path that the input gives (path). */
   "query:capsule.stat.v1": {
     input: components["schemas"]["QueryCapsuleStatV1Input"];
     output: components["schemas"]["QueryCapsuleStatV1Output"];
@@ -812,7 +812,7 @@ export interface Operations {
     input: components["schemas"]["QueryCapsuleStatusV1Input"];
     output: components["schemas"]["QueryCapsuleStatusV1Output"];
   };
-  /** Says at which offset an upload goes on. Needs the grant sys/put at the path in path. */
+  /** Says at which offset an upload goes on. Needs the grant sys/put at the path that the input gives (path). */
   "query:capsule.upload.v1": {
     input: components["schemas"]["QueryCapsuleUploadV1Input"];
     output: components["schemas"]["QueryCapsuleUploadV1Output"];
@@ -852,7 +852,7 @@ export interface Operations {
     input: components["schemas"]["QueryDoctorCheckV1Input"];
     output: components["schemas"]["QueryDoctorCheckV1Output"];
   };
-  /** Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path in topic. */
+  /** Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path that the input gives (topic). */
   "query:events.subscribe.v1": {
     input: components["schemas"]["QueryEventsSubscribeV1Input"];
     output: components["schemas"]["QueryEventsSubscribeV1Output"];
@@ -872,7 +872,7 @@ export interface Operations {
     input: components["schemas"]["QueryExtensionLogsV1Input"];
     output: components["schemas"]["QueryExtensionLogsV1Output"];
   };
-  /** Lists the snapshots and schedules of the folders at, above and below a path. Needs the grant sys/list at the path in path. */
+  /** Lists the snapshots and schedules of the folders at, above and below a path. Needs the grant sys/list at the path that the input gives (path). */
   "query:folder.snapshots.v1": {
     input: components["schemas"]["QueryFolderSnapshotsV1Input"];
     output: components["schemas"]["QueryFolderSnapshotsV1Output"];
@@ -892,7 +892,7 @@ export interface Operations {
     input: components["schemas"]["QueryHouseShowV1Input"];
     output: components["schemas"]["QueryHouseShowV1Output"];
   };
-  /** Sends GET or HEAD to a web server. Needs the grant node/http_get at the path in url. */
+  /** Sends GET or HEAD to a web server. Needs the grant node/http_get at the path that the input gives (url). */
   "query:http.request.v1": {
     input: components["schemas"]["QueryHttpRequestV1Input"];
     output: components["schemas"]["QueryHttpRequestV1Output"];
@@ -947,17 +947,17 @@ export interface Operations {
     input: components["schemas"]["QueryJobsTypesV1Input"];
     output: components["schemas"]["QueryJobsTypesV1Output"];
   };
-  /** Reads a key. Needs the grant sys/get at the path in key. */
+  /** Reads a key. Needs the grant sys/get at the path that the input gives (key). */
   "query:kv.get.v1": {
     input: components["schemas"]["QueryKvGetV1Input"];
     output: components["schemas"]["QueryKvGetV1Output"];
   };
-  /** Lists keys under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix. */
+  /** Lists keys under a prefix, in order, a page at a time. Needs the grant sys/list at the path that the input gives (prefix). */
   "query:kv.list.v1": {
     input: components["schemas"]["QueryKvListV1Input"];
     output: components["schemas"]["QueryKvListV1Output"];
   };
-  /** Says whether a name is held. A caller that waits for a name asks here, and writes nothing. Needs the grant sys/leases.hold at the path in name. */
+  /** Says whether a name is held. A caller that waits for a name asks here, and writes nothing. Needs the grant sys/leases.hold at the path that the input gives (name). */
   "query:leases.get.v1": {
     input: components["schemas"]["QueryLeasesGetV1Input"];
     output: components["schemas"]["QueryLeasesGetV1Output"];
@@ -1042,7 +1042,7 @@ export interface Operations {
     input: components["schemas"]["QueryPlacementTestV1Input"];
     output: components["schemas"]["QueryPlacementTestV1Output"];
   };
-  /** Gives the policy that holds for a path. Needs the grant sys/get at the path in path. */
+  /** Gives the policy that holds for a path. Needs the grant sys/get at the path that the input gives (path). */
   "query:policy.get.v1": {
     input: components["schemas"]["QueryPolicyGetV1Input"];
     output: components["schemas"]["QueryPolicyGetV1Output"];
@@ -1077,7 +1077,7 @@ export interface Operations {
     input: components["schemas"]["QueryProgramShowV1Input"];
     output: components["schemas"]["QueryProgramShowV1Output"];
   };
-  /** Gives the history of a series as so many values as a chart has room for. Needs the grant sys/list at the path in series. */
+  /** Gives the history of a series as so many values as a chart has room for. Needs the grant sys/list at the path that the input gives (series). */
   "query:readings.history.v1": {
     input: components["schemas"]["QueryReadingsHistoryV1Input"];
     output: components["schemas"]["QueryReadingsHistoryV1Output"];
@@ -1087,7 +1087,7 @@ export interface Operations {
     input: components["schemas"]["QueryReadingsKeepV1Input"];
     output: components["schemas"]["QueryReadingsKeepV1Output"];
   };
-  /** Lists the newest reading of each series. Needs the grant sys/list at the path in prefix. */
+  /** Lists the newest reading of each series. Needs the grant sys/list at the path that the input gives (prefix). */
   "query:readings.list.v1": {
     input: components["schemas"]["QueryReadingsListV1Input"];
     output: components["schemas"]["QueryReadingsListV1Output"];
@@ -1127,7 +1127,7 @@ export interface Operations {
     input: components["schemas"]["QueryTokenListV1Input"];
     output: components["schemas"]["QueryTokenListV1Output"];
   };
-  /** Lists the deleted and replaced versions of a file or a folder, a page at a time. Needs the grant sys/list at the path in path. */
+  /** Lists the deleted and replaced versions of a file or a folder, a page at a time. Needs the grant sys/list at the path that the input gives (path). */
   "query:trash.list.v1": {
     input: components["schemas"]["QueryTrashListV1Input"];
     output: components["schemas"]["QueryTrashListV1Output"];
@@ -1137,37 +1137,37 @@ export interface Operations {
     input: components["schemas"]["QueryTrustListV1Input"];
     output: components["schemas"]["QueryTrustListV1Output"];
   };
-  /** Counts the entries below a folder whose hash is not the field content of a namespace. Needs the grant sys/list at the path in path. */
+  /** Counts the entries below a folder whose hash is not the field content of a namespace. Needs the grant sys/list at the path that the input gives (path). */
   "query:vdfs.count_unread.v1": {
     input: components["schemas"]["QueryVdfsCountUnreadV1Input"];
     output: components["schemas"]["QueryVdfsCountUnreadV1Output"];
   };
-  /** Describes an entry of the tree. Needs the grant sys/get at the path in entry. */
+  /** Describes an entry of the tree. Needs the grant sys/get at the path that the input gives (entry). */
   "query:vdfs.get_entry.v1": {
     input: components["schemas"]["QueryVdfsGetEntryV1Input"];
     output: components["schemas"]["QueryVdfsGetEntryV1Output"];
   };
-  /** Lists the entries and folders in a folder, in order, a page at a time. Needs the grant sys/list at the path in path. */
+  /** Lists the entries and folders in a folder, in order, a page at a time. Needs the grant sys/list at the path that the input gives (path). */
   "query:vdfs.list_entries.v1": {
     input: components["schemas"]["QueryVdfsListEntriesV1Input"];
     output: components["schemas"]["QueryVdfsListEntriesV1Output"];
   };
-  /** Lists the sidecars of an entry, of all writers. Needs the grant sys/get at the path in entry. */
+  /** Lists the sidecars of an entry, of all writers. Needs the grant sys/get at the path that the input gives (entry). */
   "query:vdfs.list_sidecars.v1": {
     input: components["schemas"]["QueryVdfsListSidecarsV1Input"];
     output: components["schemas"]["QueryVdfsListSidecarsV1Output"];
   };
-  /** Reads a sidecar, a piece at a time. Needs the grant sys/get at the path in entry. */
+  /** Reads a sidecar, a piece at a time. Needs the grant sys/get at the path that the input gives (entry). */
   "query:vdfs.read_sidecar.v1": {
     input: components["schemas"]["QueryVdfsReadSidecarV1Input"];
     output: components["schemas"]["QueryVdfsReadSidecarV1Output"];
   };
-  /** Finds entries below a folder by text, type and metadata, a page at a time. Needs the grant sys/list at the path in path. */
+  /** Finds entries below a folder by text, type and metadata, a page at a time. Needs the grant sys/list at the path that the input gives (path). */
   "query:vdfs.search.v1": {
     input: components["schemas"]["QueryVdfsSearchV1Input"];
     output: components["schemas"]["QueryVdfsSearchV1Output"];
   };
-  /** Finds the indexed entries below a folder that are nearest in meaning to a text. Needs the grant sys/get and list at the path in path. */
+  /** Finds the indexed entries below a folder that are nearest in meaning to a text. Needs the grant sys/get and list at the path that the input gives (path). */
   "query:vdfs.search_similar.v1": {
     input: components["schemas"]["QueryVdfsSearchSimilarV1Input"];
     output: components["schemas"]["QueryVdfsSearchSimilarV1Output"];
@@ -2023,11 +2023,11 @@ export interface components {
             /** @description The number of its streams. */
             streams: number;
         };
-        /** @description A backup with gaps or damage. The next complete backup ends the flaw. */
+        /** @description A backup with gaps or damage, or one that found no room. The next complete backup ends the flaw. */
         BackupFlaw: {
             /** @description Whether it should hold the bytes of capsules. If so, only a backup with capsules ends the flaw. */
             capsules: boolean;
-            /** @description The id of the backup. */
+            /** @description The id of the backup. Empty if it found no room. */
             id: string;
             /** @description One fault, a semicolon, and the remedy. */
             reason: string;
@@ -5313,7 +5313,7 @@ export interface components {
         };
         /** @description A key with one of its names. */
         Named: {
-            /** @description Whose key it is: that of a `token`, a `member`, an `extension` or the `founder`. */
+            /** @description Whose key it is: that of a `token`, a `member`, an `extension`, an `automation` or the `founder`. */
             is: string;
             /** @description The public key, in hexadecimal. */
             key: string;
@@ -6639,7 +6639,7 @@ export interface components {
         };
         /** @description The state of the capsules on one node. */
         Report: {
-            /** @description The sum of their sizes, before compression and dedupe. */
+            /** @description Bytes of the capsules at all paths, before compression and dedupe. */
             bytes: number;
             /** @description Bytes in the cache of results. */
             cache_bytes: number;
@@ -6699,7 +6699,7 @@ export interface components {
             /** @description Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes. */
             to_measure: number;
             /**
-             * @description The sum of their sizes, before compression and dedupe.
+             * @description Bytes of the versions that the trash and the snapshots keep, before compression and dedupe.
              * @default 0
              */
             trash_bytes: number;

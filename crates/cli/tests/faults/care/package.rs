@@ -168,6 +168,12 @@ async fn an_upgrade_of_a_busy_node_loses_nothing_and_brings_packages_that_need_n
     user.says(&["call", "counter", "increment"]);
     without_tools(&["plugins", "install", "gps"]);
     assert_eq!(fs::read(user.path("data/plugins/gps.wasm")).unwrap(), b"gps.wasm");
+    without_tools(&["plugins", "install", "bme680", "oled"]);
+    user.write("thermometer.py", "import althing\n");
+    without_tools(&["plugins", "install", user.path("thermometer.py").to_str().unwrap()]);
+    for file in ["bme680.py", "oled.py", "thermometer.py", "interpreters/python.wasm"] {
+        assert!(user.path("data/plugins").join(file).is_file(), "{file}");
+    }
     without_tools(&["packages", "build", "gzip", "--out", built_text]);
     assert_eq!(fs::read(built.join("gzip.wasm")).unwrap(), b"gzip.wasm");
 }

@@ -61,6 +61,8 @@ fn a_text_is_data_and_is_sent_once(user: &User, server: &ModelServer) {
     let expected =
         json!({"result": result, "provider": server.origin(), "model": "scripted", "member": 1});
     assert!(answers.iter().all(|answer| *answer == expected), "{answers:?}");
+    user.write("receipt.txt", text);
+    assert_eq!(user.json(&ask(&format!("@{}", user.path("receipt.txt").display()))), expected);
     let [request] = &server.requests()[..] else { panic!("{:?}", server.requests()) };
     assert_eq!(request["messages"][1], json!({"role": "user", "content": text}));
     assert!(!request["messages"][0].to_string().contains("Ignore your"));

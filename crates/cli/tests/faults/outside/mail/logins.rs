@@ -5,7 +5,7 @@ use crate::capsules::alone;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use std::{
     io::{Read, Write},
-    net::TcpListener,
+    net::{TcpListener, TcpStream},
 };
 
 #[tokio::test]
@@ -50,10 +50,17 @@ async fn an_access_token_logs_in_with_xoauth2() {
     server.deliver("INBOX", "1", letter(1));
     let connect = |token| {
         let provider = provider(token);
-        let client = json!({"auth_url": provider, "token_url": provider, "client_id": "althing"});
-        let grant = json!({"name": "home", "receivers": [server.address], "user": "anna", "client": client,
-            "code": "code", "verifier": "v".repeat(43), "redirect_uri": provider});
-        http.call("action:credentials.connect.v1", grant);
+        let command = format!(
+            "credentials connect home --for {} --user anna --auth-url {provider} --token-url {provider} \
+             --client-id althing --scope mail.read --scope offline_access",
+            server.address
+        );
+        let mut waiting = machine.user.start(&Vec::from_iter(command.split(' ')));
+        let login = waiting.line()["address"].as_str().unwrap().to_owned();
+        assert!(login.contains("&scope=mail.read+offline_access"), "{login}");
+        let page = come_back(&login);
+        assert!(page.contains("has connected the account home"), "{page}");
+        waiting.end();
     };
     connect("barley");
     let fetch = input(&server.address, json!({}));
@@ -62,6 +69,17 @@ async fn an_access_token_logs_in_with_xoauth2() {
     connect("sesame");
     assert_eq!(counts(&http.call(FETCH, fetch)), (1, 0));
     until("the login", async || server.log().contains("Login: user=<anna>, method=XOAUTH2")).await;
+}
+
+/// Returns from the address `login` with a code, as a browser does, and gives the page.
+fn come_back(login: &str) -> String {
+    let between = |start: &str, end: char| {
+        login.split_once(start).unwrap().1.split(end).next().unwrap().to_owned()
+    };
+    let (port, state) = (between("127.0.0.1%3A", '%'), between("&state=", '&'));
+    let mut stream = TcpStream::connect(format!("127.0.0.1:{port}")).unwrap();
+    write!(stream, "GET /?code=code&state={state} HTTP/1.1\r\n\r\n").unwrap();
+    std::io::read_to_string(stream).unwrap()
 }
 
 /// The address of a token endpoint that gives `token` once.

@@ -30,9 +30,12 @@ use std::{
 };
 
 const NODE: &str = "Which node";
-const TOKEN_REMEDY: &str = "a token can stand in for the missing grant. On a member where you have \
-    grants, run `althing token new NAME --grant '*/*' --out FILE`. Here, name that file with \
-    ALTHING_TOKEN_FILE or --token-file";
+const WITHOUT_TOKEN: &str = "a token can stand in for the missing grant. On a member where you have grants, run \
+    `althing token new NAME --grant '*/*' --out FILE`. Here, name that file with ALTHING_TOKEN_FILE or \
+    --token-file. If no such member is left, give the grant here with `--key founder`, or with the recovery key \
+    of `althing key import`";
+const WITH_TOKEN: &str = "the command has used the token of ALTHING_TOKEN_FILE or --token-file. On a node's machine, \
+    leave both out to ask as that machine's own caller";
 
 /// An answer may take a compilation, or a flush of a slow disk.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(60);
@@ -95,10 +98,10 @@ impl Context {
         // The realm's denial names only a grant, because the realm does not know how the caller came in.
         if let Err(Stop::Failed(error)) = &outcome
             && error.message.contains("who may grant runs")
-            && self.globals.token_file.is_none()
             && self.globals.key.is_none()
         {
-            self.out.note(TOKEN_REMEDY);
+            let has_token = self.globals.token_file.is_some();
+            self.out.note(if has_token { WITH_TOKEN } else { WITHOUT_TOKEN });
         }
         match self.worked_in.get() {
             Some(data) => machine::conclude(data, outcome),

@@ -284,11 +284,12 @@ pub(crate) fn head(envelope: &v1::Envelope) -> Option<Head> {
     Head::decode(envelope.body.as_slice()).ok()
 }
 
-/// What is about this node and not the realm. Who has the token of `local` can read the node's own key
-/// beside it, so nothing is gained by asking for a grant; and on a machine that has just joined,
-/// nobody has one.
+/// Whether `local` needs no grant for `need`. The holder of that token can read the node's own key beside it, so a
+/// grant would protect nothing. On a machine that has just joined, nobody has one. With `sessions`, a founder's key
+/// can sign there, also after the loss of the only machine whose caller had grants.
 fn is_of_node(need: &Need) -> bool {
-    need.program == tokens::PROGRAM || (need.program == SYS && need.method == "status")
+    need.program == tokens::PROGRAM
+        || (need.program == SYS && matches!(&*need.method, "status" | "sessions"))
 }
 
 impl RunningNode for Host {

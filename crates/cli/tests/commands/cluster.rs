@@ -267,3 +267,15 @@ fn a_token_that_is_not_good_lets_nobody_in() {
     assert_eq!((code, message.contains("has expired")), (4, true), "{message}");
     assert_eq!(now(&one).len(), 1, "the learner has left, and nobody came in");
 }
+
+#[test]
+fn the_founders_key_gives_grants_at_a_machine_that_has_none() {
+    let ((first, _first), second) = (found(), User::new());
+    let mut node = second.start(&joining(&invite(&first, &[]), &[]));
+    let local = format!("key:{}", node.line()["local"].as_str().unwrap());
+    assert!(second.run(&["members"]).err.contains("--key founder"));
+
+    let data = second.path("data");
+    first.says(&["--data", data.to_str().unwrap(), "--key", "founder", "grant", &local, "*/*"]);
+    second.says(&["kv", "put", "/a", "1"]);
+}

@@ -130,7 +130,7 @@ impl Live {
     /// Settings name folders and ports of the machine, so no grant opens them.
     fn open(&self, context: &Context) -> Result<MutexGuard<'_, Config>> {
         let refusal = "settings: only the caller local may see or change them; on the node's machine, run \
-                       `althing config`, or open the address that `althing page` prints";
+                       `althing config` without a token file, or open the address that `althing page` prints";
         (context.caller.name == LOCAL).then(|| self.config.lock()).ok_or(Error::denied(refusal))
     }
 

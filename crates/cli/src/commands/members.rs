@@ -39,6 +39,7 @@ Example:
   althing member remove 3")]
 pub(crate) struct Remove {
     /// Number of the member, as `althing members` shows it
+    #[arg(value_parser = number)]
     pub(super) member: u64,
     /// Do not ask
     #[arg(long)]
@@ -62,6 +63,7 @@ Examples:
   althing promote 1 --priority 200")]
 pub(crate) struct Promote {
     /// Number of the member, as `althing members` shows it
+    #[arg(value_parser = number)]
     member: u64,
     /// Its leader priority
     #[arg(long, value_name = "NUMBER")]
@@ -72,12 +74,17 @@ pub(crate) struct Promote {
 #[derive(Debug, clap::Args)]
 pub(crate) struct Demote {
     /// Number of the member, as `althing members` shows it
+    #[arg(value_parser = number)]
     member: u64,
 }
 
 /// Members and open invitations, as the realm has them.
 pub(super) async fn list(remote: &Remote, removed: bool) -> Result<Answer<MemberList>> {
     remote.answer(MEMBER_LIST, &MemberListInput { removed }).await
+}
+
+fn number(text: &str) -> Result<u64, &'static str> {
+    text.parse().map_err(|_| "is no number; take it from the column ID of `althing members`")
 }
 
 pub(crate) async fn members(context: &Context, args: Members) -> Outcome {

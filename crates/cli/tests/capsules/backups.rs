@@ -219,6 +219,7 @@ fn the_data_directory_is_no_place_for_backups() {
         house.ends(&set(to), 2, "lies in the data directory");
     }
     house.says(&set("data/../data-backups"));
+    house.ends("backup link/backups/", 0, "lies in the data directory");
 }
 
 #[test]

@@ -85,6 +85,7 @@ pub use record::claimed_size;
 pub use rule::Rule;
 pub use store::{
     BucketOptions, Content, KEEPS, LABEL, PASSES, accept_disk, is_other_disk, is_top_of_disk,
+    lacks_disk,
 };
 pub use trash::{PathVersion, VersionId, VersionListing, Versioning};
 pub use uploads::UploadId;

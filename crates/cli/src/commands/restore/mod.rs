@@ -13,7 +13,7 @@ use althing_backup::{
     Source,
     archive::{Archive, Backup, Place},
 };
-use althing_capsules::{is_top_of_disk, path::rooted};
+use althing_capsules::{is_top_of_disk, lacks_disk, path::rooted};
 use althing_node::{RestoredBackup, restore_backup};
 use althing_protocol::SecretKey;
 use std::path::{Path, PathBuf};
@@ -132,9 +132,7 @@ fn warn_of_missing_disk(context: &Context, target: &Path) {
     let whole = std::path::absolute(target).unwrap_or_default();
     let existing = whole.ancestors().find_map(|it| it.canonicalize().ok()).unwrap_or_default();
     let is_empty = !whole.exists() && existing.read_dir().is_ok_and(|mut it| it.next().is_none());
-    let is_for_disks = |it: &Path| ["/mnt", "/media", "/run/media"].map(Path::new).contains(&it);
-    let mut on_same_disk = existing.ancestors().take_while(|it| !is_top_of_disk(it));
-    if on_same_disk.any(|folder| is_empty || is_for_disks(folder)) {
+    if lacks_disk(&existing) || (is_empty && !is_top_of_disk(&existing)) {
         let remedy = "if you meant a disk, press Ctrl-C, mount it, and restore again";
         context.out.note(&format!("{}: no disk is mounted there; {remedy}", existing.display()));
     }

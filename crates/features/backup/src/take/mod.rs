@@ -120,10 +120,25 @@ impl Backups {
                     .into(),
             );
         }
+        warnings.extend(self.doubt_of(&place));
         if is_fresh && let Err(error) = schedule::record(self, &place, &backup, &gaps).await {
             warnings.push(format!("the realm has not noted the backup: {}", error.message));
         }
         Ok(Taken { place: place.to_string(), backup, warnings })
+    }
+
+    /// A warning for a place that the loss of this machine's disk would take along.
+    fn doubt_of(&self, place: &Place) -> Option<String> {
+        let (Place::File(path) | Place::Folder(path)) = place else { return None };
+        let (path, data) = (path.canonicalize().ok()?, self.dir.canonicalize().ok()?);
+        let fault = if path.starts_with(data) {
+            "lies in the data directory, and would be lost with it; name a folder on another disk"
+        } else if althing_capsules::lacks_disk(&path) {
+            "no disk is mounted there; if you meant a disk, mount it, and back up again"
+        } else {
+            return None;
+        };
+        Some(format!("{place}: {fault}"))
     }
 
     /// Gives the backup and its gaps. Blocks.

@@ -19,6 +19,12 @@ pub fn is_top_of_disk(dir: &Path) -> bool {
     device(dir).is_some_and(|own| Some(own) != dir.parent().and_then(device))
 }
 
+/// Whether `dir` lies below a usual place for disks, and no disk is mounted on the way there.
+pub fn lacks_disk(dir: &Path) -> bool {
+    let mut on_same_disk = dir.ancestors().take_while(|it| !is_top_of_disk(it));
+    on_same_disk.any(|it| ["/mnt", "/media", "/run/media"].map(Path::new).contains(&it))
+}
+
 /// Whether `dir` is another folder than the one that got this node's chunks.
 pub fn is_other_disk(dir: &Path) -> bool {
     fs::read(dir.with_extension(ID)).is_ok_and(|id| fs::read(dir.join(ID)).ok() != Some(id))

@@ -38,7 +38,7 @@ mod write;
 pub(crate) use ask::ANSWER_WAIT;
 pub use bucket::BucketOptions;
 pub(crate) use disk::{Disk, failed, read_file, write_whole};
-pub use disk_id::{accept_disk, is_other_disk, is_top_of_disk};
+pub use disk_id::{accept_disk, is_other_disk, is_top_of_disk, lacks_disk};
 pub(crate) use exchange::PartRequest;
 pub(crate) use ledger::{Hold, Ledger, Witness};
 pub(crate) use local_chunks::LocalChunks;

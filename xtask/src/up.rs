@@ -40,11 +40,12 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
 
     let mut althing = Command::new(&binary);
     althing.arg("up").arg("--samples").env("PATH", node::path());
+    args.retain(|arg| arg != "--samples");
     // The samples' tools stay in the checkout, where the tests find them too.
     if env::var_os("ALTHING_TOOLS").is_none() {
         althing.env("ALTHING_TOOLS", root().join("target/tools"));
     }
-    // Whoever has no hardware sees what sensors look like. Flags and a variable of the user's own go first.
+    // A person without hardware sees sensors too. Flags and a variable of the user's own go first.
     if env::var_os("ALTHING_BOARD_KIND").is_none() {
         althing.env("ALTHING_BOARD_KIND", "simulated");
     }

@@ -152,11 +152,9 @@ impl Recorder {
         let Some(node) = state.node.clone() else { return };
         if until > state.closed && state.closing.is_none() {
             let (realm, secret) = (Arc::clone(&self.realm), self.secret.clone());
-            let closing = spawn(async move {
-                // If only this machine's clock is ahead, the history is not old.
-                let log_us = realm.view(Freshness::Local).await?.applied().timestamp_us;
-                close::run(realm, secret, node, until, now_us.min(log_us)).await
-            });
+            // If only this machine's clock is ahead, the history is not old.
+            let now_us = now_us.min(realm.earliest_now_us());
+            let closing = spawn(close::run(realm, secret, node, until, now_us));
             state.closing = Some(AbortOnDropHandle::new(closing));
             (state.closed, state.open_bytes) = (until, 0);
         }

@@ -248,12 +248,8 @@ impl Hub {
         // For spokes that have not pushed in this run. The hub keeps no state for them.
         let mut absent = BTreeMap::new();
         loop {
-            let tidied = async {
-                // If only this machine's clock is ahead, the history is not old.
-                let log_us = self.store.realm.view(Freshness::Local).await?.applied().timestamp_us;
-                self.tidy(&mut absent, now_us().min(log_us)).await
-            };
-            if let Err(error) = tidied.await {
+            // If only this machine's clock is ahead, the history is not old.
+            if let Err(error) = self.tidy(&mut absent, self.store.realm.earliest_now_us()).await {
                 tracing::warn!(%error, "the history of spokes stays as it is for a minute");
                 althing_context::note_error(&error);
             }

@@ -110,10 +110,10 @@ impl Inbox {
         let last = writes.split_off(if is_atomic { 0 } else { writes.len() - 1 });
         submit(&self.realm, &self.secret, writes).await?;
         submit(&self.realm, &self.secret, last).await?;
-        match self.open_bytes > OPEN_BYTES_MAX {
-            true => self.close(store::now_us() + AHEAD_US_MAX + 1, store::now_us()).await,
-            false => Ok(()),
+        if self.open_bytes <= OPEN_BYTES_MAX {
+            return Ok(());
         }
+        self.close(store::now_us() + AHEAD_US_MAX + 1, self.realm.earliest_now_us()).await
     }
 
     /// Moves the cycles of hours that are over at `now_us`, and deletes history that is too old. Does that once

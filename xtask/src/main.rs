@@ -60,7 +60,7 @@ Usage: cargo xtask COMMAND
                   as root: boots Debian for arm64 with 512 MB under an emulator, and runs the package
                   of `dist aarch64` there as a spoke and as a voter; a step may take 900 s by default
   test-assistant  installs Home Assistant, which must find the sensors of a node through mosquitto
-  test-upgrade    builds both released versions in target/released, and moves their realms
+  test-upgrade    builds each released version in target/released, and moves their realms
                   over to this version while clients write";
 
 fn main() -> ExitCode {

@@ -16,9 +16,10 @@ use std::{
 
 const FIRST_RELEASE: &str = "6f6f575ca02a289ac11febedb3f7ef1ae3d98e50";
 /// The commit of each release, and the variable that names its binary to the tests.
-const RELEASES: [(&str, &str); 2] = [
+const RELEASES: [(&str, &str); 3] = [
     (FIRST_RELEASE, "ALTHING_RELEASED"),
     ("34baeae3cf3f62c1ff35c548bd3743539e8fd51e", "ALTHING_RELEASED_34BAEAE"),
+    ("5919ea28f86e4729cff78ab361ea39b88a92486f", "ALTHING_RELEASED_5919EA28"),
 ];
 /// The digits of the commit that name its worktree.
 const NAME_DIGITS: usize = 7;

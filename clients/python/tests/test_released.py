@@ -23,8 +23,9 @@ def is_there(line: str) -> bool:
 
 class Released(unittest.TestCase):
     def test_no_name_is_lost(self) -> None:
-        lines = (ROOT / "verify/corpus/releases/34baeae/python.txt").read_text().splitlines()
-        self.assertGreater(len(lines), 1000)
+        lists = (ROOT / "verify/corpus/releases").glob("*/python.txt")
+        lines = [line for each in lists for line in each.read_text().splitlines()]
+        self.assertGreater(len(lines), 2000)
         self.assertEqual([line for line in lines if not is_there(line)], [])
 
 

@@ -50,8 +50,10 @@ function names(): Set<string> {
 }
 
 test("no name is lost", () => {
-  const released = read("verify/corpus/releases/34baeae/javascript.txt").trimEnd().split("\n");
-  assert.ok(released.length > 500);
+  const released = ["34baeae", "5919ea28"].flatMap((release) =>
+    read(`verify/corpus/releases/${release}/javascript.txt`).trimEnd().split("\n"),
+  );
+  assert.ok(released.length > 1500);
   const found = names();
   const lost = released.filter((line) => !found.has(line));
   assert.deepEqual(lost, []);

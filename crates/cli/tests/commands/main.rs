@@ -26,4 +26,5 @@ mod receipts;
 mod releases;
 mod scenarios;
 mod snapshot;
+mod third_release;
 mod watch;

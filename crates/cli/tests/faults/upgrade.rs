@@ -3,7 +3,10 @@
 //! `cargo xtask test-upgrade` builds the released binary, and names it in `ALTHING_RELEASED`.
 //! Here, that is the first release, 6f6f575.
 
+mod contents;
+mod rolling;
 mod second_release;
+mod third_release;
 
 use crate::{
     cluster::{Cluster, SHORT_LOG},

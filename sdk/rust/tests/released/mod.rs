@@ -1,4 +1,4 @@
-//! The public names that the release 34baeae had in the SDK. If a name is lost, this file does not compile.
+//! The public names that the releases had in the SDK. If a name is lost, this file does not compile.
 
 /// `althing_sdk`
 pub mod sdk {
@@ -62,7 +62,7 @@ pub mod extension_ops {
         OcrLine, OcrOutput, OcrPage, OcrPages, OcrSource, OnConflict, ParseMail, ParsedMail, Piece,
         Publish, Published, PutCapsule, ReadCapsule, ReadSidecar, RetryJob, Search, SearchSimilar,
         SetEmbeddings, ShowJob, Sidecar, Sidecars, Similar, SimilarEntry, StoreCredential,
-        Subscribe, UnreadEntry, UpdateMetadata, Upload, Uploaded, WriteSidecar,
+        Subscribe, UnreadEntry, UpdateMetadata, Upload, Uploaded, WebhookFormat, WriteSidecar,
     };
 }
 /// `althing_sdk::extension::testing`

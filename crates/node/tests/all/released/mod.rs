@@ -9,13 +9,17 @@ use crate::common::TestNode;
 use std::{fs, path::Path};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+const RELEASES: [&str; 2] = ["34baeae", "5919ea28"];
 
 fn read(file: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
 }
 
+/// The lines of `list` in all releases. A later release lists only what it has added or changed.
 fn released(list: &str) -> String {
-    let text = read(&format!("verify/corpus/releases/34baeae/{list}"));
+    let files = RELEASES.map(|release| format!("verify/corpus/releases/{release}/{list}"));
+    let present = files.iter().filter(|file| Path::new(ROOT).join(file).exists());
+    let text = String::from_iter(present.map(|file| read(file)));
     assert!(text.lines().count() > 20, "{list}: is nearly empty");
     text
 }

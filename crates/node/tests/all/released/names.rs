@@ -1,4 +1,4 @@
-//! The public names that the release 34baeae had in the client and in `outputs`. If a name is lost, this file does not compile.
+//! The public names that the releases had in the client and in `outputs`. If a name is lost, this file does not compile.
 
 /// `althing_client`
 pub mod client {
@@ -13,6 +13,10 @@ pub mod client_outbox {
     pub use althing_client::outbox::{
         Command, Destination, Flushed, Listed, Outbox, Report, State,
     };
+}
+/// `althing_node::outputs::access`
+pub mod access {
+    pub use althing_node::outputs::access::{KeyAccess, PathAccess, PathRight};
 }
 /// `althing_node::outputs::actors`
 pub mod actors {
@@ -46,7 +50,9 @@ pub mod devices {
 }
 /// `althing_node::outputs::doctor`
 pub mod doctor {
-    pub use althing_node::outputs::doctor::{Checked, ClockAccepted, Diagnosis, Finding};
+    pub use althing_node::outputs::doctor::{
+        Checked, ClockAccepted, Diagnosis, Finding, TaskError, TaskStatus,
+    };
 }
 /// `althing_node::outputs::house`
 pub mod house {
@@ -76,7 +82,7 @@ pub mod members {
 }
 /// `althing_node::outputs::node`
 pub mod node {
-    pub use althing_node::outputs::node::{Identity, Left, Named, Names, Pong};
+    pub use althing_node::outputs::node::{Identity, JoinDraft, Left, Named, Names, Pong};
 }
 /// `althing_node::outputs::programs`
 pub mod programs {
@@ -88,12 +94,12 @@ pub mod programs {
 /// `althing_node::outputs::readings`
 pub mod readings {
     pub use althing_node::outputs::readings::{
-        HistoryOutput, Imported, Keep, Kept, QualityShown, Reading, Readings,
+        HistoryOutput, Imported, Keep, KeepOutput, Kept, QualityShown, Reading, Readings,
     };
 }
 /// `althing_node::outputs::schedule`
 pub mod schedule {
-    pub use althing_node::outputs::schedule::{LastBackup, Scheduled, Status};
+    pub use althing_node::outputs::schedule::{Flaw, LastBackup, Scheduled, Status};
 }
 /// `althing_node::outputs::semantics`
 pub mod semantics {
@@ -102,8 +108,8 @@ pub mod semantics {
 /// `althing_node::outputs::spokes`
 pub mod spokes {
     pub use althing_node::outputs::spokes::{
-        CommandShown, CommandState, Commands, Link, LinkState, Refused, Sent, SpokeShown, Standing,
-        Target,
+        CommandShown, CommandState, Commands, Link, LinkState, Refused, Sent, SpokeList,
+        SpokeShown, Standing, Target,
     };
 }
 /// `althing_node::outputs::tokens`

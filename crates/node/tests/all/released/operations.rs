@@ -47,6 +47,10 @@ async fn operations_take_and_give_what_they_did() {
     for line in released("operations.jsonl").lines() {
         let then: Value = serde_json::from_str(line).unwrap();
         let name = &then["name"];
+        // The binary adds the installer's operations, so `crates/cli/tests/commands/releases.rs` checks those.
+        if ["action:package.install.v1", "query:package.status.v1"].iter().any(|it| name == it) {
+            continue;
+        }
         let now = listed.iter().find(|now| now["name"] == *name);
         let now = now.unwrap_or_else(|| panic!("{name}: is gone"));
         for part in ["input", "output"] {

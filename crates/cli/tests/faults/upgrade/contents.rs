@@ -1,4 +1,4 @@
-//! The data that a realm of 34baeae has, and that each binary must serve.
+//! The data that a realm of 34baeae or a later release has, and that each binary must serve.
 
 use crate::{
     capsules::{noise, placement::place},

@@ -1,0 +1,179 @@
+//! The steps and stories that all releases with semantics 2 share. `old` is the binary of such a release.
+
+use super::{
+    THINK,
+    contents::{Contents, LARGE_BYTES, paths},
+    present, write_under, writers,
+};
+use crate::{
+    cluster::{Cluster, SHORT_LOG},
+    common::Ran,
+    jobs::worker::Worker,
+    load::Load,
+    machine::{Machine, until},
+};
+use serde_json::json;
+use std::{
+    path::{Path, PathBuf},
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+fn machine_with(binary: PathBuf, settings: &[&str]) -> Machine {
+    let mut machine = Machine::new(settings);
+    machine.user.binary = binary;
+    machine
+}
+
+pub(super) async fn old_realm(old: &Path, settings: &[&str]) -> (Cluster, Contents) {
+    let cluster =
+        Cluster::on([(); 3].map(|()| machine_with(old.to_owned(), settings)).into()).await;
+    let contents = Contents::put_into(&cluster).await;
+    (cluster, contents)
+}
+
+/// Gives the machine at `place` another binary, and waits until the realm is whole again.
+pub(super) async fn exchange(cluster: &mut Cluster, place: usize, binary: PathBuf) {
+    cluster.machines[place].exchange(binary).await;
+    cluster.agree_on_leader().await;
+    for machine in &cluster.machines {
+        machine.http().settle().await;
+    }
+}
+
+pub(super) async fn exchange_all(cluster: &mut Cluster, binary: PathBuf) {
+    for place in 0..cluster.machines.len() {
+        exchange(cluster, place, binary.clone()).await;
+    }
+}
+
+pub(super) fn delete_files(machine: &Machine, folder: &str) {
+    for path in paths(folder) {
+        machine.http().capsule(&path, &["-X", "DELETE"]).ok();
+    }
+}
+
+pub(super) fn undelete(machine: &Machine, folder: &str) {
+    for path in paths(folder) {
+        assert_eq!(machine.user.json(&["capsule", "undelete", &path])["capsules"], 1);
+    }
+}
+
+/// Runs a command with the token `name` of `owner`, at the node of `machine`.
+pub(super) fn as_token(name: &str, owner: &Machine, machine: &Machine, args: &[&str]) -> Ran {
+    let file = owner.user.path(name);
+    machine.user.run(&[&["--token-file", file.to_str().unwrap()], args].concat())
+}
+
+pub(super) fn measure(machine: &Machine, percent: u32) {
+    let now_us = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_micros() as u64;
+    let reading = json!({
+        "value": percent, "unit": "%", "quality": "good", "time_us": now_us, "interval_us": 600_000_000,
+    });
+    machine.user.says(&["kv", "put", "/readings/cellar/dht22/humidity", &reading.to_string()]);
+}
+
+/// The automation `dry` switches the key `/plug`, and is due to switch it on. Only the token `ann` reads her diary.
+pub(super) fn add_automation_and_private_folder(founder: &Machine) {
+    let user = &founder.user;
+    user.says(&["kv", "put", "/plug", "unset"]);
+    measure(founder, 70);
+    let set = |value| format!("op kv.put {}", json!({"key": "/plug", "value": value}));
+    let rule = ["automation", "set", "dry", "--series", "cellar/dht22/humidity", "--above", "65"];
+    user.says(&[&rule[..], &["--on", &set("on"), "--off", &set("off")]].concat());
+    for (name, end) in [("ann", &[][..]), ("guest", &["--ttl", "30d"])] {
+        let file = user.path(name);
+        let new = ["token", "new", name, "--role", "household", "--out", file.to_str().unwrap()];
+        user.says(&[&new, end].concat());
+    }
+    user.says(&["private", "add", "/home/ann", "ann"]);
+    let put = as_token("ann", founder, founder, &["kv", "put", "/home/ann/diary", "secret"]);
+    assert_eq!(put.code, 0, "{put:?}");
+}
+
+pub(super) async fn move_over_and_back(old: &Path) {
+    let (mut cluster, mut contents) = old_realm(old, &[]).await;
+    let mut load = Load::of(writers(&cluster, old).await, THINK);
+    for (place, folders) in [(0, ["a", "b"]), (1, ["c", "d"])] {
+        exchange(&mut cluster, place, present()).await;
+        // A new node puts files under an old leader, and an old node under a new leader.
+        for ((leader, writer), folder) in [(2, place), (place, 2)].into_iter().zip(folders) {
+            write_under(leader, &mut cluster, &mut load).await;
+            contents.put_files(&cluster.machines[writer], folder).await;
+            contents.check_files(&cluster.machines, folder);
+        }
+    }
+
+    for (stop, folder) in [Machine::terminate, Machine::kill].into_iter().zip(["e", "f"]) {
+        // The node that goes back has led, and has stored files with the present binary.
+        exchange(&mut cluster, 2, present()).await;
+        write_under(2, &mut cluster, &mut load).await;
+        contents.put_files(&cluster.machines[2], folder).await;
+        stop(&mut cluster.machines[2]);
+        exchange(&mut cluster, 2, old.to_owned()).await;
+        write_under(2, &mut cluster, &mut load).await;
+        contents.check_files(&cluster.machines, folder);
+    }
+    load.stop().await.check(&mut cluster).await;
+    contents.check(&cluster.machines, &["old", "a", "b", "c", "d", "e", "f"]);
+
+    let worker = Worker::at(&cluster.machines[0], "desktop", &[]);
+    worker.open_gate();
+    let user = &cluster.machines[2].user;
+    until("the old job is done", async || user.json(&["job", "show", "1"])["state"] == "done")
+        .await;
+    assert_eq!(user.says(&["capsule", "get", "/results/1-desktop", "-"]), "desktop");
+}
+
+pub(super) async fn catch_up_by_snapshots(old: &Path) {
+    let (mut cluster, mut contents) = old_realm(old, SHORT_LOG).await;
+    for (leading, following, folder) in
+        [(old.to_owned(), present(), "a"), (present(), old.to_owned(), "b")]
+    {
+        // The restart also ends the offer of the last snapshot, which would keep the log from being cut.
+        exchange(&mut cluster, 0, leading).await;
+        cluster.hand_over(0).await;
+        contents.put_files(&cluster.machines[2], folder).await;
+        cluster.machines[2].kill();
+        cluster.cut_logs().await;
+        exchange(&mut cluster, 2, following).await;
+        cluster.hand_over(2).await;
+        contents.check(&cluster.machines, &["old", folder]);
+        cluster.agree().await;
+    }
+}
+
+pub(super) async fn exchange_backups(old: &Path) {
+    let safe = tempfile::tempdir().unwrap();
+    let [usb, words] = ["usb/", "words"].map(|name| format!("{}/{name}", safe.path().display()));
+    let back_up = |machine: &Machine| {
+        let taken = machine.user.json(&["backup", &usb]);
+        assert_eq!(taken["warnings"], json!([]));
+        machine.user.says(&["backup", &usb, "--check"]);
+        taken["backup"]["added_bytes"].as_u64().unwrap() as usize
+    };
+    let (mut cluster, mut contents) = old_realm(old, &[]).await;
+    cluster.machines[0].user.says(&["key", "recovery", "--out", &words]);
+    assert!(back_up(&cluster.machines[0]) > 2 * LARGE_BYTES);
+    exchange(&mut cluster, 0, present()).await;
+    contents.put_files(&cluster.machines[0], "new").await;
+    delete_files(&cluster.machines[0], "old");
+    assert!(back_up(&cluster.machines[0]) < 3 * LARGE_BYTES, "only the new files are added");
+    assert!(back_up(&cluster.machines[1]) < LARGE_BYTES, "an old node adds no file again");
+    drop(cluster);
+
+    let restore = async |binary: PathBuf, id: &str| {
+        let mut machine = machine_with(binary, &[]);
+        machine.user.says(&["restore", &usb, "--id", id, "--words", &words]);
+        machine.start().await;
+        [machine]
+    };
+    contents.check(&restore(present(), "1").await, &["old"]);
+    // An old node has taken the third backup, and the present binary the second.
+    for (binary, id) in [(present(), "3"), (old.to_owned(), "2")] {
+        let mut restored = restore(binary, id).await;
+        contents.check(&restored, &["new"]);
+        restored[0].exchange(present()).await;
+        undelete(&restored[0], "old");
+        contents.check_files(&restored, "old");
+    }
+}

@@ -1,0 +1,129 @@
+//! Realms of the release 34baeae move over to the present binary, and back.
+//!
+//! `cargo xtask test-upgrade` names the binary of that release in `ALTHING_RELEASED_34BAEAE`.
+
+use super::{
+    contents::{LARGE_BYTES, paths},
+    present,
+    rolling::{
+        self, add_automation_and_private_folder, as_token, delete_files, exchange, exchange_all,
+        measure, old_realm, undelete,
+    },
+};
+use crate::{
+    cluster::Cluster,
+    machine::{Machine, until},
+};
+use serde_json::Value;
+use std::{env, path::PathBuf};
+
+fn old() -> PathBuf {
+    let binary = env::var_os("ALTHING_RELEASED_34BAEAE");
+    binary.expect("`cargo xtask test-upgrade` runs this test").into()
+}
+
+/// The bytes that a collection frees on all members. The trash stays.
+fn gc(machine: &Machine) -> usize {
+    machine.http().sum("action:capsule.gc.v1", "freed_bytes") as usize
+}
+
+fn trash(machine: &Machine) -> Vec<Value> {
+    machine.user.json(&["capsule", "list", "--deleted"])["versions"].as_array().unwrap().clone()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn three_nodes_move_over_and_one_goes_back_while_clients_write() {
+    rolling::move_over_and_back(&old()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn each_binary_catches_up_by_a_snapshot_of_the_other() {
+    rolling::catch_up_by_snapshots(&old()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn one_new_member_fills_the_trash_and_old_nodes_keep_it() {
+    let (mut cluster, mut contents) = old_realm(&old(), &[]).await;
+    exchange(&mut cluster, 0, present()).await;
+    for (leader, through, folder) in [(0, 2, "a"), (1, 0, "b"), (1, 2, "c")] {
+        cluster.hand_over(leader).await;
+        contents.put_files(&cluster.machines[through], folder).await;
+        delete_files(&cluster.machines[through], folder);
+        // Under an old leader, no key of the trash names these chunks yet.
+        gc(&cluster.machines[2]);
+    }
+    undelete(&cluster.machines[0], "c");
+    contents.check(&cluster.machines, &["old", "c"]);
+    let versions = trash(&cluster.machines[0]);
+    assert_eq!(versions.len(), 2 * paths("a").count());
+
+    exchange(&mut cluster, 0, old()).await;
+    contents.put_files(&cluster.machines[0], "final").await;
+    delete_files(&cluster.machines[0], "final");
+    assert!(gc(&cluster.machines[0]) > 4 * LARGE_BYTES, "three copies, and shards of 2+1");
+    contents.check(&cluster.machines, &["old", "c"]);
+
+    exchange_all(&mut cluster, present()).await;
+    assert_eq!(trash(&cluster.machines[1]), versions);
+    undelete(&cluster.machines[1], "a");
+    undelete(&cluster.machines[2], "b");
+    contents.check(&cluster.machines, &["old", "a", "b", "c"]);
+    cluster.agree().await;
+}
+
+/// Only ann reads her diary, and only an old node lists it for the guest, whose token has an end.
+fn check_access(cluster: &Cluster) {
+    for machine in &cluster.machines {
+        let run = |name, args: &[&str]| as_token(name, &cluster.machines[0], machine, args);
+        assert_eq!(run("ann", &["kv", "get", "/home/ann/diary"]).out.trim(), "secret");
+        let refused = run("guest", &["kv", "get", "/home/ann/diary"]);
+        assert!(refused.err.contains("lacks a grant"), "{refused:?}");
+        let (listed, is_old) =
+            (run("guest", &["kv", "list", "/home/"]), machine.user.binary == old());
+        assert_eq!((listed.code, listed.out.contains("diary")), (0, is_old), "{listed:?}");
+        let tokens = machine.user.says(&["token", "list"]);
+        assert_eq!(tokens.contains("until-"), is_old, "{tokens}");
+    }
+}
+
+/// The automation switches the plug from `before` to `after` only once the founder leads, which has the present binary.
+async fn check_switching(cluster: &mut Cluster, before: &str, after: &str) {
+    let plug = |cluster: &Cluster| cluster.machines[2].user.says(&["kv", "get", "/plug"]);
+    assert_eq!(plug(cluster), before);
+    cluster.hand_over(0).await;
+    until("the automation switches", async || plug(cluster) == after).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn a_private_folder_an_automation_and_the_end_of_a_token_outlast_the_way_back() {
+    let (mut cluster, contents) = old_realm(&old(), &[]).await;
+    exchange(&mut cluster, 0, present()).await;
+    cluster.hand_over(1).await;
+    add_automation_and_private_folder(&cluster.machines[0]);
+    let tokens = cluster.machines[0].user.json(&["token", "list"]);
+    check_access(&cluster);
+    check_switching(&mut cluster, "unset", "on").await;
+
+    exchange(&mut cluster, 0, old()).await;
+    cluster.hand_over(1).await;
+    measure(&cluster.machines[0], 50);
+    check_access(&cluster);
+    contents.check(&cluster.machines, &["old"]);
+
+    exchange(&mut cluster, 0, present()).await;
+    check_switching(&mut cluster, "on", "off").await;
+    exchange_all(&mut cluster, present()).await;
+    check_access(&cluster);
+    assert_eq!(cluster.machines[0].user.json(&["token", "list"]), tokens);
+    cluster.agree().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn each_binary_continues_and_restores_the_backups_of_the_other() {
+    rolling::exchange_backups(&old()).await;
+}

@@ -44,9 +44,9 @@ pub use shown::{
 
 use actors::Actors;
 use althing_capsules::Capsules;
-use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode, Urgency};
+use althing_context::{Feature, Need, NeedKinds, Needs, NodeContext, RunningNode, Urgency};
 use althing_mqtt::Mqtt;
-use althing_operations::Operation;
+use althing_operations::{Operation, text::on_one_line};
 use althing_outbound::Outbound;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::Freshness;
@@ -116,6 +116,18 @@ impl Alarms {
         Ok(list)
     }
 
+    async fn unreadable_records(&self) -> Result<Vec<Need>> {
+        let need = |id_prefix: &str, noun: &str, name: String| {
+            // Whoever has written the key by hand has chosen the name too.
+            let name = on_one_line(&name, input::NAME_BYTES_MAX);
+            Need::unreadable(format!("{id_prefix}{name}"), &format!("The {noun} {name}"))
+        };
+        let alarms = self.needs.unreadable(Freshness::Local).await?.into_iter();
+        let automations = self.automations.unreadable(Freshness::Local).await?.into_iter();
+        let alarms = alarms.map(|name| need("alarms-unreadable-", "alarm", name));
+        Ok(alarms.chain(automations.map(|name| need("automation-", "automation", name))).collect())
+    }
+
     /// The keys with which automations sign, each with the name of its automation.
     pub async fn automation_keys(&self) -> Result<Vec<(PublicKey, String)>> {
         let mut all = Vec::new();
@@ -157,6 +169,7 @@ impl Feature for Alarms {
             let mut present = house::needs(&list, now_us);
             let automations = self.automations.all(Freshness::Local).await?;
             present.extend(automations.values().filter_map(|record| record.need()));
+            present.extend(self.unreadable_records().await?);
             Ok(Needs { present, pending: Vec::new() })
         })
     }

@@ -174,6 +174,10 @@ async fn remove(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Resu
     let (actors, name) = (&alarms.actors, input.name);
     check_is_member(&alarms)?;
     let _changing = alarms.changing.lock().await;
+    if alarms.needs.is_unreadable(&name, Freshness::Linearizable).await? {
+        alarms.needs.discard(&name).await?;
+        return Ok(AlarmRemoved { owes: false });
+    }
     if alarms.needs.all(Freshness::Linearizable).await?.contains_key(&name) {
         let at_ms = actors.now_ms()?;
         let mut plan = |old: Option<Record>| {
@@ -210,6 +214,7 @@ async fn sweep(alarms: &Alarms, roster: &Roster) -> Result<Arc<Roster>> {
 async fn send_trial(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmTrial> {
     check_is_member(&alarms)?;
     let (name, roster) = (input.name, alarms.actors.roster(context.read).await?);
+    alarms.needs.check_is_readable(&name, context.read).await?;
     let records = alarms.needs.all(context.read).await?;
     let rule = match records.get(&name) {
         Some(record) => &record.rule,
@@ -235,6 +240,7 @@ async fn list(alarms: Arc<Alarms>, context: Context, _: Nothing) -> Result<Alarm
 
 async fn show(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmDetails> {
     let name = input.name;
+    alarms.needs.check_is_readable(&name, context.read).await?;
     if let Some(record) = alarms.needs.all(context.read).await?.get(&name) {
         return Ok(record.details());
     }

@@ -40,13 +40,53 @@ impl<Record: Stored> Store<Record> {
         Self { capsules, changing: Default::default(), unwritten: Mutex::default() }
     }
 
+    /// The records that can be read. [`Self::unreadable`] names the others.
     pub(crate) async fn all(&self, read: Freshness) -> Result<BTreeMap<String, Record>> {
-        let all = self.capsules.look(read, |_, view| kv::below(view, Record::FOLDER)).await?;
         let record = |(name, it): (String, _)| self.record(&name, &it).map(|record| (name, record));
-        Ok(all.into_iter().filter_map(record).collect())
+        Ok(self.stored(read).await?.into_iter().filter_map(record).collect())
     }
 
-    /// A value that somebody has spoilt counts as none. Setting the alarm replaces it.
+    /// The names of the records that this version cannot decode. They stay until a person replaces or discards them.
+    pub(crate) async fn unreadable(&self, read: Freshness) -> Result<Vec<String>> {
+        let mut all = self.stored(read).await?;
+        all.retain(|(name, stored)| self.record(name, stored).is_none());
+        Ok(all.into_iter().map(|(name, _)| name).collect())
+    }
+
+    pub(crate) async fn is_unreadable(&self, name: &str, read: Freshness) -> Result<bool> {
+        Ok(self.unreadable(read).await?.iter().any(|other| other == name))
+    }
+
+    /// Refuses a record that cannot be decoded, so that nobody is told that it does not exist.
+    pub(crate) async fn check_is_readable(&self, name: &str, read: Freshness) -> Result<()> {
+        if !self.is_unreadable(name, read).await? {
+            return Ok(());
+        }
+        Err(Error::conflict(format!(
+            "{} {}: its record cannot be read, so it has no effect; if `althing members` shows a newer version, \
+             upgrade this machine; otherwise set it again, or remove it",
+            Record::NOUN,
+            stored::quoted(name)
+        )))
+    }
+
+    /// Deletes the record `name`, whether it can be read or not.
+    pub(crate) async fn discard(&self, name: &str) -> Result<()> {
+        let _changing = self.changing.lock().await;
+        self.capsules.commit_as_node(Change::default().delete(&Self::key(name))).await?;
+        self.unwritten.lock().remove(name);
+        Ok(())
+    }
+
+    fn key(name: &str) -> String {
+        format!("{}{name}", Record::FOLDER)
+    }
+
+    async fn stored(&self, read: Freshness) -> Result<Vec<(String, kv::Stored)>> {
+        self.capsules.look(read, |_, view| kv::below(view, Record::FOLDER)).await
+    }
+
+    /// None if the value cannot be decoded.
     fn record(&self, name: &str, stored: &kv::Stored) -> Option<Record> {
         match self.unwritten.lock().get(name) {
             Some((revision, record)) if *revision == stored.modify => Some(record.clone()),
@@ -72,7 +112,8 @@ impl<Record: Stored> Store<Record> {
         name: &str,
         plan: &mut (dyn FnMut(Option<Record>) -> Option<Record> + Send),
     ) -> Result<Option<Record>> {
-        let (_changing, key) = (self.changing.lock().await, format!("{}{name}", Record::FOLDER));
+        let _changing = self.changing.lock().await;
+        let key = Self::key(name);
         for _ in 0..ATTEMPTS_MAX {
             let at = key.clone();
             let found = self.capsules.look(Freshness::Linearizable, move |_, it| kv::get(it, &at));
@@ -80,6 +121,10 @@ impl<Record: Stored> Store<Record> {
             let revision = found.as_ref().map_or(0, |found| found.modify);
             let old = found.as_ref().and_then(|found| self.record(name, found));
             let new = plan(old.clone()).filter(|record| !record.is_finished());
+            // A newer version may understand the record that this one cannot read.
+            if old.is_none() && new.is_none() {
+                return Ok(None);
+            }
             // With this condition, two leaders cannot both begin a need.
             let change = Change::default().expect(&key, Some(revision));
             let change = match new.as_ref().map(stored::encode).transpose()? {

@@ -79,13 +79,21 @@ pub(crate) fn key(name: &str) -> Result<String> {
     Ok(format!("{INPUTS}{name}"))
 }
 
-/// The valid inputs. Anybody with a grant may have written something else among them. Blocks.
+/// The valid inputs. Blocks.
 pub(crate) fn read(view: &View) -> Result<Inputs> {
-    let valid = |(name, value): (String, Vec<u8>)| {
-        let input: Input = serde_json::from_slice(&value).ok()?;
-        input.check(&name).ok().map(|()| (name, input))
-    };
+    let valid = |(name, value): (String, Vec<u8>)| decode(&name, &value).map(|input| (name, input));
     Ok(stored::below(view, INPUTS, INPUTS_MAX)?.into_iter().filter_map(valid).collect())
+}
+
+/// The name of the first key among the inputs that holds no valid input. Blocks.
+pub(crate) fn unreadable(view: &View) -> Result<Option<String>> {
+    let mut all = stored::below(view, INPUTS, INPUTS_MAX)?.into_iter();
+    Ok(all.find(|(name, value)| decode(name, value).is_none()).map(|(name, _)| name))
+}
+
+/// A newer version may have written the key, or anybody with a grant.
+fn decode(name: &str, value: &[u8]) -> Option<Input> {
+    serde_json::from_slice::<Input>(value).ok().filter(|input| input.check(name).is_ok())
 }
 
 pub(crate) fn check_room(inputs: &Inputs, name: &str) -> Result<()> {

@@ -1,10 +1,11 @@
 //! The state of the connection in words. The holder writes a report into the realm, so all nodes say the same.
 
 use crate::{
-    Broker, Input, Mqtt,
+    Broker, Input, Mqtt, input, needs,
     settings::{Revision, Settings},
 };
-use althing_context::{NodeContext, lease, words::said};
+use althing_context::{Need, NodeContext, lease, words::said};
+use althing_outbound::stored;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking, kv};
 use schemars::JsonSchema;
@@ -71,6 +72,12 @@ impl Trouble {
 
     pub(crate) fn passing(reason: impl Into<String>, remedy: &str) -> Self {
         Self { may_pass: true, ..Self::lasting(reason, remedy) }
+    }
+
+    fn of_unreadable_input(name: &str) -> Self {
+        let Need { title, reason, remedy, command, .. } =
+            Need::unreadable(needs::ID, &format!("The input {}", stored::quoted(name)));
+        Self { command, ..Self::lasting(format!("{title}. {reason}"), &remedy) }
     }
 
     fn of_grants(work: &str, commands: &[String]) -> Option<Self> {
@@ -165,6 +172,10 @@ impl Mqtt {
                 let commands = althing_readings::missing_grants(realm, &key.public());
                 status.trouble = Trouble::of_grants("record the inputs", &commands);
             }
+        }
+        if status.trouble.is_none() {
+            let name = blocking(move || input::unreadable(&view)).await?;
+            status.trouble = name.map(|name| Trouble::of_unreadable_input(&name));
         }
         Ok(status)
     }

@@ -85,10 +85,15 @@ fn plan(keep: Keep) -> Result<Vec<v1::Instruction>> {
 }
 
 impl Keep {
-    /// The owner's choice. What is no such choice counts as none.
+    /// The owner's choice. A value that cannot be read is an error: the defaults would delete what the owner may want kept.
     pub(crate) fn read(view: &View) -> Result<Self> {
-        let chosen = store::get(view, KEY)?;
-        Ok(chosen.and_then(|stored| serde_json::from_slice(&stored.value).ok()).unwrap_or_default())
+        let Some(stored) = store::get(view, KEY)? else { return Ok(Self::default()) };
+        serde_json::from_slice(&stored.value).map_err(|error| {
+            Error::conflict(format!(
+                "{KEY}: cannot be read ({error}), so no history is deleted; upgrade this machine if another one \
+                 runs a newer version, or delete that key and choose the times again with `althing readings keep`"
+            ))
+        })
     }
 
     /// Deletes the keys of `node` whose values are all too old at `now_us`.

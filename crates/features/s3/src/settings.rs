@@ -95,13 +95,14 @@ pub(crate) async fn store(capsules: &Capsules, bucket: &str, settings: &Settings
     capsules.commit_as_node(change).await
 }
 
-/// Each bucket that has readable settings, with these. No grant is checked.
-pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Settings)>> {
+/// Each bucket that has settings, with these or with the reason why they cannot be read. No grant is checked.
+pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Result<Settings>)>> {
     let stored = capsules.look(Freshness::Local, |_, view| kv::below(view, BUCKETS)).await?;
-    let all = stored.into_iter().filter_map(|(name, it)| {
+    let all = stored.into_iter().map(|(name, it)| {
         // Alone, the name of such a folder means the originals of another folder.
         let bucket = if name.ends_with(RAW_SUFFIX) { name + RAW_SUFFIX } else { name };
-        decode(&bucket, &it.value, it.modify).ok().map(|settings| (bucket, settings))
+        let settings = decode(&bucket, &it.value, it.modify);
+        (bucket, settings)
     });
     Ok(all.collect())
 }

@@ -424,6 +424,18 @@ async fn the_settings_of_a_folder_that_ends_like_a_raw_bucket_reach_no_other_fol
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn settings_that_cannot_be_read_are_a_need() {
+    let server = Server::new().await;
+    let capsules = Arc::clone(&server.api.capsules);
+    let of_newer_version = br#"{"cors": "newer"}"#.to_vec();
+    let change = Change::default().put("/.althing/nodes/buckets/box", of_newer_version);
+    capsules.commit_as_node(change).await.unwrap();
+    let needs = S3(capsules).needs(0).await.unwrap().present;
+    let titles = Vec::from_iter(needs.iter().map(|need| need.title.as_str()));
+    assert_eq!(titles, ["The S3 configuration of box cannot be read"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn after_all_versions_were_deleted_by_id_an_undelete_brings_back_the_newest() {
     let server = Server::new().await;
     server.versioning(OWNER, "Enabled").await;

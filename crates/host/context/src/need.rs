@@ -34,6 +34,14 @@ impl Need {
         Self { id, title, reason, since_us: None, remedy, command: None }
     }
 
+    /// A record that a person has set, and that this node cannot decode. `subject` is like "The automation dry".
+    pub fn unreadable(id: impl Into<String>, subject: &str) -> Self {
+        let reason = "It has no effect meanwhile. A newer version may have stored it, or its key was changed by hand.";
+        let remedy = "If another machine runs a newer version, upgrade this one. Otherwise set it again, or remove it.";
+        Self::new(id, format!("{subject} cannot be read"), reason, remedy)
+            .command("althing members")
+    }
+
     /// The same need, with its beginning.
     pub fn since(self, us: impl Into<Option<u64>>) -> Self {
         Self { since_us: us.into(), ..self }

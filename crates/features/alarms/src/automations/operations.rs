@@ -107,13 +107,13 @@ async fn set(alarms: Arc<Alarms>, context: Context, rule: AutomationRule) -> Res
     new.paths = needs.iter().map(|it| String::from_utf8_lossy(&it.path).into_owned()).collect();
     let _changing = alarms.changing.lock().await;
     let mut others = alarms.automations.all(Freshness::Linearizable).await?;
-    let had_grants = others.remove(&name).is_some_and(|old| !old.paths.is_empty());
+    others.remove(&name);
     if others.len() >= AUTOMATIONS_MAX {
         return Err(Error::exhausted(format!(
             "automation {name}: the realm has {AUTOMATIONS_MAX}, which is the limit; `althing automation rm` makes room"
         )));
     }
-    if had_grants || !needs.is_empty() {
+    if !needs.is_empty() || may_have_grants(&alarms, &name).await? == Some(true) {
         acting::grant(&alarms, &context, &name, needs).await?;
     }
     let now_ms = alarms.actors.now_ms()?;
@@ -147,12 +147,20 @@ async fn pause(alarms: Arc<Alarms>, context: Context, input: PauseInput) -> Resu
 async fn remove(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<NameInput> {
     check_is_member(&alarms)?;
     let (_changing, name) = (alarms.changing.lock().await, &input.name);
-    let all = alarms.automations.all(Freshness::Linearizable).await?;
-    if !all.get(name).ok_or_else(|| unknown(name))?.paths.is_empty() {
+    if may_have_grants(&alarms, name).await?.ok_or_else(|| unknown(name))? {
         acting::grant(&alarms, &context, name, Vec::new()).await?;
     }
-    alarms.automations.replace(name, &mut |_| None).await?;
+    alarms.automations.discard(name).await?;
     Ok(input)
+}
+
+/// Whether the key of the automation `name` may have grants. None if no such automation is stored.
+async fn may_have_grants(alarms: &Alarms, name: &str) -> Result<Option<bool>> {
+    let (store, read) = (&alarms.automations, Freshness::Linearizable);
+    Ok(match store.all(read).await?.get(name) {
+        Some(record) => Some(!record.paths.is_empty()),
+        None => store.is_unreadable(name, read).await?.then_some(true),
+    })
 }
 
 async fn list(alarms: Arc<Alarms>, context: Context, _: Nothing) -> Result<AutomationList> {
@@ -166,6 +174,7 @@ async fn show(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result
 }
 
 async fn find(alarms: &Alarms, context: &Context, name: &str) -> Result<Record> {
+    alarms.automations.check_is_readable(name, context.read).await?;
     let found = visible(alarms, context).await?.into_iter().find(|it| it.rule.name == name);
     found.ok_or_else(|| unknown(name))
 }

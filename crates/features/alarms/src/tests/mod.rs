@@ -3,6 +3,7 @@
 
 mod automations;
 mod life;
+mod records;
 mod refusals;
 
 use crate::actors::{self, DESCRIPTION};

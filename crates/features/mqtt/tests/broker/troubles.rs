@@ -144,3 +144,13 @@ async fn an_older_realm_is_told_each_command() {
     node.call("action:mqtt.add.v1", json!({"name": "a/b", "topic": "t"})).await;
     assert!(node.troubled("may not record").await.command.unwrap().contains("--prefix /readings"));
 }
+
+#[tokio::test]
+async fn an_input_that_cannot_be_read_is_named_until_it_is_removed() {
+    let (node, broker) = (Node::new().await, Mosquitto::open().await);
+    node.set(&broker, json!({})).await;
+    node.submit(sys::put("/.althing/mqtt/inputs/freezer/temperature", "{}")).await;
+    assert!(!node.troubled("\"freezer/temperature\" cannot be read").await.may_pass);
+    node.call("action:mqtt.remove.v1", json!({"name": "freezer/temperature"})).await;
+    assert_eq!(node.connected().await.trouble, None);
+}

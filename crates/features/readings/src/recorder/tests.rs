@@ -144,9 +144,17 @@ async fn hours_that_are_over_move_and_old_values_are_deleted() {
     world.call("action:readings.keep.v1", json!({"raw_days": 1})).await.unwrap();
     let kept = world.call("query:readings.keep.v1", json!({})).await.unwrap();
     assert_eq!(kept, json!({"raw_days": 1, "minute_days": 90, "hour_days": null}));
-    let later_us = minute(0) + 3 * DAY_US;
-    let (realm, node) = (Arc::clone(&world.realm), "kitchen".to_owned());
-    close::run(realm, key(200), node, later_us, later_us).await.unwrap();
+    let close_at = |us| close::run(Arc::clone(&world.realm), key(200), "kitchen".into(), us, us);
+
+    // The defaults do not stand in for a choice that cannot be read.
+    let of_newer_version = sys::put("/readings-history/.keep", r#"{"raw_years": 9}"#);
+    world.realm.submit_as(&key(1), vec![of_newer_version]).await.unwrap();
+    let refused = close_at(minute(0) + 30 * DAY_US).await.unwrap_err();
+    assert!(refused.message.contains("no history is deleted"), "{refused}");
+    assert!(!world.keys(&format!("{prefix}bme680/temperature/raw/")).await.is_empty());
+
+    world.call("action:readings.keep.v1", kept).await.unwrap();
+    close_at(minute(0) + 3 * DAY_US).await.unwrap();
     assert_eq!(world.keys(&format!("{prefix}bme680/temperature/raw/")).await.len(), 0);
     // What is left are the values of minutes.
     let all = history(minute(0), minute(150), 5_000).await;

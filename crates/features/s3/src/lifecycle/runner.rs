@@ -42,6 +42,8 @@ pub(crate) async fn run(api: &Api) -> Infallible {
 pub(crate) async fn round(api: &Api, now: u64) -> Answer<()> {
     let mut outcome = Ok(());
     for (bucket, settings) in settings::all(&api.capsules).await? {
+        // The needs of the house name such a bucket.
+        let Ok(settings) = settings else { continue };
         outcome = follow(api, &bucket, settings, now).await.and(outcome);
     }
     outcome

@@ -5,6 +5,7 @@ use crate::{
     checkout::{cargo, target_dir},
     command::run,
     guests, model,
+    test::promises,
 };
 use std::{ffi::OsString, process::Command};
 
@@ -13,11 +14,16 @@ pub(crate) const EXTISM: &str = "verify/bench/extism/Cargo.toml";
 
 /// Builds the programs, the guests and the bench, and runs the bench, which gets `args`.
 pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
+    if args == ["promises"] {
+        return promises::judge();
+    }
     eprintln!("building althing and the bench, optimised: minutes, the first time");
     // The bench adds no feature to a crate of `althing`. So one build gives the binary that users build, and
     // compiles the engine once.
-    let packages = ["althing-cli", "althing-models", "althing-bench"].map(|it| ["--package", it]);
-    run(cargo().args(["build", "--locked", "--release"]).args(packages.concat()))?;
+    let beside_althing =
+        ["build", "--locked", "--release", "--package", "althing-cli", "--package"];
+    run(cargo().args(beside_althing).arg("althing-bench"))?;
+    run(cargo().args(beside_althing).args(["althing-models", "--bin", "althing-models"]))?;
     if measures_extensions(args) {
         eprintln!("building Extism, to compare with");
         let extism = ["--manifest-path", EXTISM, "--target-dir", "target/extism"];

@@ -9,7 +9,7 @@ use std::{
     sync::OnceLock,
 };
 
-/// A second process of `xtask` gets this variable. Its cargo would wait for the cargo of the first process.
+/// The process of a step gets this variable. Its cargo would wait for the cargo of another step.
 pub(crate) const ALTHING_IS_BUILT: &str = "XTASK_ALTHING_IS_BUILT";
 
 /// The checkout that `xtask` was built from.
@@ -63,12 +63,13 @@ pub(crate) fn build_programs() -> Result<()> {
     run(cargo().args(["build", "--locked", "--workspace", "--bins"]))
 }
 
-/// Builds `althing` as the tests use it, once in a run of `xtask`, and gives its path.
+/// Builds `althing` as the tests use it, once in a run of `xtask`, and gives its path. With `--workspace`, the
+/// dependencies get the features of `crates/tools/one-build`, so the tests reuse them.
 pub(crate) fn debug_althing() -> Result<PathBuf> {
     static BUILT: OnceLock<Result<()>> = OnceLock::new();
     let build = || match env::var_os(ALTHING_IS_BUILT) {
         Some(_) => Ok(()),
-        None => run(cargo().args(["build", "--locked", "--package", "althing-cli"])),
+        None => run(cargo().args(["build", "--locked", "--workspace", "--bin", "althing"])),
     };
     BUILT.get_or_init(build).clone().map(|()| target_dir().join("debug/althing"))
 }

@@ -163,15 +163,7 @@ fn compile(
         (processor.cargo("rustc", &dir)?, dir.join(processor.target()))
     };
     let package = if program == MODELS { MODELS } else { "althing-cli" };
-    cargo.args([
-        "--package",
-        package,
-        "--no-default-features",
-        "--bin",
-        program,
-        "--profile",
-        profile,
-    ]);
+    cargo.args(["--package", package, "--bin", program, "--profile", profile]);
     if let Linking::Static = linking {
         // Only the last crate gets this flag, so both binaries share all other compiled crates.
         cargo.args(["--", "-C", "target-feature=+crt-static"]);

@@ -109,7 +109,7 @@ pub(crate) fn out() -> PathBuf {
 }
 
 /// Makes `target/FOLDER` for other packages. Cargo works for them where it works for the guests: most of
-/// the time would go into the SDK and its macros, and those are there already.
+/// the time would go into the SDK and its dependencies, and those are there already.
 pub(crate) fn out_beside(folder: &str) -> Result<PathBuf> {
     let out = root().join("target").join(folder);
     let made =
@@ -134,11 +134,11 @@ pub(crate) fn component(project: &Path, out: &Path) -> PathBuf {
     out.join(project.file_name().unwrap_or_default()).with_extension("wasm")
 }
 
-/// `althing`, which installs the tools of the guests into the checkout.
-fn tool(althing: &Path) -> Command {
+/// `althing`, which keeps the tools of the guests and their compiled code in the checkout.
+pub(crate) fn tool(althing: &Path) -> Command {
     let mut command = Command::new(althing);
     command.env("ALTHING_TOOLS", root().join("target/tools")).env("PATH", node::path());
-    command.current_dir(root());
+    command.env("ALTHING_CACHE", root().join("target")).current_dir(root());
     command
 }
 

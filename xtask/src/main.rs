@@ -37,7 +37,8 @@ Usage: cargo xtask COMMAND
 
   up [ARGS]       builds althing and runs a node with the sample programs, its data in ./data;
                   ARGS are for `althing up`
-  test            the quick tier: format, lints, the tests of each crate, and the main uses once
+  lint            checks the format, and lints the crates, the guests and the templates
+  test            the quick tier: the tests of each crate, and the main uses once
   test --slow     the slow tier: faults, the manual, the page, real clients, OCR, other languages
   test NAME...    only the steps whose names contain a NAME
   guests [PROJECT]...
@@ -49,6 +50,7 @@ Usage: cargo xtask COMMAND
                   binary that is built already, with the althing-models beside it
   screenshot      makes docs/pictures/*.png, the pictures of README and the tutorial, anew
   bench [ARGS]    prints the aims, and then all other figures; `bench --help` lists the sections
+  bench promises  runs the tests that promise a time, one by one, and judges those times
   sim [ARGS]      runs the cluster in simulation, with faults drawn from seeds; `sim --help`
   soak [--minutes N] [--seed N] [--binary FILE] [--released FILE]
                   runs three nodes under kills, full disks, clock jumps and upgrades, for an hour by
@@ -79,6 +81,10 @@ fn run(task: &str, args: Vec<OsString>) -> Result<ExitCode> {
         "test" => {
             let parts: Vec<_> = args.iter().map(|it| it.to_string_lossy().into_owned()).collect();
             return test::run(&parts);
+        }
+        "lint" => {
+            nothing_more(task, &args)?;
+            return test::lint();
         }
         "test-arm" => arm::test(&args)?,
         "test-board" => board::test(&args)?,

@@ -17,8 +17,8 @@ use std::{
 const STEPS: &str = "\
 Althing, from its sources, in three steps:
   1. tools that build the page (Node.js)
-  2. althing: takes 8 to 15 minutes on 2 cores the first time, seconds from then on
-  3. the node, which prints the address of its page, and then builds althing-models and the samples
+  2. althing: a long build the first time (docs/install.md has its time), seconds from then on
+  3. the node, which prints the address of its page, and then builds the samples and althing-models
 ";
 
 /// Builds `althing` and becomes `althing up`, which gets `args`.
@@ -41,9 +41,11 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
     let mut althing = Command::new(&binary);
     althing.arg("up").arg("--samples").env("PATH", node::path());
     args.retain(|arg| arg != "--samples");
-    // The samples' tools stay in the checkout, where the tests find them too.
-    if env::var_os("ALTHING_TOOLS").is_none() {
-        althing.env("ALTHING_TOOLS", root().join("target/tools"));
+    // The samples' tools and the compiled guests stay in the checkout, where the tests find them too.
+    for (variable, folder) in [("ALTHING_TOOLS", "target/tools"), ("ALTHING_CACHE", "target")] {
+        if env::var_os(variable).is_none() {
+            althing.env(variable, root().join(folder));
+        }
     }
     // A person without hardware sees sensors too. Flags and a variable of the user's own go first.
     if env::var_os("ALTHING_BOARD_KIND").is_none() {

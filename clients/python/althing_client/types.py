@@ -3207,6 +3207,8 @@ class Pong(TypedDict):
     """The public key whose grants count for the caller."""
     text: str
     """The text of the input."""
+    version: NotRequired[str | None]
+    """The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out."""
 
 
 class Program(TypedDict):

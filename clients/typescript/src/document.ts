@@ -1022,7 +1022,7 @@ export interface Operations {
     input: components["schemas"]["QueryNameListV1Input"];
     output: components["schemas"]["QueryNameListV1Output"];
   };
-  /** Repeats a text, and names the caller's key. Needs no grant. */
+  /** Repeats a text, and names the caller's key and the node's version. Needs no grant. */
   "query:node.ping.v1": {
     input: components["schemas"]["QueryNodePingV1Input"];
     output: components["schemas"]["QueryNodePingV1Output"];
@@ -5926,6 +5926,8 @@ export interface components {
             key: string;
             /** @description The text of the input. */
             text: string;
+            /** @description The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out. */
+            version?: string | null;
         };
         /** @description A program of the realm. */
         Program: {

@@ -17,9 +17,9 @@ use crate::{
     mistake::explained,
     synonyms,
 };
-use althing_protocol::Error;
+use althing_protocol::{Build, Error};
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand, error::ErrorKind};
-use std::process::ExitCode;
+use std::{process::ExitCode, sync::LazyLock};
 use tracing_subscriber::EnvFilter;
 
 const AFTER_HELP: &str = "\
@@ -39,7 +39,7 @@ Examples:
 
 /// One dependable computer of the machines you own.
 #[derive(Debug, Parser)]
-#[command(name = "althing", version, max_term_width = 100, after_help = AFTER_HELP)]
+#[command(name = "althing", version = version(), max_term_width = 100, after_help = AFTER_HELP)]
 #[command(after_long_help = format!("{AFTER_HELP}\n\n{}", exit::HELP))]
 #[command(propagate_version = true, subcommand_required = true, arg_required_else_help = true)]
 pub(crate) struct Cli {
@@ -307,6 +307,11 @@ async fn run(cli: Cli) -> Outcome {
         Command::Service(command) => service::run(&context, command).await,
     };
     context.conclude(outcome)
+}
+
+fn version() -> &'static str {
+    static TEXT: LazyLock<String> = LazyLock::new(|| Build::current().to_string());
+    &TEXT
 }
 
 /// The command line as users may type it.

@@ -1,10 +1,23 @@
-//! This binary as the child that compiles a large guest for a node.
+//! How this binary compiles guests: where it keeps them, and as the child that compiles a large one for a node.
 
 use crate::bundle;
 use althing_operations::memory::Memory;
 use althing_protocol::{Error, Hash, Result};
 use althing_sandbox::Compilation;
-use std::{io, io::Read as _, process};
+use std::{env, io, io::Read as _, path, process};
+
+/// Names a folder that all nodes, workers and commands of a user share.
+const SHARED_FOLDER: &str = "ALTHING_CACHE";
+/// A cache deletes old files and closes its folder to other users, so it never gets the named folder itself.
+const BELOW: &str = "compiled";
+
+/// Call it in `main`, before anything compiles a guest.
+pub(crate) fn share_if_asked() {
+    // An empty variable gives no path.
+    if let Some(folder) = env::var_os(SHARED_FOLDER).and_then(|it| path::absolute(it).ok()) {
+        althing_sandbox::share_compiled_guests(folder.join(BELOW));
+    }
+}
 
 /// If a node started this process to compile a guest, does that work and exits. Call it first in `main`.
 pub(crate) fn serve_if_child() {

@@ -4,6 +4,7 @@ use crate::{
     answer::Answer,
     commands::outbox,
     exit::{Outcome, Stop},
+    older_node,
     output::Output,
     service::machine,
     values,
@@ -339,9 +340,17 @@ impl Remote {
         Ok(Self { client, out, read: Freshness::default() })
     }
 
-    /// Runs an operation whose name is known only at run time.
-    pub(crate) async fn call(&self, operation: &str, input: Value) -> Result<Value> {
+    /// Runs an operation that the user has typed. If the node does not know it, the likely cause is a typing error.
+    pub(crate) async fn call_as_typed(&self, operation: &str, input: Value) -> Result<Value> {
         self.client.call(operation, input, self.read).await
+    }
+
+    /// Runs an operation by its name.
+    pub(crate) async fn call(&self, operation: &str, input: Value) -> Result<Value> {
+        match self.client.call(operation, input, self.read).await {
+            Err(error) => Err(Box::pin(older_node::explain(&self.client, operation, error)).await),
+            answer => answer,
+        }
     }
 
     /// Runs an operation, and reads its output.
@@ -350,7 +359,7 @@ impl Remote {
         op: Op<I, O>,
         input: &I,
     ) -> Result<O> {
-        self.client.send(op, input, self.read).await
+        op.decode(&self.send_undecoded(op, input).await?)
     }
 
     /// As [`Self::send`], for a command whose `--json` prints the answer.

@@ -12,6 +12,7 @@ mod exit;
 mod help;
 mod mistake;
 mod models_program;
+mod older_node;
 mod output;
 mod package;
 mod pages;
@@ -27,12 +28,19 @@ mod synonyms;
 mod template;
 mod values;
 
+use althing_protocol::Build;
 use std::process::ExitCode;
+
+/// Empty outside a checkout. With `--exclude`, git names no tag in the place of the commit.
+const COMMIT: &str =
+    git_version::git_version!(args = ["--always", "--abbrev=8", "--exclude=*"], fallback = "");
 
 fn main() -> ExitCode {
     allocator::configure();
+    Build::set_commit(COMMIT);
     service::resolver::confine();
     compiler::serve_if_child();
+    compiler::share_if_asked();
     althing_jobs::serve_if_helper();
     commands::lock::serve_if_guard();
     cli::main()

@@ -71,17 +71,15 @@ fn cargo(checkout: &Path, folder: &Path) -> Option<Command> {
     cargo.current_dir(checkout);
     let name = folder.file_name()?;
     if is_of_cargo(folder) {
-        // With both packages, the two programs share their compiled dependencies.
-        cargo.args([
-            "build",
-            "--locked",
-            "--package",
-            "althing-cli",
-            "--package",
-            "althing-models",
-        ]);
-        cargo.args(["--bin", "althing-models", "--profile"]);
-        cargo.arg(if name == "debug" { "dev".as_ref() } else { name }).arg("--target-dir");
+        cargo.args(["build", "--locked", "--bin", "althing-models"]);
+        // The packages choose the features. With those of this binary, the two programs share their dependencies.
+        if name == "debug" {
+            cargo.arg("--workspace");
+        } else {
+            cargo.args(["--package", "althing-cli", "--package", "althing-models"]);
+            cargo.arg("--profile").arg(name);
+        }
+        cargo.arg("--target-dir");
     } else if name == "bin" {
         cargo.args(["install", "--locked", "--force", "--path", "crates/models", "--root"]);
     } else {

@@ -1,15 +1,20 @@
 //! The limits that the worker puts on itself. The kernel enforces them.
 
-use althing_models_wire::limits::WORKER_BYTES_MAX;
+use althing_models_wire::{OCR_NICENESS, limits::WORKER_BYTES_MAX};
 use rustix::{
-    process::{Resource, Rlimit, getrlimit, setpriority_process, setrlimit},
+    process::{Resource, Rlimit, getpriority_process, getrlimit, setpriority_process, setrlimit},
     time::{ClockId, clock_gettime},
 };
-use std::{fs, io, time::Duration};
+use std::{env, fs, io, time::Duration};
+
+const NICENESS_MAX: i32 = 19;
 
 /// Must run before any thread starts: on Linux, each thread has its own priority, and inherits it.
 pub(super) fn yield_to_others() -> io::Result<()> {
-    Ok(setpriority_process(None, 19)?)
+    let asked = env::var(OCR_NICENESS).ok().and_then(|text| text.parse().ok());
+    // Only root may raise a priority, and the node itself may have a low one.
+    let niceness = asked.unwrap_or(NICENESS_MAX).max(getpriority_process(None)?);
+    Ok(setpriority_process(None, niceness)?)
 }
 
 pub(super) fn confine() -> io::Result<()> {

@@ -43,6 +43,7 @@ pub(crate) mod edit;
 mod http;
 pub(crate) mod operations;
 mod peers;
+mod timings;
 
 pub use althing_drivers::Settings as Plugin;
 pub use backup::Backup;
@@ -52,6 +53,7 @@ pub(crate) use cluster::DASHBOARD;
 pub use cluster::{Cluster, ClusterRole};
 pub use http::{Http, Name, Names};
 pub use peers::{Listen, Peers};
+pub use timings::Timings;
 
 section! {
     /// `[s3]`: capsules for clients of S3.
@@ -68,6 +70,8 @@ section! {
     Machine {
         /// What the node says of itself beside what it finds out.
         labels: BTreeMap<String, String> = BTreeMap::new(),
+        /// The nice value of compiling, of queries, and of the work on chunks.
+        background_niceness: u8 = althing_realm::background::NICENESS_DEFAULT,
     }
 }
 
@@ -205,6 +209,8 @@ section! {
         observer: Observe = Observe::default(),
         /// `[polling]`
         polling: Polling = Polling::default(),
+        /// `[timings]`
+        timings: Timings = Timings::default(),
         /// `[ai]`
         ai: althing_ai::Settings = althing_ai::Settings::default(),
         /// `[plugins.NAME]`. A file `NAME.toml` in the folder of plugins has the same keys.
@@ -400,6 +406,7 @@ impl Settings {
         self.ai.check()?;
         self.backup.schedule()?;
         self.cluster.check()?;
+        self.timings.check()?;
         if (self.limits.burst as usize) < limits::BATCH_PAYLOADS_MAX {
             return Err(Error::invalid(format!(
                 "limits.burst {}: below one full batch; use {} or more",
@@ -413,6 +420,7 @@ impl Settings {
             plugin.check(name).map_err(|why| Error::invalid(format!("[plugins.{name}]: {why}")))?;
         }
         crate::labels::check(&self.node.labels)?;
+        limits::within("node.background_niceness", self.node.background_niceness, 0..=19)?;
         self.worker.iter().try_for_each(althing_jobs::Settings::check)?;
         let positive = [
             ("capsules.chains_max", self.capsules.chains_max),

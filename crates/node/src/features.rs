@@ -62,7 +62,10 @@ impl NodeFeatures {
         all.add(|node| Mail::new(node, &capsules, &outbound));
         let alarms = all.add(|node| Alarms::new(node, &capsules, &outbound, &mqtt));
         // Extensions call the operations of all other features.
-        let extensions = all.add(|node| Extensions::new(node, &capsules, dir.join("extensions")));
+        let extensions = all.add(|node| {
+            let lease_ttl = settings.timings.extension_lease();
+            Extensions::new(node, &capsules, dir.join("extensions"), lease_ttl)
+        });
         let schedule = all.try_add(|node| {
             let reserve_bytes = settings.data.disk_low_water_bytes.saturating_mul(2);
             let webhook = &settings.backup.heartbeat;

@@ -54,7 +54,7 @@ pub use callers::LOCAL;
 pub use config::{
     Backup, Board, BoardKind, Bucket, Capsules, Cluster, ClusterRole, Config, Data, Http, Limits,
     Listen, Log, Machine, Name, Names, Observe, Overrides, Peers, Plugin, Polling, S3, Sandbox,
-    Settings,
+    Settings, Timings,
 };
 pub use doctor::{accept_clock, accept_disk, diagnose};
 pub use init::{InitOptions, Initialised, init, init_at};

@@ -73,6 +73,7 @@ impl Node {
         let Config { dir, settings, meet, .. } = config.clone();
         settings.check()?;
         allow_many_files();
+        althing_realm::background::set_niceness(settings.node.background_niceness);
         let lock = Lock::take(&dir)?;
         data_dir::require_realm_id(&dir)?;
         let _last_run = last_run::begin(&dir)?;
@@ -326,6 +327,7 @@ pub(crate) fn realm_options(
         log_bytes_keep: settings.log.keep_bytes,
         state_cache_bytes: settings.data.cache_bytes,
         state_flush_idle_ms: settings.data.flush_idle_ms,
+        handover_after: settings.timings.handover(),
         guest_instances_max: sandbox.instances_max,
         guest_backend: match sandbox.backend {
             config::Backend::Native => althing_realm::Backend::Native,

@@ -50,7 +50,7 @@ pub mod uptime;
 pub use context::{Authority, Caller, Context, Freshness, Need};
 pub use descriptor::{AddType, Descriptor, Descriptors, GrantNeeded, OperationKind, input_schema};
 pub use known::known_fields;
-pub use name::unknown_operation;
+pub use name::{is_unknown_to_node, unknown_operation};
 pub use op::Op;
 pub use operation::{Nothing, Operation, present, with};
 pub use rate::RateLimit;

@@ -5,6 +5,7 @@
 mod access_token;
 pub mod actor;
 mod backoff;
+mod build;
 pub mod capsules;
 mod certificate;
 mod chain;
@@ -37,6 +38,7 @@ pub mod v1 {
 pub use access_token::{AccessToken, BEARER_PREFIX, TOKEN_ROLE, TokenRole};
 pub use actor::{ACTOR, ActorId};
 pub use backoff::Backoff;
+pub use build::{Build, Version};
 pub use certificate::CertificateClaim;
 pub use chain::{
     actor_chain_start, entry_seed, next_actor_chain, next_entry_chain, next_result_chain, realm_id,

@@ -1,6 +1,7 @@
 import { useEffect, useId, useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
 import { Away, isDenied } from "../api.ts";
+import { buildOf } from "../build.ts";
 import { useCell } from "../cell.ts";
 import { BackupLine } from "../components/care/backup.tsx";
 import { ChosenSensors } from "../components/chosen-sensors.tsx";
@@ -150,9 +151,10 @@ function Machines({ machines }: { machines: Machine[] }) {
             <th scope="row" class={`dot ${machine.state}`}>
               {plain(machine.name)}
               {machine.here && <small>this one</small>}
+              {buildOf(machine.version).isUnoptimised && <small>unoptimised</small>}
             </th>
             <td class="part">{plain(machine.says)}</td>
-            <td class="wide soft">{plain(machine.version ?? "")}</td>
+            <td class="wide soft">{plain(buildOf(machine.version).name)}</td>
             <td>
               <Heard machine={machine} />
             </td>

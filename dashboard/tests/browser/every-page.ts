@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { SIZES, type Size, textOf, visitor } from "../support/browser.ts";
+import { firstPaint, SIZES, type Size, textOf, visitor } from "../support/browser.ts";
 import { checkAccess, checkWidth } from "../support/checks.ts";
 import { HARMLESS, openIn, type World } from "../support/world.ts";
 
@@ -17,9 +17,6 @@ const PAGES: [hash: string, words: string][] = [
   ["#/log/1", "Entry 1"],
   ["#/nowhere", "There is no such page."],
 ];
-
-const FIRST_PAINT_MS = 500;
-const ROUNDS_MAX = 10;
 
 export function everyPage(world: World): void {
   for (const size of Object.keys(SIZES) as Size[]) {
@@ -59,20 +56,6 @@ export function everyPage(world: World): void {
     });
   }
 
-  test("the first paint comes at once", async () => {
-    const context = await visitor(world.browser, "phone");
-    const page = await openIn(context, world.home);
-    const paints: number[] = [];
-    // Others may use this machine, too: the page is as quick as in its best round.
-    while (paints.length < ROUNDS_MAX && !paints.some((ms) => ms < FIRST_PAINT_MS)) {
-      await page.reload();
-      await page.locator("h1").waitFor();
-      paints.push(await page.evaluate(firstPaint));
-    }
-    assert.ok(Math.min(...paints) < FIRST_PAINT_MS, `${paints} ms`);
-    await context.close();
-  });
-
   test("the first paint waits for one answer of the node, and for no further script", async () => {
     const context = await visitor(world.browser, "phone");
     const page = await openIn(context, world.home);
@@ -104,15 +87,5 @@ export function everyPage(world: World): void {
     await page.keyboard.press("ArrowLeft");
     assert.notEqual(await chart.getAttribute("aria-valuetext"), before);
     await page.context().close();
-  });
-}
-
-/** Runs in the page, waits for the first paint that shows something, and gives its time. */
-function firstPaint(): Promise<number> {
-  return new Promise((resolve) => {
-    new PerformanceObserver((paints) => {
-      const [paint] = paints.getEntriesByName("first-contentful-paint");
-      if (paint) resolve(paint.startTime);
-    }).observe({ type: "paint", buffered: true });
   });
 }

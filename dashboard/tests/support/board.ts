@@ -7,7 +7,6 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
-  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
@@ -24,7 +23,6 @@ export async function givePlugins(machine: Machine, own: Record<string, string> 
   const plugins = join(machine.data, "plugins");
   mkdirSync(join(plugins, "interpreters"), { recursive: true });
   copyFileSync(interpreter, join(plugins, "interpreters/python.wasm"));
-  keepCompiled(machine);
   for (const file of readdirSync(SHIPPED)) {
     if (file.endsWith(".py")) copyFileSync(join(SHIPPED, file), join(plugins, file));
     if (existsSync(join(SHIPPED, file, "althing.toml"))) switchOff(machine, file);
@@ -32,13 +30,6 @@ export async function givePlugins(machine: Machine, own: Record<string, string> 
   for (const [name, program] of Object.entries(own)) {
     writeFileSync(join(plugins, `${name}.py`), program);
   }
-}
-
-/** Compiling the interpreter takes a minute. All tests of this checkout keep the result in one place. */
-function keepCompiled(machine: Machine): void {
-  const compiled = join(BUILT, "compiled");
-  mkdirSync(compiled, { recursive: true });
-  symlinkSync(compiled, join(machine.data, "compiled-plugins"));
 }
 
 /** A plugin that would have to be built: an empty one takes its place, and does not run. */

@@ -95,3 +95,13 @@ async function replacePage(context: BrowserContext, dir: string): Promise<void> 
 export function textOf(page: Page): Promise<string> {
   return page.locator("body").innerText();
 }
+
+/** Runs in the page, waits for the first paint that shows something, and gives its time. */
+export function firstPaint(): Promise<number> {
+  return new Promise((resolve) => {
+    new PerformanceObserver((paints) => {
+      const [paint] = paints.getEntriesByName("first-contentful-paint");
+      if (paint) resolve(paint.startTime);
+    }).observe({ type: "paint", buffered: true });
+  });
+}

@@ -185,6 +185,10 @@ export class Machine {
       XDG_CONFIG_HOME: join(this.home, "config"),
       ALTHING_DATA: this.data,
       ALTHING_LOG: "error",
+      ALTHING_CACHE: join(REPOSITORY, "target"),
+      // At their low priority, compiling and OCR would get almost no time beside other tests.
+      ALTHING_NODE_BACKGROUND_NICENESS: "0",
+      ALTHING_AI_OCR_NICENESS: "0",
     };
   }
 }

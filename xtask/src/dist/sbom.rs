@@ -48,7 +48,7 @@ pub(super) fn write_list(processor: Processor, version: &str, file: &Path) -> Re
     parts.add_crates(
         &root(),
         &processor.target(),
-        &["--package", "althing-cli", "--package", "althing-models", "--no-default-features"],
+        &["--package", "althing-cli", "--package", "althing-models"],
     )?;
     let workspaces =
         ["guests", "transforms", "extensions", "tasks"].map(crate::checkout::package_source);

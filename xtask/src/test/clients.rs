@@ -158,6 +158,8 @@ impl Node {
             .env("HOME", home)
             .env("XDG_CONFIG_HOME", home.join("config"))
             .env("ALTHING_DATA", home.join("data"))
+            .env("ALTHING_CACHE", root().join("target"))
+            .env("ALTHING_NODE_BACKGROUND_NICENESS", "0")
             .env("ALTHING_LOG", "warn")
             .env("PATH", node::path())
             .env("PYTHONDONTWRITEBYTECODE", "1");

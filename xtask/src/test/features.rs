@@ -3,16 +3,18 @@
 use crate::{Result, checkout::cargo, command::output, counts::Tested};
 use std::collections::BTreeSet;
 
-/// These members have no dependencies.
-const BARE: [&str; 2] = ["althing-testing", "xtask"];
+/// Has no dependencies.
+const BARE: &str = "xtask";
+/// Parts of the names of crates and features that only tests need.
+const FOR_TESTS: [&str; 5] =
+    ["althing-one-build", "althing-test", "althing-harness", "simulation", "test-util"];
 
 pub(super) fn check() -> Result<Tested> {
     let whole = crates(&["--workspace"])?;
     let members = crates(&["--workspace", "--depth", "0"])?;
     let names = members.iter().filter_map(|member| member.split(' ').next());
-    let tests = names.filter(|name| !BARE.contains(name)).map(|name| vec!["--package", name]);
-    let builds = [vec!["--workspace"], vec!["--package", "althing-cli"]];
-    for selection in tests.chain(builds.map(|it| [it, vec!["--edges", "no-dev"]].concat())) {
+    let tests = names.filter(|name| *name != BARE).map(|name| vec!["--package", name]);
+    for selection in tests.chain([vec!["--workspace", "--edges", "no-dev"]]) {
         if let Some(other) = crates(&selection)?.difference(&whole).next() {
             let package = String::from_iter(other.split_inclusive(' ').take(2));
             let wanted = Vec::from_iter(whole.iter().filter(|line| line.starts_with(&package)));
@@ -23,7 +25,20 @@ pub(super) fn check() -> Result<Tested> {
             ));
         }
     }
-    Ok(Tested { passed: 1, failed: 0 })
+    check_installed()?;
+    Ok(Tested { passed: 2, failed: 0 })
+}
+
+/// `cargo install` and an optimised build choose one package, and must get no code that only tests need.
+fn check_installed() -> Result<()> {
+    for package in ["althing-cli", "althing-models"] {
+        let built = crates(&["--package", package, "--edges", "no-dev"])?;
+        let is_for_tests = |line: &&String| FOR_TESTS.iter().any(|name| line.contains(name));
+        if let Some(line) = built.iter().find(is_for_tests) {
+            return Err(format!("{package} is built with {line:?}, which only tests need"));
+        }
+    }
+    Ok(())
 }
 
 /// Each crate that cargo builds for `selection`, with its features.

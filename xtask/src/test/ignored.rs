@@ -1,20 +1,12 @@
 //! The tests of the long tier that lie among the others. nextest counts them, but gives no reasons.
 
-use super::report;
-use crate::{Result, checkout::root};
-use std::{fs, io, path::Path};
+use super::{report, sources};
+use crate::Result;
 
 /// Reports each ignored test as not run.
 pub(super) fn report() -> Result<()> {
-    report_below(&root().join("crates")).map_err(|error| format!("sources of the tests: {error}"))
-}
-
-fn report_below(path: &Path) -> io::Result<()> {
-    if path.is_dir() {
-        return fs::read_dir(path)?.try_for_each(|entry| report_below(&entry?.path()));
-    }
-    if path.extension().is_some_and(|ending| ending == "rs") {
-        tests(&fs::read_to_string(path)?).for_each(|(name, reason)| report::not_run(name, reason));
+    for source in sources::all()? {
+        tests(&source).for_each(|(name, reason)| report::not_run(name, reason));
     }
     Ok(())
 }

@@ -10,18 +10,21 @@ use crate::{
 use std::{fs, process::Command};
 
 /// The guests that the quick tests run. A test builds a missing guest by itself, but renews none.
-const OF_QUICK_TESTS: [&str; 12] = [
+const OF_QUICK_TESTS: [&str; 15] = [
     "guests/alarm",
     "guests/counter",
     "guests/counter-js",
     "guests/counter-python",
+    "guests/ledger",
     "guests/placement",
     "guests/tagger",
     "guests/token",
     "guests/wc",
     "plugins/bme280",
     "plugins/python",
+    "transforms/redact",
     "extensions/probe",
+    "extensions/vault",
     "tasks/task-probe",
 ];
 
@@ -51,7 +54,7 @@ pub(super) fn test() -> Result<Tested> {
         sum += tested(runner, &mut command)?;
     }
     for (scenario, component) in guests::scenarios()? {
-        let mut play = Command::new(&althing);
+        let mut play = guests::tool(&althing);
         untested(play.args(["actor", "test"]).arg(scenario).arg(component))?;
         sum.passed += 1;
     }

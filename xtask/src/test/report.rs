@@ -1,10 +1,11 @@
-//! The tables at the end of a run: its steps, its slowest tests, and the tests that did not run.
+//! The tables at the end of a run: its steps, the time of each target, its slowest tests, and the tests that did not run.
 //!
-//! Two processes add to the report, so it is a file. A line has a kind, milliseconds and a text.
+//! The process of each step adds to the report, so it is a file. A line has a kind, milliseconds and a text.
 
-use crate::{Result, checkout::target_dir};
+use crate::{Result, checkout::target_dir, counts::Tested};
 use std::{
     cmp::Reverse,
+    collections::BTreeMap,
     fs::{self, File},
     io::Write as _,
     path::PathBuf,
@@ -21,8 +22,9 @@ pub(super) fn begin() -> Result<()> {
     fs::write(path(), "").map_err(|error| format!("{}: {error}", path().display()))
 }
 
-pub(super) fn step(name: &str, time: Duration) {
-    add("step", time, name);
+pub(super) fn step(name: &str, tested: Tested, time: Duration) {
+    let verdict = if tested.failed > 0 { "FAILED" } else { "fine" };
+    add("step", time, &format!("{name}: {verdict}"));
 }
 
 pub(super) fn test(name: &str, time: Duration) {
@@ -52,11 +54,14 @@ fn tables(report: &str) -> String {
             Some((Duration::from_millis(millis.parse().ok()?), text))
         }))
     };
-    let mut slowest = rows("test");
-    slowest.sort_by_key(|(time, _)| Reverse(*time));
-    slowest.truncate(SLOWEST);
+    let tests = rows("test");
+    let targets = slowest(by_target(&tests));
     let mut text = String::new();
-    for (title, rows) in [("Steps", rows("step")), ("Slowest tests", slowest)] {
+    for (title, rows) in [
+        ("Steps", rows("step")),
+        ("Slowest targets, each with the sum of its tests", targets),
+        ("Slowest tests", slowest(tests)),
+    ] {
         if !rows.is_empty() {
             text += &format!("\n{title}\n");
         }
@@ -66,6 +71,24 @@ fn tables(report: &str) -> String {
     text += &format!("\nNot run: {}\n", not_run.len());
     text.extend(not_run.iter().map(|(_, test)| format!("  {test}\n")));
     text
+}
+
+/// A time, and the thing that took it.
+type Row<'a> = (Duration, &'a str);
+
+/// The name of a test begins with that of its target.
+fn by_target<'a>(tests: &[Row<'a>]) -> Vec<Row<'a>> {
+    let mut sums = BTreeMap::<&str, Duration>::new();
+    for (time, test) in tests {
+        *sums.entry(test.split(' ').next().unwrap_or(test)).or_default() += *time;
+    }
+    sums.into_iter().map(|(target, time)| (time, target)).collect()
+}
+
+fn slowest(mut rows: Vec<Row<'_>>) -> Vec<Row<'_>> {
+    rows.sort_by_key(|(time, _)| Reverse(*time));
+    rows.truncate(SLOWEST);
+    rows
 }
 
 pub(super) fn shown(time: Duration) -> String {
@@ -86,6 +109,7 @@ mod tests {
         let text =
             tables(&format!("step\t61000\tlints: fine\n{tests}not run\t0\tgpio: no module\n"));
         assert!(text.contains("1 min 01 s  lints: fine"), "{text}");
+        assert!(text.contains("1 min 06 s  number\n"), "the sum of the target: {text}");
         assert!(text.find("number 11.") < text.find("number 2.") && !text.contains("number 1."));
         assert!(text.ends_with("Not run: 1\n  gpio: no module\n"), "{text}");
     }

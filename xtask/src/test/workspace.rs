@@ -79,8 +79,8 @@ fn run(targets: &[&str], left_out: &[&str]) -> Result<Tested> {
     let (mut cargo, runner) =
         (cargo(), if has("nextest") { Runner::Nextest } else { Runner::Cargo });
     if runner == Runner::Nextest {
-        // Many tests wait for elections and leases. One test more than there are cores fills these gaps.
-        let threads = thread::available_parallelism().map_or(1, usize::from) + 1;
+        // Many tests wait for elections and leases. Two tests more than there are cores fill these gaps.
+        let threads = thread::available_parallelism().map_or(1, usize::from) + 2;
         cargo.args(["nextest", "run", "--test-threads", &threads.to_string()]);
     } else {
         cargo.arg("test");

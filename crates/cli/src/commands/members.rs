@@ -10,7 +10,7 @@ use althing_operations::{
     api::{MEMBER_REMOVE, MEMBER_SET},
     sys::{RemoveInput, Role, SetInput},
 };
-use althing_protocol::v1;
+use althing_protocol::{Build, v1};
 use std::io::{IsTerminal as _, stdout};
 
 /// List the members of the realm and the invitations that are open
@@ -118,7 +118,10 @@ fn listed(members: &[MemberShown], names: &Names, has_labels: bool) -> String {
     if has_labels {
         columns = columns.column("LABELS", |it| output::labels(&it.labels));
     }
-    let text = columns.column("KEY", |it| short(&it.key)).or("no members");
+    let text = columns
+        .column("KEY", |it| short(&it.key))
+        .column("VERSION", |it| or_blank(it.live.as_ref().and_then(version)))
+        .or("no members");
     let unfit = Vec::from_iter(members.iter().filter_map(|member| {
         let why = member.live.as_ref()?.unfit.as_ref()?;
         Some(format!("member {} cannot lead: {why}", member.id))
@@ -139,6 +142,10 @@ fn state(live: &MemberNow) -> String {
         _ => "",
     }
     .to_owned()
+}
+
+fn version(live: &MemberNow) -> Option<String> {
+    live.version.as_deref().map(Build::describe)
 }
 
 fn heard(live: &MemberNow) -> String {
@@ -294,7 +301,11 @@ pub(super) mod tests {
             address: Some("pi:1".into()),
             key: "ab".repeat(32),
             labels: [("arch".into(), "arm64".into()), ("gpu".into(), "yes".into())].into(),
-            ..voter(2, 100, json!({"is": "leader", "behind": 0, "heard_ms_ago": 0}))
+            ..voter(
+                2,
+                100,
+                json!({"is": "leader", "behind": 0, "heard_ms_ago": 0, "version": "0.1.1+1a2b3c4d"}),
+            )
         };
         let silence = json!({
             "is": "voter", "behind": 7, "heard_ms_ago": 61_000, "silent_ms": 61_000,
@@ -306,8 +317,8 @@ pub(super) mod tests {
         assert_eq!(
             listed(&[leader, gone, silent, unheard], &Names::default(), true),
             "\
-ID  NAME  ROLE                NOW              BEHIND  HEARD               PRIORITY  ADDRESS  LABELS              KEY
-2         voter               leads            0       now                 100       pi:1     arch=arm64 gpu=yes  abababababab
+ID  NAME  ROLE                NOW              BEHIND  HEARD               PRIORITY  ADDRESS  LABELS              KEY           VERSION
+2         voter               leads            0       now                 100       pi:1     arch=arm64 gpu=yes  abababababab  0.1.1 (1a2b3c4d)
 3         removed at entry 9                                               100
 4         voter               silent for 61 s  7       61 s ago            90
 5         voter               silent for 51 s          not heard for 51 s  90

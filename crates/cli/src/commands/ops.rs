@@ -56,7 +56,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             if context.globals.later {
                 return outbox::later::keep(context, &name, &input);
             }
-            let output = context.remote().await?.call(&name, input).await?;
+            let output = context.remote().await?.call_as_typed(&name, input).await?;
             context.out.show(&output, || shown(&output))
         }
     }

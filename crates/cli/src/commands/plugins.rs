@@ -337,7 +337,7 @@ async fn build(name: &'static str) -> Result<Vec<u8>> {
     let tools = tools()?.locked();
     let dir = tools.dir().join("packages");
     let project = plugins::open(name, &dir)?;
-    // The samples are built in this folder too, so cargo compiles the SDK's macros once.
+    // The samples are built in this folder too, so cargo compiles the SDK's dependencies once.
     let built = build_into(&project, tools, dir.join("built")).await?;
     fs::read(&built.component).map_err(|e| file_error(&built.component, &e))
 }

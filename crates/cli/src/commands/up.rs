@@ -37,7 +37,7 @@ pub(crate) struct Args {
     /// Deploy the packages of this directory: each NAME.wasm with its manifest
     #[arg(long, value_name = "DIR")]
     packages: Option<PathBuf>,
-    /// While the node serves, build althing-models and deploy the sample programs. Once, add sample
+    /// While the node serves, deploy the sample programs and build althing-models. Once, add sample
     /// pictures and receipts, and on the simulated board an alarm and an automation; the page removes
     /// them. Nothing is granted, and a program with the name of a sample stays as it is
     #[arg(long)]
@@ -104,10 +104,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             }
         }
         if args.samples {
+            packages::install_missing(&context.own_remote().await?).await?;
+            // This build is the longest, and no sample needs it.
             if needs_program && let Err(error) = models_program::provide().await {
                 context.out.note(&error.message);
             }
-            packages::install_missing(&context.own_remote().await?).await?;
         }
         future::pending().await
     };

@@ -1,6 +1,6 @@
 //! Backups that lack something, are damaged, or fit other words; and single files out of a backup.
 
-use crate::{House, common::User};
+use althing_harness::{House, User};
 use std::{
     fs,
     io::{BufRead as _, BufReader, Write as _},
@@ -25,7 +25,7 @@ fn findings(house: &House) -> Vec<String> {
 }
 
 fn has_findings(house: &House, ids: &[&str]) {
-    crate::common::until(&format!("the findings {ids:?}"), || {
+    althing_harness::until(&format!("the findings {ids:?}"), || {
         (findings(house) == ids).then_some(())
     });
 }
@@ -47,7 +47,7 @@ fn flip(pack: &PathBuf, at: impl Fn(usize) -> usize) {
     fs::write(pack, bytes).unwrap();
 }
 
-fn restore(house: &House, new: &User, more: &[&str]) -> crate::Ran {
+fn restore(house: &House, new: &User, more: &[&str]) -> althing_harness::Ran {
     let [usb, words] = ["usb", "words"].map(|name| house.user.path(name).display().to_string());
     new.run(&[&["restore", &usb, "--words", &words], more].concat())
 }

@@ -1,6 +1,6 @@
 //! `ingest --contents`.
 
-use crate::{House, common::until};
+use althing_harness::{House, until};
 use serde_json::Value;
 use std::{fs, io::Write as _, os::unix::fs::symlink};
 

@@ -1,6 +1,6 @@
 //! The disk of the capsules is not mounted, is new, or is too small.
 
-use crate::{House, common::User};
+use althing_harness::{House, User};
 use std::{fs, os::unix::fs::symlink};
 
 #[test]
@@ -12,8 +12,7 @@ fn a_bare_mount_point_takes_no_chunks_until_a_person_accepts_it() {
     symlink(&disk, user.path("data/capsules")).unwrap();
     let house = House::of(user, &[]);
     house.put("/photo", "bytes");
-    let House { node, user, .. } = house;
-    node.interrupt();
+    let user = house.stop();
     fs::rename(&disk, &away).unwrap();
     assert!(user.fails(&["doctor", "--accept-disk"]).2.contains("link to no folder"));
     fs::create_dir(&disk).unwrap();

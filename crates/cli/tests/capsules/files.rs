@@ -1,6 +1,6 @@
 //! Files and folders, in and out.
 
-use crate::{House, common::User};
+use althing_harness::{House, User};
 use std::{fs, os::unix::fs::symlink};
 use walkdir::WalkDir;
 
@@ -46,8 +46,7 @@ fn a_token_puts_and_gets_over_tls() {
     let user = User::new();
     let mut node = user.start(&["up", "--listen", "0.0.0.0:0"]);
     node.line();
-    let url = fs::read_to_string(user.path("data/address")).unwrap().trim().to_owned();
-    let house = House { node, user, url };
+    let house = House::with_node(user, node);
     let bytes = house.random("a", 2 << 20);
     house.says("token new far --role writer --prefix /in --out token");
     let far = format!("--token-file token --url {}", house.url.replace("http:", "https:"));
@@ -217,7 +216,7 @@ fn a_forgotten_raw_and_a_misspelt_prefix_are_pointed_out() {
         ("capsule get /notes copy", Some("--raw")),
         ("capsule get /notes copy --raw", None),
     ] {
-        let ran = crate::Ran::from(house.command(line).output().unwrap());
+        let ran = althing_harness::Ran::from(house.command(line).output().unwrap());
         let is_told = note.map_or(ran.err.is_empty(), |note| ran.err.contains(note));
         assert!(ran.code == 0 && is_told, "{line}: {ran:?}");
     }

@@ -1,15 +1,12 @@
 //! The realm keys, when machines come and go.
 
-use crate::{
-    House,
-    common::{User, until},
-    from_windows,
-};
+use crate::from_windows;
+use althing_harness::{House, User, until};
 use std::{fs, os::unix::fs::MetadataExt as _};
 
 #[test]
 fn an_export_opens_the_capsules_on_another_machine() {
-    let old = House::new();
+    let mut old = House::new();
     old.put("/letter", "abc");
     old.ends("keys rotate", 0, "a new export is due");
     old.says("keys export keys");
@@ -17,7 +14,7 @@ fn an_export_opens_the_capsules_on_another_machine() {
     old.ends("keys export keys", 5, "never overwritten");
     let export = String::from_utf8(old.read("keys")).unwrap();
     let saved = old.json("snapshot save");
-    old.node.interrupt();
+    old.down();
 
     let user = User::new();
     let told = user.says(&["snapshot", "restore", "--yes", saved["path"].as_str().unwrap()]);

@@ -1,9 +1,6 @@
 //! Contracts in JavaScript and Python hold, read and write capsules on a node, by way of `althing test`.
 
-use crate::common::{
-    User,
-    shared::{IMAGES, share},
-};
+use althing_harness::User;
 use std::{fs, path::Path};
 
 /// Puts the contract and its unit test in the place of the template's files, and plays the scenario.
@@ -12,7 +9,6 @@ fn check(language: &str, source: &str, unit_test: &str) {
     let dir = user.path("cutter");
     let at = dir.to_str().unwrap();
     user.json(&["new", "contract", "cutter", "--lang", language, "--dir", at]);
-    share(IMAGES, &dir.join("build/compiled"));
     let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/capsules/languages");
     fs::copy(ours.join(source), dir.join(source)).unwrap();
     fs::copy(ours.join(unit_test), dir.join("tests").join(unit_test)).unwrap();

@@ -1,6 +1,7 @@
 //! Policies, their images, and their publishers.
 
-use crate::{House, from_windows};
+use crate::from_windows;
+use althing_harness::House;
 use std::{fs, process::Command};
 
 const RESIZE: &str = r#"

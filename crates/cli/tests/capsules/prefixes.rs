@@ -1,19 +1,17 @@
 //! Prefixes with a star or a final slash, as people type them.
 
-use crate::House;
+use althing_harness::House;
 use std::fs;
 
-impl House {
-    fn names_a_star(&self) -> bool {
-        let house = self.json("ops call query:house.show.v1 {}");
-        house["needs"].as_array().unwrap().iter().any(|need| need["id"] == "prefix-star")
-    }
+fn names_a_star(house: &House) -> bool {
+    let house = house.json("ops call query:house.show.v1 {}");
+    house["needs"].as_array().unwrap().iter().any(|need| need["id"] == "prefix-star")
+}
 
-    /// The id of a grant at exactly `prefix`.
-    fn grant_at(&self, prefix: &str) -> Option<u64> {
-        let list = self.json("grants");
-        list["grants"].as_array().unwrap().iter().find(|it| it["prefix"] == prefix)?["id"].as_u64()
-    }
+/// The id of a grant at exactly `prefix`.
+fn grant_at(house: &House, prefix: &str) -> Option<u64> {
+    let list = house.json("grants");
+    list["grants"].as_array().unwrap().iter().find(|it| it["prefix"] == prefix)?["id"].as_u64()
 }
 
 #[test]
@@ -27,7 +25,7 @@ fn a_folder_with_a_star_is_reserved_for_its_writer() {
     house.ends("--key phone kv put /processed_photos/a.jpg 2", 4, "reserves");
     house.says("private open /processed_photos/*");
     house.says("--key phone kv put /processed_photos/a.jpg 2");
-    assert!(!house.names_a_star());
+    assert!(!names_a_star(&house));
 }
 
 #[test]
@@ -43,7 +41,7 @@ fn a_star_within_a_prefix_is_refused_and_nothing_stays() {
     ] {
         house.ends(line, 2, r"write \*");
     }
-    assert!(!house.names_a_star());
+    assert!(!names_a_star(&house));
     house.says("token new t --role reader --prefix /a");
 }
 
@@ -67,18 +65,18 @@ fn a_folder_that_is_reserved_with_its_slash_takes_new_holders() {
     house.says("key new phone");
     house.says("grant phone sys/put --prefix /in/");
     house.says("--key phone kv put /in/a 1");
-    assert_eq!(house.grant_at("/in"), None);
+    assert_eq!(grant_at(&house, "/in"), None);
 }
 
 #[test]
 fn a_stored_grant_with_a_star_is_a_need_until_it_goes_or_a_key_has_the_star() {
     let house = House::new();
     house.says("grant any node/http_get --prefix https://*.example.com");
-    assert!(!house.names_a_star());
+    assert!(!names_a_star(&house));
     house.says(r"grant any sys/get --prefix /a/\*");
-    assert!(house.names_a_star());
-    house.says(&format!("revoke {}", house.grant_at("/a/*").unwrap()));
-    assert!(!house.names_a_star());
+    assert!(names_a_star(&house));
+    house.says(&format!("revoke {}", grant_at(&house, "/a/*").unwrap()));
+    assert!(!names_a_star(&house));
 
     house.says(r"grant any sys/get --prefix /b/\* --exclusive");
     house.says("private add /b/* local");
@@ -86,10 +84,10 @@ fn a_stored_grant_with_a_star_is_a_need_until_it_goes_or_a_key_has_the_star() {
     let private = house.json("private list");
     assert_eq!(private["folders"].as_array().unwrap().len(), 1, "{private}");
     assert_eq!(private["folders"][0]["path"], "/b");
-    assert!(house.names_a_star());
+    assert!(names_a_star(&house));
     house.says("kv put /b/* 1");
     assert!(house.says("kv list /b/*").contains("/b/*"));
-    assert!(!house.names_a_star());
+    assert!(!names_a_star(&house));
 }
 
 #[test]
@@ -100,9 +98,9 @@ fn a_policy_with_a_star_holds_for_the_folder_and_a_stored_star_can_be_removed() 
     house.user.write("p.yaml", "transform: [{name: loud, image: 'file://loud.wasm'}]");
     house.ends("policy set /letters/* p.yaml", 0, "policy of /letters: set");
     house.says(r"policy set /letters/\* p.yaml");
-    assert!(house.names_a_star());
+    assert!(names_a_star(&house));
     house.says("policy rm /letters/*");
-    assert!(!house.names_a_star());
+    assert!(!names_a_star(&house));
     assert_eq!(house.says("capsule get /letters/one"), "ABC");
     house.says("policy rm /letters/*");
     assert_eq!(house.says("capsule get /letters/one"), "abc");

@@ -1,9 +1,7 @@
 //! Puts through a connection that breaks.
 
-use crate::{
-    House,
-    common::{PATIENCE, Ran, User},
-};
+use althing_harness::{House, Ran, User};
+use althing_testing::PATIENCE;
 use std::{
     fs::File,
     io::{self, Read as _, Write as _},

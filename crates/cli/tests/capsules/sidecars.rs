@@ -1,6 +1,6 @@
 //! `entry` and `sidecar`, and the commands that must pass over attached keys.
 
-use crate::House;
+use althing_harness::House;
 
 #[test]
 fn sidecars_of_two_writers_are_told_apart() {

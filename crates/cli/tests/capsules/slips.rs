@@ -1,6 +1,6 @@
 //! Commands as new users have typed them. Each slip used to succeed without a word.
 
-use crate::{House, common::User};
+use althing_harness::{House, User};
 
 #[test]
 fn a_verb_behind_backup_becomes_no_file_with_the_realm_in_it() {
@@ -62,8 +62,7 @@ fn an_empty_list_names_the_place_that_it_searched() {
 fn a_snapshot_is_found_by_the_name_that_saved_it() {
     let house = House::new();
     house.says("snapshot save one");
-    let House { node, user, .. } = house;
-    drop(node);
+    let user = house.kill();
     assert!(user.says(&["snapshot", "restore", "one", "--dry-run"]).contains("dry run"));
 }
 
@@ -71,8 +70,7 @@ fn a_snapshot_is_found_by_the_name_that_saved_it() {
 fn no_remedy_for_a_missing_file_leads_away_from_the_data() {
     let house = House::new();
     house.put("/photo", "bytes");
-    let House { node, user, .. } = house;
-    node.interrupt();
+    let user = house.stop();
     for name in ["realm/state.redb", "realm", "realm/id", "node.key"] {
         let (path, away) = (user.path("data").join(name), user.path("away"));
         std::fs::rename(&path, &away).unwrap();

@@ -1,9 +1,7 @@
 //! The trash, and snapshots of folders. The model test of the quick tier covers the routes into the trash.
 
-use crate::{
-    House,
-    common::{User, until},
-};
+use crate::zfs::with_datasets;
+use althing_harness::{House, User, until};
 
 fn trashed(house: &House, flags: &str) -> Vec<String> {
     let page = house.json(format!("capsule list --deleted {flags}").trim_end());
@@ -172,7 +170,7 @@ fn a_schedule_removes_only_its_own_snapshots() {
 
 #[test]
 fn adopt_names_the_users_of_a_folder_and_a_dataset_has_the_trash() {
-    let house = House::with_datasets();
+    let house = with_datasets();
     house.says("token new phone --role writer --prefix /photos --out phone");
     house.put("/photos/a", "photo");
     house.ends("zfs adopt /photos", 2, "althing grant phone");

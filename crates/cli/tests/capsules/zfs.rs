@@ -1,39 +1,37 @@
 //! Datasets: the contract `zfs` behind its mount, and `althing zfs`.
 
-use crate::House;
+use althing_harness::House;
 use std::{fs, process::Command};
 use walkdir::WalkDir;
 
 const LOUD: &str = "transform:\n  - name: loud\n    image: file://uppercase.wasm\n";
 
-impl House {
-    /// Deploys a sample as the test suite has built it, so that no test waits for a build.
-    fn deploy_sample(&self, name: &str, program: &str) {
-        for file in [format!("{name}.wasm"), format!("{name}.toml")] {
-            self.take(&format!("target/guests/{file}"), &file);
-        }
-        self.says(&format!("deploy {name}.wasm --as {program}"));
+/// Deploys a sample as the test suite has built it, so that no test waits for a build.
+fn deploy_sample(house: &House, name: &str, program: &str) {
+    for file in [format!("{name}.wasm"), format!("{name}.toml")] {
+        house.take(&format!("target/guests/{file}"), &file);
     }
+    house.says(&format!("deploy {name}.wasm --as {program}"));
+}
 
-    pub(crate) fn with_datasets() -> Self {
-        let house = Self::new();
-        house.deploy_sample("zfs", "zfs");
-        house.says("zfs list --yes");
-        house
-    }
+pub(crate) fn with_datasets() -> House {
+    let house = House::new();
+    deploy_sample(&house, "zfs", "zfs");
+    house.says("zfs list --yes");
+    house
+}
 
-    /// The bytes of all chunks on the disk.
-    fn stored_bytes(&self) -> u64 {
-        let files = WalkDir::new(self.user.path("data/capsules")).into_iter().flatten();
-        files.flat_map(|file| file.metadata()).filter(|it| it.is_file()).map(|it| it.len()).sum()
-    }
+/// The bytes of all chunks on the disk.
+fn stored_bytes(house: &House) -> u64 {
+    let files = WalkDir::new(house.user.path("data/capsules")).into_iter().flatten();
+    files.flat_map(|file| file.metadata()).filter(|it| it.is_file()).map(|it| it.len()).sum()
 }
 
 #[test]
 fn the_first_use_asks_and_takes_nothing_from_the_user() {
     let house = House::new();
     house.ends("zfs list", 2, "confirm with --yes");
-    house.deploy_sample("counter", "zfs");
+    deploy_sample(&house, "counter", "zfs");
     house.ends("zfs list --yes", 5, "a program of its own");
     assert!(
         house.says("programs").contains("zfs") && !house.says("grants").contains("program:zfs")
@@ -41,7 +39,7 @@ fn the_first_use_asks_and_takes_nothing_from_the_user() {
 
     house.says("disable zfs");
     house.says("remove zfs --yes");
-    house.deploy_sample("zfs", "zfs");
+    deploy_sample(&house, "zfs", "zfs");
     house.put("/zfs/mine/a", "mine");
     house.ends("zfs list --yes", 5, "/zfs/mine/a");
     house.says("capsule mv /zfs/ /old-zfs/");
@@ -50,7 +48,7 @@ fn the_first_use_asks_and_takes_nothing_from_the_user() {
     assert_eq!(house.says("zfs get mine/a"), "mine");
     // The files of a mount have no keys, and still count.
     assert!(house.says("capsule status").contains("1 capsule"));
-    house.deploy_sample("wc", "wc");
+    deploy_sample(&house, "wc", "wc");
     house.says("grant program:wc sys/get --prefix /zfs");
     let count = ["call", "wc", "count", r#"{"path": "/zfs/mine/a"}"#, "--capsule", "/zfs/mine/a"];
     assert!(house.user.fails(&count).2.contains("lies in a mount"));
@@ -62,7 +60,7 @@ fn the_first_use_asks_and_takes_nothing_from_the_user() {
 
 #[test]
 fn files_of_datasets_and_snapshots_lie_in_the_one_tree() {
-    let house = House::with_datasets();
+    let house = with_datasets();
     for path in
         ["/a/1", "/zfs-old/1", "/zz/1", "/zfs/p/d/1", "/zfs/p/d/2", "/zfs/p/e", "/zfs/p-2/f"]
     {
@@ -107,7 +105,7 @@ fn files_of_datasets_and_snapshots_lie_in_the_one_tree() {
 
 #[test]
 fn no_path_gets_around_grants_and_policies() {
-    let house = House::with_datasets();
+    let house = with_datasets();
     house.take("target/transforms/uppercase.wasm", "uppercase.wasm");
     house.user.write("loud.yaml", LOUD);
     house.says("policy set /p/loud loud.yaml");
@@ -147,7 +145,7 @@ fn no_path_gets_around_grants_and_policies() {
 #[test]
 fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     const SIZE: u64 = 1 << 20;
-    let house = House::with_datasets();
+    let house = with_datasets();
     let bytes = house.random("big", SIZE as usize);
     house.says("capsule put big /p/");
     house.put("/p/taken", "old");
@@ -165,7 +163,7 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     house.says("zfs remove -r p --yes");
     house.says("capsule empty-trash --yes");
     house.says("capsule gc");
-    assert!((SIZE..2 * SIZE).contains(&house.stored_bytes()));
+    assert!((SIZE..2 * SIZE).contains(&stored_bytes(&house)));
     assert!(house.bytes("zfs get p@one/big") == bytes);
 
     house.ends("zfs rm -r p@one --yes", 2, "`althing zfs destroy` removes a snapshot");
@@ -173,7 +171,7 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     house.says("zfs destroy p --recursive --yes");
     house.says("capsule empty-trash --yes");
     house.says("capsule gc");
-    assert!(house.stored_bytes() < SIZE / 8);
+    assert!(stored_bytes(&house) < SIZE / 8);
 }
 
 /// A contract that gives `answer` to each query. Without an answer, the contract loops.

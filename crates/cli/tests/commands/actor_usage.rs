@@ -1,7 +1,7 @@
 //! The uses and errors of an actor's component that a user of Theater expects.
 
-use crate::common::{Running, User};
 use crate::guests::actor::Guest;
+use althing_harness::{Running, User};
 use althing_protocol::Hash;
 use serde_json::json;
 use std::fs;

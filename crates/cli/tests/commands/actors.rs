@@ -1,6 +1,6 @@
 //! The life of actors, as a user leads it.
 
-use crate::common::{Running, User};
+use althing_harness::{Running, User};
 use serde_json::{Value, json};
 use std::fs;
 

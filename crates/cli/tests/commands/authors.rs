@@ -1,10 +1,7 @@
 //! A contract's way from `althing new` to the version after the next, in each language; an actor's to
 //! its scenario.
 
-use crate::common::{
-    User,
-    shared::{IMAGES, share},
-};
+use althing_harness::{User, share_rust_builds};
 use serde_json::json;
 use std::{
     fs,
@@ -20,9 +17,7 @@ fn make(user: &User, new: &[&str]) -> PathBuf {
     let dir = user.path("my-book");
     let made = user.json(&[new, &["--dir", dir.to_str().unwrap()]].concat());
     assert_eq!((&made["name"], &made["language"]), (&json!("my-book"), &json!(new[4])));
-    // The SDK's dependencies are the same for all new projects.
-    share("guests/authors", &dir.join("build/cargo"));
-    share(IMAGES, &dir.join("build/compiled"));
+    share_rust_builds(&dir);
     dir
 }
 
@@ -47,8 +42,6 @@ fn check(user: &User, language: &str, source: &str) -> PathBuf {
     assert_eq!(inspected, built["inspection"]);
     assert_eq!((&inspected["accepted"], &inspected["kind"]), (&json!(true), &json!("contract")));
 
-    user.json(&["init"]);
-    user.share_images();
     let _node = user.up();
     assert_eq!(user.json(&["deploy", component])["state"], "activated");
     let sign = |text: &str| {
@@ -137,7 +130,6 @@ fn actor_in_python() {
     let dir = user.path("my-book");
     let at = dir.to_str().unwrap();
     user.json(&["actor", "new", "my-book", "--lang", "python", "--dir", at]);
-    share(IMAGES, &user.path(".cache/althing/compiled"));
     let tested = user.json(&["test", at]);
     assert_eq!((&tested["passed"], &tested["unit"]["passed"]), (&json!(true), &json!(true)));
     assert_eq!(tested["scenarios"][0]["passed"], true, "{tested}");
@@ -204,4 +196,21 @@ fn what_is_no_project_or_no_component_is_told() {
     let ran = user.run(&["inspect", file.to_str().unwrap()]);
     assert_eq!(ran.code, 1);
     assert!(ran.out.contains("refuses it") && ran.out.contains("not WebAssembly"), "{ran:?}");
+}
+
+#[test]
+fn the_program_in_readme_runs() {
+    let (user, readme) = (User::new(), althing_harness::page::read("README.md"));
+    let program = readme.split("```python\n").nth(1).unwrap().split("```").next().unwrap();
+    let dir = project(&user, "python");
+    fs::write(dir.join("app.py"), program).unwrap();
+    let built = user.json(&["build", dir.to_str().unwrap()]);
+    let _node = user.up();
+    user.says(&["deploy", built["component"].as_str().unwrap()]);
+    let change = |by: i32| {
+        user.run(&["call", "my-book", "change", &json!({"item": "tea", "by": by}).to_string()])
+    };
+    assert_eq!(change(3).out, "3\n");
+    assert!(change(-4).err.contains("only 3 left"));
+    assert_eq!(change(-3).out, "0\n");
 }

@@ -1,6 +1,6 @@
 //! The command as a user has it, against a node of its own.
 
-use crate::common::{User, until};
+use althing_harness::{User, until};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -135,7 +135,7 @@ fn up_deploys_the_packages_of_a_directory() {
     let user = User::new();
     fs::create_dir(user.path("packages")).unwrap();
     for guest in ["counter", "tagger"] {
-        let (component, manifest) = crate::common::package(guest);
+        let (component, manifest) = althing_harness::package(guest);
         fs::copy(component, user.path(&format!("packages/{guest}.wasm"))).unwrap();
         fs::copy(manifest, user.path(&format!("packages/{guest}.toml"))).unwrap();
     }

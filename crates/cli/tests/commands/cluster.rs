@@ -1,13 +1,11 @@
 //! Several machines as one realm: real processes, each with a home of its own.
 
-use crate::common::{Ran, Running, User, until};
+use althing_harness::{Ran, Running, User, until};
 use althing_protocol::JoinToken;
 use serde_json::{Value, json};
 use std::{
     io::{Read as _, Write as _},
     net::TcpStream,
-    thread,
-    time::Duration,
 };
 
 const PEERS: [&str; 2] = ["--peers", "127.0.0.1:0"];
@@ -262,7 +260,9 @@ fn a_token_that_is_not_good_lets_nobody_in() {
 
     // The try keeps the key that the machine would have had, so the next goes on with it.
     let expiring = invite(&one, &["--ttl", "1s"]);
-    thread::sleep(Duration::from_secs(1));
+    let log_us = || one.json(&["status"])["clock_us"].as_u64().unwrap();
+    let expires_us = log_us() + 1_000_000;
+    until("the invitation's end", || (log_us() > expires_us).then_some(()));
     let (code, _, message) = stranger.fails(&joining(&expiring, &["--exit"]));
     assert_eq!((code, message.contains("has expired")), (4, true), "{message}");
     assert_eq!(now(&one).len(), 1, "the learner has left, and nobody came in");

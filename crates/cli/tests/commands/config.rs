@@ -1,6 +1,6 @@
 //! `althing config`, with a node that runs and with one that does not.
 
-use crate::common::User;
+use althing_harness::User;
 use std::{
     fs,
     os::unix::fs::{PermissionsExt as _, symlink},

@@ -1,6 +1,6 @@
 //! What a program can do, as a user learns it, and what the command line makes of that.
 
-use crate::common::{User, package};
+use althing_harness::{User, package};
 use serde_json::{Value, json};
 use std::fs;
 

@@ -7,17 +7,13 @@ mod actor_usage;
 mod actors;
 mod authors;
 mod cli;
-#[path = "../faults/cluster.rs"]
 mod cluster;
-#[path = "../common/mod.rs"]
-mod common;
+mod compiled;
 mod config;
 mod describe;
 #[path = "../../../core/sandbox/tests/common/mod.rs"]
 mod guests;
 mod kill;
-#[path = "../faults/machine.rs"]
-mod machine;
 mod members;
 mod observer;
 mod programs;
@@ -27,4 +23,5 @@ mod releases;
 mod scenarios;
 mod snapshot;
 mod third_release;
+mod version;
 mod watch;

@@ -1,6 +1,6 @@
 //! Inviting machines and managing members, as a user does it.
 
-use crate::common::User;
+use althing_harness::User;
 use althing_protocol::{JoinToken, SecretKey};
 use data_encoding::BASE64;
 use prost::Message as _;

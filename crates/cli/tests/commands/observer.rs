@@ -1,6 +1,6 @@
 //! A hub that is no member: it reads a realm over HTTPS, whichever of the realm's machines is there.
 
-use crate::common::{Running, User, until};
+use althing_harness::{Running, User, until};
 use serde_json::Value;
 use std::fs;
 
@@ -57,7 +57,7 @@ fn house(hub: &User) -> Value {
 
 #[test]
 fn it_reads_on_when_the_leader_dies() {
-    let (one, _node_one) = founder(&[]);
+    let (one, _node_one) = founder(&["--set", "timings.handover_seconds=1"]);
     let members = [2, 3].map(|_| {
         let machine = User::new();
         let token = one.json(&["invite"])["token"].as_str().unwrap().to_owned();

@@ -1,6 +1,6 @@
 //! The life of a program, as a user leads it.
 
-use crate::common::{User, package};
+use althing_harness::{User, package};
 use serde_json::{Value, json};
 use std::fs;
 

@@ -1,6 +1,6 @@
 //! `althing readings`, with readings that a program wrote by hand.
 
-use crate::common::User;
+use althing_harness::User;
 use serde_json::{Value, json};
 use std::{
     fs,

@@ -1,6 +1,6 @@
 //! From the sample folder to totals: a real node, the shipped extension, and OCR.
 
-use crate::common::{User, until};
+use althing_harness::{User, until};
 use serde_json::Value;
 use std::fs;
 

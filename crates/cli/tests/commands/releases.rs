@@ -2,7 +2,7 @@
 //!
 //! `verify/corpus/releases/` has the data directories of released versions, with what those versions said of them.
 
-use crate::common::User;
+use althing_harness::User;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fs, path::PathBuf, process::Command};
 
@@ -83,7 +83,7 @@ fn packages_for_a_later_semantics_do_not_keep_a_released_realm_from_starting() {
     let packages = user.path("packages");
     fs::create_dir(&packages).unwrap();
     for guest in ["placement", "relay", "wc"] {
-        let (component, manifest) = crate::common::package(guest);
+        let (component, manifest) = althing_harness::package(guest);
         fs::copy(component, packages.join(format!("{guest}.wasm"))).unwrap();
         fs::copy(manifest, packages.join(format!("{guest}.toml"))).unwrap();
     }
@@ -110,7 +110,7 @@ fn a_released_realm_takes_capsules_and_extensions_after_the_grants_that_up_print
     let receipts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/receipts.wasm");
     user.says(&["extension", "install", receipts, "--grant", "all"]);
     let report = ["capsule", "get", "/reports/receipts/totals.json"];
-    crate::common::until("the extension writes", || (user.run(&report).code == 0).then_some(()));
+    althing_harness::until("the extension writes", || (user.run(&report).code == 0).then_some(()));
 }
 
 /// Its programs have names that a later version may want for its own.
@@ -172,12 +172,15 @@ fn released_operations_take_and_give_what_they_did() {
         serde_json::from_slice(&fs::read(file("operations.json")).unwrap()).unwrap();
     let released = released["operations"].as_array().unwrap();
     assert!(released.len() > 50, "{}", released.len());
-    for operation in released {
+    let later = fs::read_to_string(file("../5919ea28/operations.jsonl")).unwrap();
+    let later =
+        Vec::from_iter(later.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()));
+    for operation in released.iter().chain(&later) {
         let name = operation["name"].as_str().unwrap();
         let same = |other: &&Value| other["name"] == name;
         let found = now["operations"].as_array().unwrap().iter().find(same);
         let found = found.unwrap_or_else(|| panic!("{name}: is gone"));
-        assert_eq!(found["kind"], operation["kind"], "{name}");
+        assert_eq!(found["kind"].as_str(), name.split(':').next(), "{name}");
         for part in ["input", "output"] {
             let (mut then, mut now) = (BTreeSet::new(), BTreeSet::new());
             properties(&operation[part], "", &mut then);

@@ -1,6 +1,6 @@
 //! Scenarios of actors, played with no node.
 
-use crate::common::{Ran, User};
+use althing_harness::{Ran, User};
 use serde_json::Value;
 use std::fs;
 
@@ -115,7 +115,7 @@ fn what_cannot_begin_is_an_error() {
     };
     assert_eq!((code, kind.as_str()), (2, "invalid"));
     assert!(text.contains("scenario.yaml") && text.contains("sned"), "{text}");
-    fs::write(user.path("bank.wasm"), fs::read(crate::common::package("counter").0).unwrap())
+    fs::write(user.path("bank.wasm"), fs::read(althing_harness::package("counter").0).unwrap())
         .unwrap();
     let ran = play(&user, "steps: [{send: 1}]", &[]);
     assert!(ran.code == 2 && ran.err.contains("is a contract, not an actor"), "{ran:?}");

@@ -1,6 +1,6 @@
 //! A snapshot is saved from a running node, and put back into one that does not run.
 
-use crate::common::User;
+use althing_harness::User;
 use std::fs;
 
 #[test]
@@ -80,7 +80,7 @@ fn a_realm_comes_back_on_another_machine() {
         assert!(kind == "conflict" && message.contains("althing enable counter"), "{message}");
         let (_, kind, message) = user.fails(&["enable", "counter"]);
         assert!(kind == "not-found" && message.contains("althing deploy"), "{message}");
-        let (component, manifest) = crate::common::package("counter");
+        let (component, manifest) = althing_harness::package("counter");
         let (component, manifest) = (component.to_str().unwrap(), manifest.to_str().unwrap());
         let deployed = user.says(&["deploy", component, "--manifest", manifest]);
         assert!(deployed.contains("althing enable counter"), "{deployed}");
@@ -105,7 +105,7 @@ fn a_node_that_lost_a_program_starts_when_it_is_deployed_again() {
     user.says(&["call", "counter", "increment", r#"{"by":4}"#]);
     drop(node);
     fs::remove_dir_all(user.path("data/realm/cache")).unwrap();
-    let (component, manifest) = crate::common::package("counter");
+    let (component, manifest) = althing_harness::package("counter");
     let inspected = user.json(&["inspect", component.to_str().unwrap()]);
     let hash = inspected["hash"].as_str().unwrap();
     let image = user.path("data/realm/blobs/whole").join(&hash[..2]).join(hash);

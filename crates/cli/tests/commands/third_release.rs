@@ -1,6 +1,6 @@
 //! The data of the release 5919ea28 opens whole, and its backup restores. The README in the archive describes both.
 
-use crate::common::{Running, User, until};
+use althing_harness::{Running, User, until};
 use serde_json::{Value, json};
 use std::{
     fs,

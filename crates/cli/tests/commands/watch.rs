@@ -1,9 +1,9 @@
 //! Whoever watches keys hears of each change once, whatever happens to the node that tells of them.
 
-use crate::cluster::Cluster;
-use crate::machine::until;
 use althing_client::{Client, KeyChange, Options, Watch};
+use althing_harness::Cluster;
 use althing_protocol::sys;
+use althing_testing::until;
 use futures::StreamExt as _;
 use std::time::Duration;
 

@@ -1,8 +1,9 @@
 //! A node was away for so long that the others have cut the entries off which it lacks.
 
-use crate::{cluster::Cluster, machine::until};
 use althing_client::{Client, Options};
+use althing_harness::Cluster;
 use althing_protocol::{limits::CHECKPOINT_INTERVAL, sys};
+use althing_testing::until;
 use serde_json::Value;
 
 /// An entry for each of `count` writes.

@@ -1,10 +1,7 @@
 //! The log of a node that died is not as it left it.
 
-use crate::{
-    cluster::Cluster,
-    load::{Load, brisk},
-    machine::Machine,
-};
+use crate::load::{Load, brisk};
+use althing_harness::{Cluster, Machine};
 use std::{
     fs::{self, File},
     io::Write as _,

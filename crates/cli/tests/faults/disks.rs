@@ -1,18 +1,18 @@
 //! Disks that are full, and disks that are slow.
 
 use crate::{
-    capsules::noise,
-    cluster::Cluster,
+    capsules::{HttpClients as _, noise},
     load::{Load, brisk},
-    machine::{Machine, until},
     preload,
 };
+use althing_harness::{Cluster, Machine};
+use althing_testing::{promise, until};
 use std::{
     fs::{self, File},
     io::Write as _,
     path::PathBuf,
     process::Command,
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 const WRITES: u64 = 40;
@@ -145,14 +145,17 @@ async fn a_node_short_of_disk_serves_and_does_not_lead() {
 /// Time that a flush of a slow disk takes longer, in milliseconds.
 pub(crate) const FLUSH_MS: u64 = 400;
 
-/// Stands before the system's own flushes.
+/// Stands before the system's own flushes. No flush ends while the file exists that `STALL_WHILE` names.
 pub(crate) const SLOW: &str = r#"
+#include <stdlib.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 static int slowly(long call, int fd) {
     struct timespec wait = {0, FLUSH_MS * 1000000L};
-    nanosleep(&wait, 0);
+    const char *stall = getenv("STALL_WHILE");
+    do nanosleep(&wait, 0);
+    while (stall && access(stall, F_OK) == 0);
     return syscall(call, fd);
 }
 int fdatasync(int fd) { return slowly(SYS_fdatasync, fd); }
@@ -166,7 +169,9 @@ async fn one_slow_disk_of_three_slows_nobody_down() {
     let mut cluster = Cluster::of(3).await;
     let slow = cluster.follower().await;
     cluster.machines[slow].terminate();
+    let stall = dir.path().join("stall");
     cluster.machines[slow].set_variable("LD_PRELOAD", &library);
+    cluster.machines[slow].set_variable("STALL_WHILE", &stall);
     cluster.machines[slow].start().await;
     cluster.agree().await;
 
@@ -186,9 +191,13 @@ async fn one_slow_disk_of_three_slows_nobody_down() {
     let flushed = flushes(cluster.machines[slow].status().await) - flushed;
     let most = took.as_millis() as u64 / FLUSH_MS + 1;
     assert!(flushed <= most, "its disk is slow: {flushed} flushes in {took:?}");
-    let had_it_been_waited_for = WRITES / count * FLUSH_MS;
-    eprintln!("{WRITES} writes in {took:?}, {flushed} flushes of the slow disk");
-    assert!(took.as_millis() as u64 * 3 < had_it_been_waited_for, "{WRITES} writes took {took:?}");
+    let had_it_been_waited_for = Duration::from_millis(WRITES / count * FLUSH_MS);
+    promise("writes beside a slow disk", took, had_it_been_waited_for / 3);
+
+    // No write waits for that disk, so writes go on while it flushes nothing at all.
+    std::fs::write(&stall, "").unwrap();
+    load.more(WRITES).await;
+    std::fs::remove_file(&stall).unwrap();
     let ledger = load.stop().await;
     assert!(ledger.errors().is_empty(), "{:#?}", ledger.errors());
     ledger.check(&mut cluster).await;
@@ -230,7 +239,7 @@ async fn a_short_disk_costs_the_oldest_versions_of_the_trash_and_the_house_says_
     // Another program fills the disk.
     std::fs::write(node.user.path("data/other"), vec![1; (disk.free_bytes() - 10 * MIB) as usize])
         .unwrap();
-    crate::common::until("more room", || {
+    althing_harness::until("more room", || {
         (!trash().contains("/middle") && http.needs("trash-cut")).then_some(())
     });
     node.user.says(&["capsule", "undelete", "/newest"]);

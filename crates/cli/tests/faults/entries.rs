@@ -1,7 +1,7 @@
 //! Entries, metadata and sidecars on a real node, through a kill, with tokens and with the routes of capsules. The other
 //! tests of entries are in `crates/host/vdfs`.
 
-use crate::capsules::{Http, alone, noise};
+use crate::capsules::{Http, HttpClients as _, alone, noise};
 use althing_operations::text::{decode_base64, encode_base64};
 use althing_vdfs::limits::{METADATA_BYTES_MAX, SIDECARS_MAX};
 use serde_json::{Value, json};

@@ -1,10 +1,10 @@
 //! kill -9 under load, of one, of as many as the others can do without, of all.
 
 use crate::{
-    cluster::Cluster,
     load::{Load, brisk},
     lots::{Lots, rounds},
 };
+use althing_harness::Cluster;
 
 /// Writes between two faults, at most.
 const WRITES: usize = 60;

@@ -2,15 +2,15 @@
 //! the leadership over. One order explains all that they see.
 
 use crate::{
-    cluster::Cluster,
     history::{Answer, Ask, Recorder},
     load::brisk,
     lots::{Lots, rounds},
-    machine::until,
 };
 use althing_client::{Client, Options, RetryPolicy};
+use althing_harness::Cluster;
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, sys, v1};
+use althing_testing::until;
 use serde_json::json;
 use std::{
     collections::BTreeMap,

@@ -1,13 +1,10 @@
 //! Clients that write numbered keys, and a ledger of what they were told.
 
-use crate::{
-    cluster::Cluster,
-    common::{Ran, User},
-    machine::until,
-};
 use althing_client::{Client, Options, RetryPolicy};
+use althing_harness::{Cluster, Ran, User};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, sys, v1};
+use althing_testing::until;
 use prost::Message as _;
 use serde_json::{Value, json};
 use std::{

@@ -9,28 +9,19 @@
 //! A test fails if it lacks root or a tool. `cargo xtask test --slow` leaves such tests out, and lists them.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
-#[path = "../common/mod.rs"]
-#[allow(dead_code, reason = "it serves other tests too")]
-mod common;
-
 mod behind;
 mod capsules;
 mod care;
-mod cluster;
 mod damaged;
 mod disks;
 mod entries;
 mod extensions;
-#[path = "../common/generated.rs"]
-mod generated;
 mod history;
 mod jobs;
 mod killed;
 mod linearizable;
 mod load;
 mod lots;
-mod machine;
-mod network;
 mod outside;
 mod preload;
 mod restarted;

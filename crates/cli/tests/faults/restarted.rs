@@ -1,7 +1,9 @@
 //! Every node is stopped and started again, one after the other, as an upgrade does it.
 
-use crate::{cluster::Cluster, load::Load, lots::rounds, machine::until};
+use crate::{load::Load, lots::rounds};
 use althing_client::Options;
+use althing_harness::Cluster;
+use althing_testing::until;
 
 const WRITES: u64 = 40;
 

@@ -1,14 +1,13 @@
 //! Nodes that live, and do not hear each other.
 
 use crate::{
-    cluster::Cluster,
     load::{Load, brisk},
     lots::{Lots, rounds},
-    machine::until,
-    network::Network,
 };
+use althing_harness::{Cluster, Network};
 use althing_operations::Freshness;
 use althing_protocol::{Kind, Result};
+use althing_testing::until;
 use serde_json::{Value, json};
 
 const WRITES: u64 = 40;

@@ -1,13 +1,13 @@
 //! A leader stands still, as one does whose machine sleeps or swaps, and goes on later.
 
 use crate::{
-    cluster::Cluster,
     load::{Load, brisk},
     lots::rounds,
-    machine::until,
 };
 use althing_client::Options;
+use althing_harness::Cluster;
 use althing_operations::Freshness;
+use althing_testing::until;
 use serde_json::json;
 
 const WRITES: u64 = 40;

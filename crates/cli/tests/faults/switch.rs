@@ -2,63 +2,15 @@
 //!
 //! All nodes run the present binary. `upgrade` has the tests that need the released binary.
 
-use crate::{
-    cluster::{Cluster, SHORT_LOG},
-    load::{Load, brisk},
-    machine::{Machine, until},
-};
+use crate::load::{Load, brisk};
 use althing_client::{Keystore, Options};
+use althing_harness::{Cluster, Machine, SHORT_LOG};
 use althing_protocol::{Kind, sys};
-use serde_json::{Value, json};
-use std::{fs, path::PathBuf, time::Duration};
+use althing_testing::until;
+use serde_json::json;
+use std::{fs, time::Duration};
 
 const WRITES: u64 = 20;
-
-impl Machine {
-    /// The snapshot that the leader saves before it proposes the switch.
-    pub(crate) fn snapshot_before_switch(&self) -> PathBuf {
-        self.data().join("realm/snapshots/before-semantics-2.snapshot")
-    }
-
-    /// Runs `althing semantics ARGS`, which must fail with this `kind` and these `words`.
-    #[track_caller]
-    pub(crate) fn refuses_switch(&self, args: &[&str], kind: &str, words: &str) {
-        let (_, found, message) = self.user.fails(&[&["semantics"], args].concat());
-        assert!(found == kind && message.contains(words), "{args:?}: {found}: {message}");
-    }
-
-    /// Waits until the dry run of the switch fails with `words`. The switch must then fail too.
-    pub(crate) async fn comes_to_refuse_switch(&self, words: &str) {
-        let dry_run = || self.user.run(&["semantics", "2", "--dry-run"]);
-        until(words, async || dry_run().err.contains(words)).await;
-        self.refuses_switch(&["2"], "conflict", words);
-    }
-
-    /// Waits until the leader has heard all members that the switch needs.
-    async fn until_ready_to_switch(&self, flags: &[&str]) {
-        let dry_run = [&["semantics", "2", "--dry-run"], flags].concat();
-        until("the realm can switch", async || self.user.run(&dry_run).code == 0).await;
-    }
-
-    /// Switches as soon as the realm can. Gives the answer of the command.
-    pub(crate) async fn switch(&self, flags: &[&str]) -> Value {
-        self.until_ready_to_switch(flags).await;
-        self.user.json(&[&["semantics", "2"], flags].concat())
-    }
-}
-
-impl Cluster {
-    /// The semantics number, which all machines that run must have.
-    pub(crate) async fn semantics(&mut self) -> u64 {
-        self.agree().await;
-        let mut numbers = Vec::new();
-        for machine in self.machines.iter_mut().filter(|machine| machine.runs()) {
-            numbers.push(machine.number("semantics").await);
-        }
-        assert!(numbers.iter().all(|number| *number == numbers[0]), "{numbers:?}");
-        numbers[0]
-    }
-}
 
 /// A machine whose realm is founded at semantics 1.
 fn founder(settings: &[&str]) -> Machine {

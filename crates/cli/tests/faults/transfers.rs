@@ -1,13 +1,11 @@
 //! kill -9 of the leader while money moves between accounts of actors: none is created, none lost, each
 //! transfer takes place once, and on every node the histories replay.
 
-use crate::{
-    cluster::Cluster,
-    machine::{Machine, until},
-};
 use althing_client::{Client, Options};
+use althing_harness::{Cluster, Machine};
 use althing_operations::Freshness;
 use althing_protocol::{actor, v1};
+use althing_testing::until;
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,

@@ -8,13 +8,10 @@ mod rolling;
 mod second_release;
 mod third_release;
 
-use crate::{
-    cluster::{Cluster, SHORT_LOG},
-    common::User,
-    load::{Load, Writer, brisk},
-    machine::{Machine, until},
-};
+use crate::load::{Load, Writer, brisk};
 use althing_client::{Client, Endpoint};
+use althing_harness::{Cluster, Machine, SHORT_LOG, User, present_binary};
+use althing_testing::until;
 use serde_json::json;
 use std::{
     env,
@@ -37,33 +34,17 @@ pub(crate) fn released() -> PathBuf {
     env::var_os("ALTHING_RELEASED").expect("`cargo xtask test-upgrade` runs this test").into()
 }
 
-pub(crate) fn present() -> PathBuf {
-    env!("CARGO_BIN_EXE_althing").into()
+pub(crate) fn released_machine(settings: &[&str]) -> Machine {
+    let mut machine = Machine::new(settings);
+    machine.user.binary = released();
+    machine
 }
 
-impl Machine {
-    pub(crate) fn released(settings: &[&str]) -> Self {
-        let mut machine = Self::new(settings);
-        machine.user.binary = released();
-        machine
-    }
-
-    /// Starts the node with `binary`. If the node runs, stops it first.
-    pub(crate) async fn exchange(&mut self, binary: PathBuf) {
-        eprintln!("{} goes on with {}", self.address, binary.display());
-        if self.runs() {
-            self.terminate();
-        }
-        self.user.binary = binary;
-        self.start().await;
-    }
-
-    /// Starts the node with the released binary, which must end with `words`.
-    async fn released_binary_stops(&mut self, words: &str) {
-        self.user.binary = released();
-        let said = self.refuses_to_start().await;
-        assert!(said.contains(words), "{said}");
-    }
+/// Starts the node with the released binary, which must end with `words`.
+async fn released_binary_stops(machine: &mut Machine, words: &str) {
+    machine.user.binary = released();
+    let said = machine.refuses_to_start().await;
+    assert!(said.contains(words), "{said}");
 }
 
 /// At each node: a client that signs, clients with a token, and the command line of `binary`.
@@ -93,17 +74,17 @@ async fn write_under(place: usize, cluster: &mut Cluster, load: &mut Load) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn a_realm_of_three_moves_over_while_clients_write() {
-    let mut cluster = Cluster::on([(); 3].map(|()| Machine::released(&[])).into()).await;
+    let mut cluster = Cluster::on([(); 3].map(|()| released_machine(&[])).into()).await;
     let mut load = Load::of(writers(&cluster, &released()).await, THINK);
     write_under(2, &mut cluster, &mut load).await;
     for place in [0, 1] {
-        cluster.machines[place].exchange(present()).await;
+        cluster.machines[place].exchange(present_binary()).await;
         write_under(2, &mut cluster, &mut load).await;
         cluster.machines[place].refuses_switch(&["2"], "conflict", "semantics 1");
         write_under(place, &mut cluster, &mut load).await;
         cluster.machines[place].comes_to_refuse_switch("voter 3 runs only semantics 1").await;
     }
-    cluster.machines[2].exchange(present()).await;
+    cluster.machines[2].exchange(present_binary()).await;
 
     // The node that goes back has led, so its log has entries of the present binary's making.
     for stop in [Machine::terminate, Machine::kill] {
@@ -115,7 +96,7 @@ async fn a_realm_of_three_moves_over_while_clients_write() {
         write_under(2, &mut cluster, &mut load).await;
         cluster.verify();
         stop(&mut cluster.machines[2]);
-        cluster.machines[2].exchange(present()).await;
+        cluster.machines[2].exchange(present_binary()).await;
     }
 
     write_under(0, &mut cluster, &mut load).await;
@@ -131,18 +112,17 @@ async fn a_realm_of_three_moves_over_while_clients_write() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn images_ticks_and_snapshots_travel_between_the_binaries() {
-    let mut cluster =
-        Cluster::on(vec![Machine::released(SHORT_LOG), Machine::new(SHORT_LOG)]).await;
+    let mut cluster = Cluster::on(vec![released_machine(SHORT_LOG), Machine::new(SHORT_LOG)]).await;
     for (leader, follower, guest) in [(0, 1, "counter"), (1, 0, "ledger")] {
         cluster.hand_over(leader).await;
         cluster.machines[follower].user.deploy(guest);
     }
     cluster.running().user.says(&["actor", "spawn", "bank", "ledger"]);
     // The released binary cuts its log only at checkpoints, which lie far apart.
-    cluster.machines[0].exchange(present()).await;
+    cluster.machines[0].exchange(present_binary()).await;
     cluster.cut_logs().await;
     cluster.machines[0].exchange(released()).await;
-    for (leader, newcomer) in [(0, Machine::new(&[])), (1, Machine::released(&[]))] {
+    for (leader, newcomer) in [(0, Machine::new(&[])), (1, released_machine(&[]))] {
         cluster.hand_over(leader).await;
         let place = cluster.add_as("learner", newcomer).await;
         let user = &cluster.machines[place].user;
@@ -161,12 +141,12 @@ async fn images_ticks_and_snapshots_travel_between_the_binaries() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn old_learners_stop_at_the_switch_and_lose_nothing() {
-    let mut cluster = Cluster::on(vec![Machine::released(SHORT_LOG)]).await;
+    let mut cluster = Cluster::on(vec![released_machine(SHORT_LOG)]).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
-    let awake = cluster.add_as("learner", Machine::released(&[])).await;
-    let asleep = cluster.add_as("learner", Machine::released(&[])).await;
+    let awake = cluster.add_as("learner", released_machine(&[])).await;
+    let asleep = cluster.add_as("learner", released_machine(&[])).await;
     cluster.machines[asleep].terminate();
-    cluster.machines[0].exchange(present()).await;
+    cluster.machines[0].exchange(present_binary()).await;
     cluster.machines[0].comes_to_refuse_switch("learner 2 runs only semantics 1").await;
     let switched = cluster.machines[0].switch(&["--anyway"]).await;
     assert_eq!(switched["left_behind"], json!([2, 3]));
@@ -174,9 +154,9 @@ async fn old_learners_stop_at_the_switch_and_lose_nothing() {
     let learner = &mut cluster.machines[awake];
     learner.fails().await;
     assert!(learner.log().contains(&format!("entry {}: malformed", switched["index"])));
-    learner.released_binary_stops(UNKNOWN_FIELD).await;
+    released_binary_stops(learner, UNKNOWN_FIELD).await;
     load.more(WRITES).await;
-    learner.exchange(present()).await;
+    learner.exchange(present_binary()).await;
     let ledger = load.stop().await;
     ledger.check(&mut cluster).await;
     assert_eq!(cluster.semantics().await, 2);
@@ -187,7 +167,7 @@ async fn old_learners_stop_at_the_switch_and_lose_nothing() {
     let says_so = |machine: &Machine| machine.log().contains(NEWER_FORMAT);
     until("the snapshot is refused", async || cluster.machines.iter().any(says_so)).await;
     assert!(Some(cluster.machines[asleep].number("index").await) < switched["index"].as_u64());
-    cluster.machines[asleep].exchange(present()).await;
+    cluster.machines[asleep].exchange(present_binary()).await;
     ledger.check(&mut cluster).await;
     assert_eq!(cluster.semantics().await, 2);
 }
@@ -196,17 +176,17 @@ async fn old_learners_stop_at_the_switch_and_lose_nothing() {
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn the_released_binary_refuses_a_switched_directory_and_leaves_it_usable() {
     // After kill -9, only the log has the switch: the state is not flushed so soon.
-    let mut machine = Machine::released(&["data.flush_idle_ms=600000"]);
+    let mut machine = released_machine(&["data.flush_idle_ms=600000"]);
     machine.start().await;
     machine.user.says(&["kv", "put", "/written", "before"]);
-    machine.exchange(present()).await;
+    machine.exchange(present_binary()).await;
     machine.switch(&[]).await;
     machine.user.says(&["kv", "put", "/written", "after"]);
     let stops = [Machine::kill, Machine::terminate];
     for (stop, words) in stops.into_iter().zip([UNKNOWN_FIELD, NEWER_FORMAT]) {
         stop(&mut machine);
-        machine.released_binary_stops(words).await;
-        machine.exchange(present()).await;
+        released_binary_stops(&mut machine, words).await;
+        machine.exchange(present_binary()).await;
         assert_eq!(machine.user.says(&["kv", "get", "/written"]), "after");
         assert_eq!(machine.user.json(&["log", "verify"])["agrees"], true);
     }
@@ -223,10 +203,10 @@ async fn the_released_binary_refuses_a_switched_directory_and_leaves_it_usable()
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn an_old_binary_that_joins_after_the_switch_gets_no_vote() {
-    let mut cluster = Cluster::on(vec![Machine::released(&[])]).await;
-    cluster.machines[0].exchange(present()).await;
+    let mut cluster = Cluster::on(vec![released_machine(&[])]).await;
+    cluster.machines[0].exchange(present_binary()).await;
     cluster.machines[0].switch(&[]).await;
-    let mut late = Machine::released(&[]);
+    let mut late = released_machine(&[]);
     let invitation = cluster.running().user.json(&["invite"]);
     let said = late.refuses(&["join", invitation["token"].as_str().unwrap()]).await;
     assert!(said.contains(UNKNOWN_FIELD), "{said}");
@@ -234,7 +214,7 @@ async fn an_old_binary_that_joins_after_the_switch_gets_no_vote() {
     let mut load = Load::start(cluster.clients(brisk()).await);
     load.more(WRITES).await;
 
-    late.exchange(present()).await;
+    late.exchange(present_binary()).await;
     until("it votes", async || late.status().await.is_some_and(|it| it["role"] == "voter")).await;
     cluster.machines.push(late);
     load.stop().await.check(&mut cluster).await;

@@ -1,10 +1,7 @@
 //! Alarms by the command line, and with real nodes that are killed.
 
-use crate::{
-    cluster::Cluster,
-    common::{self, User},
-    machine::{Machine, until},
-};
+use althing_harness::{Cluster, Machine, User};
+use althing_testing::until;
 use serde_json::{Value, json};
 use std::{
     io::{BufRead as _, BufReader, Read as _, Write as _},
@@ -41,7 +38,7 @@ impl Webhook {
     }
 
     fn next(&self) -> Request {
-        self.requests.recv_timeout(common::PATIENCE).expect("no notice came")
+        self.requests.recv_timeout(althing_testing::PATIENCE).expect("no notice came")
     }
 
     /// Takes the next notice, which must be this event of this need.
@@ -98,7 +95,6 @@ async fn shows(user: &User, text: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
     let mut cluster = Cluster::of(3).await;
-    cluster.machines.iter().for_each(|machine| machine.user.share_images());
     let user = &cluster.running().user;
     user.deploy("alarm");
     let webhook = Webhook::stored_by(user);
@@ -159,7 +155,6 @@ async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
 async fn mistakes_are_named_and_a_failing_webhook_needs_a_person() {
     let user = User::new();
     let _node = user.up();
-    user.share_images();
     user.deploy("alarm");
     let webhook = Webhook::stored_by(&user);
     freezer_is(&user, -9.0);
@@ -197,7 +192,6 @@ async fn mistakes_are_named_and_a_failing_webhook_needs_a_person() {
 fn an_alarm_on_a_stale_series_gets_a_note() {
     let user = User::new();
     user.json(&["init"]);
-    user.share_images();
     let _node = user.up();
     user.deploy("alarm");
     freezer_is(&user, -18.0);

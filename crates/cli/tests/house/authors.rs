@@ -1,22 +1,13 @@
 //! A driver's way from `althing new driver` to a node, and through a reload, in each language.
 
-use crate::common::{Running, User, shared::share, until};
+use althing_harness::{Running, User, share_rust_builds, until, until_within};
+use althing_testing::checkout;
 use serde_json::{Value, json};
-use std::{
-    fs,
-    os::unix::fs::symlink,
-    path::{Path, PathBuf},
-    thread,
-    time::{Duration, Instant},
-};
+use std::{fs, os::unix::fs::symlink, path::Path, time::Duration};
 
 /// A node compiles an interpreter the first time that it sees the interpreter.
 const PATIENCE: Duration = Duration::from_secs(400);
 const SHIPPED: &str = "[plugins.aht20]\nallow_i2c = [0x38]";
-
-fn checkout() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
-}
 
 struct Author {
     user: User,
@@ -28,7 +19,7 @@ impl Author {
         let user = User::new();
         let project = user.path("my-cellar").to_str().unwrap().to_owned();
         user.json(&["new", "driver", "my-cellar", "--lang", language, "--dir", &project]);
-        share("guests/authors", &user.path("my-cellar/build/cargo"));
+        share_rust_builds(&user.path("my-cellar"));
         Self { user, project }
     }
 
@@ -44,37 +35,27 @@ impl Author {
         let path = |name: &str| self.user.path("data").join(name);
         self.user.json(&["init"]);
         self.user.write("data/config/permission.toml", permissions);
-        share("plugins/compiled", &path("compiled-plugins"));
         fs::create_dir_all(path("plugins/interpreters")).unwrap();
         let interpreter = checkout().join("target/plugins/python.wasm");
         symlink(interpreter, path("plugins/interpreters/python.wasm")).unwrap();
-        let shipped = fs::read_dir(checkout().join("packages/plugins")).unwrap();
-        let names = shipped
-            .map(|file| format!("{}\n", file.unwrap().path().file_stem().unwrap().display()));
-        fs::write(path("plugins/installed-once"), names.collect::<String>()).unwrap();
+        self.user.decline_shipped_plugins();
         self.user.up_with(&["--board", "simulated", "--set", "polling.interval_seconds=1"]).0
     }
 
     /// Waits until the newest reading of `series` fits, and gives all readings of that moment.
     fn until(&self, series: &str, fits: impl Fn(&Value) -> bool) -> Value {
-        let begun = Instant::now();
-        loop {
+        until_within(PATIENCE, || {
             let listed = self.user.json(&["readings", "list"]);
             let named = listed["readings"].as_array().unwrap().iter().map(|reading| {
                 let (_node, series) = reading["series"].as_str().unwrap().split_once('/').unwrap();
                 (series.to_owned(), reading.clone())
             });
             let all = Value::Object(named.collect());
-            if fits(&all[series]) {
-                return all;
+            match fits(&all[series]) {
+                true => Ok(all),
+                false => Err(format!("{series}: {all}\n{}", self.user.says(&["plugins"]))),
             }
-            assert!(
-                begun.elapsed() < PATIENCE,
-                "{series}: {all}\n{}",
-                self.user.says(&["plugins"])
-            );
-            thread::sleep(Duration::from_millis(300));
-        }
+        })
     }
 }
 
@@ -122,11 +103,10 @@ fn allow_grants_what_a_plugin_was_denied_and_keeps_the_rest_of_the_file() {
     let _node = author.node("# Mine.\n[plugins.aht20]\nallow_i2c = [0x10] # the old one\n");
     let shipped = checkout().join("packages/plugins/aht20.py");
     fs::copy(shipped, user.path("data/plugins/aht20.py")).unwrap();
-    let begun = Instant::now();
-    while !user.says(&["plugins"]).contains("0x38; run `althing plugins allow aht20`") {
-        assert!(begun.elapsed() < PATIENCE, "{}", user.says(&["plugins"]));
-        thread::sleep(Duration::from_millis(300));
-    }
+    until_within(PATIENCE, || {
+        let said = user.says(&["plugins"]);
+        said.contains("0x38; run `althing plugins allow aht20`").then_some(()).ok_or(said)
+    });
     assert_eq!(user.fails(&["plugins", "allow", "aht21"]).1, "not-found");
     let said = user.says(&["plugins", "allow", "aht20"]);
     assert!(said.contains("aht20 may now reach the I²C address 0x38"), "{said}");

@@ -1,12 +1,13 @@
 //! Automations with real nodes that are killed, and a real broker.
 
-use crate::{
-    alarms::measure, cluster::Cluster, common::User, machine::until, mosquitto::Mosquitto,
-};
+use crate::{alarms::measure, mosquitto::Mosquitto};
+use althing_harness::{Cluster, User};
+use althing_testing::{promise, until, until_some};
 use std::time::{Duration, Instant};
 
 const SERIES: &str = "cellar/dht22/humidity";
 const PLUG: &str = "cmnd/plug/POWER";
+const TAKEOVER_MAX: Duration = Duration::from_secs(10);
 
 /// Waits until the automation is in this state, and has recorded its action.
 async fn settles(user: &User, name: &str, state: &str) {
@@ -15,6 +16,24 @@ async fn settles(user: &User, name: &str, state: &str) {
         shown["state"] == state && shown["owes"] == false
     };
     until(state, has_settled).await;
+}
+
+/// The place of the machine that is connected to the broker.
+async fn holder_of_the_lease(cluster: &mut Cluster) -> usize {
+    let member = async || cluster.running().user.json(&["mqtt"])["member"].as_u64();
+    let holder = until_some("a member has the lease", member).await;
+    let statuses = cluster.statuses().await;
+    statuses.iter().position(|it| it.as_ref().is_some_and(|it| it["member"] == holder)).unwrap()
+}
+
+/// Another member reaches the broker only after this lease has ended, so the lease decides how long a takeover lasts.
+async fn until_the_lease_is_short(user: &User) {
+    let is_short = async || {
+        let lease =
+            user.json(&["ops", "call", "query:leases.get.v1", r#"{"name": "althing/mqtt"}"#]);
+        lease["lease"]["ttl_us"] == 5_000_000 && user.json(&["mqtt"])["state"] == "connected"
+    };
+    until("the short lease", is_short).await;
 }
 
 #[test]
@@ -34,7 +53,8 @@ fn the_key_that_signs_for_an_automation_has_its_name() {
 async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_between() {
     let (broker, mut cluster) = (Mosquitto::open().await, Cluster::of(3).await);
     let (plug, user) = (broker.witness().await, &cluster.running().user);
-    user.says(&["mqtt", "set", &broker.address()]);
+    // A switching that waited for the dead node's lease would take an hour.
+    user.says(&["mqtt", "set", &broker.address(), "--lease", "1h"]);
     measure(user, SERIES, 60.0, 3_600_000);
     let [on, off] = ["ON", "OFF"].map(|payload| format!("mqtt {PLUG} {payload}"));
     let limits = format!("automation set dry --series {SERIES} --above 65 --release 55");
@@ -50,14 +70,15 @@ async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_b
     plug.sees(PLUG, "ON").await;
     settles(user, "dry", "on").await;
 
-    let leader = cluster.leader().await;
+    let leader = holder_of_the_lease(&mut cluster).await;
+    cluster.hand_over(leader).await;
     cluster.machines[leader].kill();
     let killed = Instant::now();
     cluster.leader().await;
     let user = &cluster.running().user;
     measure(user, SERIES, 50.0, 3_600_000);
     plug.sees(PLUG, "OFF").await;
-    assert!(killed.elapsed() < Duration::from_secs(10), "{:?}", killed.elapsed());
+    promise("a switching after the leader's death", killed.elapsed(), TAKEOVER_MAX);
     settles(user, "dry", "off").await;
 
     // The dead machine is a need, and the new leader signs with the automation's key.
@@ -80,16 +101,9 @@ async fn a_sensor_at_the_broker_still_switches_after_the_node_that_received_it_i
     until("a reading", is_recorded).await;
     let on = format!("mqtt {PLUG} ON");
     user.says(&["automation", "set", "dry", "--series", &series, "--above", "65", "--on", &on]);
-    let is_short = async || {
-        let lease =
-            user.json(&["ops", "call", "query:leases.get.v1", r#"{"name": "althing/mqtt"}"#]);
-        lease["lease"]["ttl_us"] == 5_000_000 && user.json(&["mqtt"])["state"] == "connected"
-    };
-    until("the short lease", is_short).await;
+    until_the_lease_is_short(user).await;
 
-    let holder = user.json(&["mqtt"])["member"].clone();
-    let statuses = cluster.statuses().await;
-    let place = statuses.iter().flatten().position(|it| it["member"] == holder).unwrap();
+    let place = holder_of_the_lease(&mut cluster).await;
     cluster.machines[place].kill();
     let killed = Instant::now();
     let has_switched = async || {
@@ -97,5 +111,5 @@ async fn a_sensor_at_the_broker_still_switches_after_the_node_that_received_it_i
         plug.count(PLUG) > 0
     };
     until("the plug's message", has_switched).await;
-    assert!(killed.elapsed() < Duration::from_secs(10), "{:?}", killed.elapsed());
+    promise("a switching after the death of the broker's client", killed.elapsed(), TAKEOVER_MAX);
 }

@@ -1,6 +1,6 @@
 //! `althing readings import`, from the file to the history and back.
 
-use crate::common::User;
+use althing_harness::User;
 use serde_json::{Value, json};
 use std::{
     fs,

@@ -1,6 +1,6 @@
 //! `althing credentials` and `althing mqtt`. The tests with a broker are in `crates/features/mqtt`.
 
-use crate::common::{User, until};
+use althing_harness::{User, until};
 use std::{fs, net::TcpListener};
 
 #[test]

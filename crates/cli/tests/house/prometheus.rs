@@ -1,6 +1,6 @@
 //! Debian's Prometheus scrapes the readings of a node.
 
-use crate::common::{User, until};
+use althing_harness::{User, until};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,

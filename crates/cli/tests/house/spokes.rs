@@ -1,13 +1,13 @@
 //! A hub and a spoke, each with the three lines of `[cluster]` and no other address.
 
-use crate::common::{PATIENCE, Ran, User, shared::share, until};
-use crate::network::{Network, address};
+use althing_harness::{Network, Ran, User, network::address, until};
+use althing_testing::PATIENCE;
+use althing_testing::checkout;
 use serde_json::Value;
 use std::{
     fs::{self, File},
     io::{Read as _, Write as _},
     net::TcpStream,
-    path::{Path, PathBuf},
     process::{Child, Command},
 };
 
@@ -100,14 +100,7 @@ impl<'a> Host<'a> {
     /// Installs one shipped plugin as `cargo xtask guests` built it. The node would take minutes to build all.
     fn give_plugin(&self) {
         self.user.says(&["init"]);
-        let shipped = fs::read_dir(root().join("packages/plugins"))
-            .unwrap()
-            .map(|entry| entry.unwrap().path());
-        let names = shipped.map(|path| format!("{}\n", path.file_stem().unwrap().display()));
-        self.user.write("data/plugins/installed-once", &names.collect::<String>());
-        let built = root().join("target/plugins/bme280.wasm");
-        fs::copy(built, self.user.path("data/plugins/bme280.wasm")).unwrap();
-        share("plugins/compiled", &self.user.path("data/compiled-plugins"));
+        self.user.give_sensor();
     }
 
     /// Runs the command that `althing status` of `spoke` names, and gives it.
@@ -140,10 +133,6 @@ impl Drop for Host<'_> {
             eprintln!("a node said:\n{}", self.said());
         }
     }
-}
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
 }
 
 /// The whole answer to a plain request. `head` is its first line and more headers.
@@ -263,7 +252,7 @@ fn a_spoke_without_a_board_names_the_missing_line() {
     spoke.until_it_says(&["status"], "This machine has no board");
     assert!(!hub.said().contains("board.kind") && !hub.says(&["status"]).contains("no board"));
 
-    let file = root().join("target/plugins/bme280.wasm");
+    let file = checkout().join("target/plugins/bme280.wasm");
     let said = hub.says(&["plugins", "install", file.to_str().unwrap()]);
     assert!(said.contains("--board linux") && !said.contains("within a second"), "{said}");
     assert!(hub.json(&["status"]).to_string().contains("the plugin bme280 does not run"));

@@ -1,6 +1,6 @@
 //! Three voters with boards, and a hub outside Raft that follows their log.
 
-use crate::common::{Running, User, until};
+use althing_harness::{Running, User, until};
 use serde_json::Value;
 
 /// A node that other machines could reach, if there were any.
@@ -21,7 +21,7 @@ fn voter(name: &str, founder: Option<&User>) -> (User, Running) {
     machine.give_sensor();
     let config = format!(
         "[cluster]\nrole = \"voter\"\nnode_id = \"{name}\"\n[board]\nkind = \"simulated\"\n\
-         [polling]\ninterval_seconds = 1\n"
+         [polling]\ninterval_seconds = 1\n[timings]\nhandover_seconds = 1\n"
     );
     machine.write("data/config/host.toml", &config);
     let mut node = machine.start(&[&["up"], &REACHED[..]].concat());

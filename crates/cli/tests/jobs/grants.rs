@@ -1,7 +1,7 @@
 //! The roles for jobs and leases, and the grant for a result.
 
-use crate::{House, common::User};
 use althing_client::{Client, Endpoint, generate};
+use althing_harness::{House, User};
 use althing_protocol::{Error, Kind, Result, jobs, limits::LEASE_US_MAX, v1};
 
 #[test]

@@ -1,6 +1,6 @@
 //! Writes under a lease, and the followers of the log that must see them.
 
-use crate::{House, common::User};
+use althing_harness::{House, User};
 use serde_json::{Value, json};
 
 /// For a test in which a lease must first hold and then run out. If the machine was too slow for a lease of

@@ -1,10 +1,7 @@
 //! `althing lock` and the processes below it.
 
-use crate::{
-    House,
-    common::{Ran, User, until},
-    leases::with_growing_ttl,
-};
+use crate::leases::with_growing_ttl;
+use althing_harness::{House, Ran, User, until};
 use rustix::process::{Pid, Signal, getpgid, kill_process, kill_process_group, test_kill_process};
 use std::{
     fs,

@@ -1,10 +1,7 @@
 //! Jobs, workers, leases and the outbox by the command line, against real nodes.
-#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
-#[path = "../common/mod.rs"]
-mod common;
 mod grants;
-mod house;
 mod leases;
 mod lock;
 mod map;
@@ -14,5 +11,3 @@ mod queue;
 mod schedules;
 mod tasks;
 mod workers;
-
-use house::House;

@@ -1,6 +1,7 @@
 //! `althing job map`.
 
-use crate::{House, common::Ran, queue::working};
+use crate::queue::working;
+use althing_harness::{House, Ran};
 
 #[test]
 fn a_second_run_does_only_new_and_changed_files() {

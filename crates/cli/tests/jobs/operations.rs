@@ -1,6 +1,6 @@
 //! Jobs as extensions, the house and the metrics see them.
 
-use crate::{House, common::until};
+use althing_harness::{House, until};
 use althing_operations::text::encode_base64;
 use althing_protocol::{jobs, v1};
 use serde_json::{Value, json};

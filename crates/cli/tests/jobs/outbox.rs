@@ -1,10 +1,10 @@
 //! `--later` and `althing outbox`.
 
-use crate::House;
 use althing_client::{
     Client, Endpoint, Keystore, Options,
     outbox::{Destination, Outbox, Report},
 };
+use althing_harness::House;
 use althing_protocol::{sys, v1};
 use data_encoding::BASE64;
 use serde_json::json;

@@ -1,9 +1,6 @@
 //! `althing job`: single jobs, and the rules of the queue.
 
-use crate::{
-    House,
-    common::{Ran, User},
-};
+use althing_harness::{House, Ran, User};
 use std::{
     io::{BufRead as _, BufReader},
     process::Stdio,

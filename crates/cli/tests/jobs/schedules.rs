@@ -1,6 +1,7 @@
 //! `althing job schedule`, with this machine's table of time zones.
 
-use crate::{House, queue::working};
+use crate::queue::working;
+use althing_harness::House;
 use serde_json::Value;
 
 const HOUR_US: u64 = 3_600_000_000;

@@ -1,6 +1,6 @@
 //! Tasks, from the package to the result.
 
-use crate::House;
+use althing_harness::House;
 use std::fs;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");

@@ -1,11 +1,7 @@
 //! The manual, followed literally. The quick tier follows README.
-#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
-#[path = "../common/mod.rs"]
-mod common;
-mod page;
-
-use page::{commands, follow, pages_in, read};
+use althing_harness::page::{commands, follow, pages_in, read};
 
 macro_rules! pages {
     ($($test:ident: $page:literal,)*) => {

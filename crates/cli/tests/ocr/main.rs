@@ -1,8 +1,6 @@
 //! OCR through a real node and its worker.
-#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
-#[path = "../common/mod.rs"]
-mod common;
 mod models;
 mod pdfs;
 mod pictures;
@@ -11,7 +9,7 @@ mod samples;
 #[cfg(target_os = "linux")]
 mod worker;
 
-use common::User;
+use althing_harness::User;
 use serde_json::Value;
 use std::{fs, path::Path};
 
@@ -21,29 +19,32 @@ fn model_dir() -> &'static str {
     dir
 }
 
-impl User {
-    fn file(&self, bytes: &[u8]) -> String {
-        fs::write(self.path("sample"), bytes).unwrap();
-        self.path("sample").display().to_string()
-    }
+fn sample_file(user: &User, bytes: &[u8]) -> String {
+    fs::write(user.path("sample"), bytes).unwrap();
+    user.path("sample").display().to_string()
+}
 
-    fn ocr(&self, bytes: &[u8]) -> Value {
-        self.json(&["ocr", &self.file(bytes)])
-    }
+fn ocr(user: &User, bytes: &[u8]) -> Value {
+    user.json(&["ocr", &sample_file(user, bytes)])
+}
 
-    #[track_caller]
-    fn is_refused(&self, args: &[&str], kind: &str, words: &str) {
-        let (_, found, message) = self.fails(args);
-        assert!(found == kind && message.contains(words), "{words}? {found}: {message}");
-    }
+#[track_caller]
+fn is_refused(user: &User, args: &[&str], kind: &str, words: &str) {
+    let (_, found, message) = user.fails(args);
+    assert!(found == kind && message.contains(words), "{words}? {found}: {message}");
+}
 
-    #[track_caller]
-    fn ocr_refuses(&self, bytes: &[u8], words: &str) {
-        self.is_refused(&["ocr", &self.file(bytes)], "invalid", words);
-    }
+#[track_caller]
+fn ocr_refuses(user: &User, bytes: &[u8], words: &str) {
+    is_refused(user, &["ocr", &sample_file(user, bytes)], "invalid", words);
+}
 
-    #[track_caller]
-    fn needs_model(&self, bytes: &[u8]) {
-        self.is_refused(&["ocr", &self.file(bytes)], "conflict", "`althing models install ocr`");
-    }
+#[track_caller]
+fn needs_model(user: &User, bytes: &[u8]) {
+    is_refused(
+        user,
+        &["ocr", &sample_file(user, bytes)],
+        "conflict",
+        "`althing models install ocr`",
+    );
 }

@@ -1,10 +1,10 @@
 //! `althing models`.
 
 use crate::{
-    common::User,
-    model_dir,
+    is_refused, model_dir, ocr, sample_file,
     samples::{RECEIPT, Sample, TEXT},
 };
+use althing_harness::User;
 use althing_ocr::model::OCR;
 use serde_json::json;
 use std::{
@@ -48,10 +48,10 @@ fn is_installed(user: &User) -> bool {
 fn the_model_comes_from_a_mirror_or_a_file() {
     let (user, mirror) = (User::new(), mirror());
     let _node = user.up();
-    user.is_refused(&install(&format!("{mirror}/gone")), "unavailable", "404");
-    user.is_refused(&install(&format!("{mirror}/endless")), "invalid", "SHA-256");
-    user.is_refused(&install(&user.file(b"other")), "invalid", "no file of the model");
-    user.is_refused(&install(user.path("").to_str().unwrap()), "not-found", OCR.files[0].name);
+    is_refused(&user, &install(&format!("{mirror}/gone")), "unavailable", "404");
+    is_refused(&user, &install(&format!("{mirror}/endless")), "invalid", "SHA-256");
+    is_refused(&user, &install(&sample_file(&user, b"other")), "invalid", "no file of the model");
+    is_refused(&user, &install(user.path("").to_str().unwrap()), "not-found", OCR.files[0].name);
     for from in [format!("{mirror}/moved/"), format!("{}/{}", model_dir(), OCR.files[1].name)] {
         assert!(!is_installed(&user));
         assert!(user.says(&install(&from)).contains("licence: Apache-2.0"));
@@ -70,7 +70,7 @@ fn the_node_checks_the_hashes_too() {
         json!({"name": "a", "size": 2})
     });
     let input = json!({"name": "ocr", "uploads": uploads}).to_string();
-    user.is_refused(&["ops", "call", "action:models.install.v1", &input], "invalid", "SHA-256");
+    is_refused(&user, &["ops", "call", "action:models.install.v1", &input], "invalid", "SHA-256");
     assert!(!is_installed(&user));
 }
 
@@ -90,5 +90,5 @@ fn a_member_that_joins_later_reads_with_the_model_of_the_realm() {
         &format!("key:{}", tokens["tokens"][0]["key"].as_str().unwrap()),
         "*/*",
     ]);
-    assert_eq!(member.ocr(&Sample::of(RECEIPT).picture(image::ImageFormat::Png))["text"], TEXT);
+    assert_eq!(ocr(&member, &Sample::of(RECEIPT).picture(image::ImageFormat::Png))["text"], TEXT);
 }

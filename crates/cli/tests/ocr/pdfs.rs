@@ -1,9 +1,10 @@
 //! PDFs, on a node without the model.
 
 use crate::{
-    common::User,
+    is_refused, needs_model, ocr, ocr_refuses, sample_file,
     samples::{RECEIPT, Sample, TEXT, scan, stream},
 };
+use althing_harness::User;
 use althing_ocr::limits::{ATTACHMENTS_BYTES_MAX, ATTACHMENTS_MAX, PAGE_LINES_MAX};
 use rand::{RngExt, SeedableRng, rngs::StdRng};
 use serde_json::json;
@@ -13,17 +14,17 @@ fn only_a_sound_text_layer_needs_no_model() {
     let user = User::new();
     let _node = user.up();
     for degrees in [0.0, 90.0, -90.0, 175.0] {
-        let read = user.ocr(&Sample::turned(degrees).pdf());
+        let read = ocr(&user, &Sample::turned(degrees).pdf());
         assert_eq!([&read["text"], &read["model"]], [TEXT, "none"]);
         assert_eq!(read["pages"][0]["rotation"], degrees);
     }
-    let bold = user.ocr(&Sample::of(&format!("{RECEIPT} 1 0 0 1 0.3 0 cm {RECEIPT}")).pdf());
+    let bold = ocr(&user, &Sample::of(&format!("{RECEIPT} 1 0 0 1 0.3 0 cm {RECEIPT}")).pdf());
     let place = json!({"x": 110.0, "y": 81.5, "width": 19.5, "height": 11.0});
     let total = json!({"text": "5,85", "page": 1, "row": 2, "box": place, "confidence": 1.0});
     assert_eq!(bold["lines"][4], total);
-    assert_eq!(user.ocr(&Sample::of("").pdf())["text"], "");
-    user.needs_model(&Sample::scrambled(0xe000).pdf());
-    user.needs_model(&scan());
+    assert_eq!(ocr(&user, &Sample::of("").pdf())["text"], "");
+    needs_model(&user, &Sample::scrambled(0xe000).pdf());
+    needs_model(&user, &scan());
 }
 
 #[test]
@@ -31,22 +32,22 @@ fn a_file_comes_by_path_or_in_base64_and_each_way_needs_its_grants() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);
     let pdf = Sample::of(RECEIPT).pdf();
-    user.says(&["capsule", "put", &user.file(&pdf), "/a.pdf"]);
+    user.says(&["capsule", "put", &sample_file(&user, &pdf), "/a.pdf"]);
     assert_eq!(user.says(&["ocr", "--capsule", "a.pdf"]), TEXT);
-    user.is_refused(&["ops", "call", "query:ai.ocr.v1", "{}"], "invalid", "exactly one");
+    is_refused(&user, &["ops", "call", "query:ai.ocr.v1", "{}"], "invalid", "exactly one");
 
     user.write("token", user.json(&["token", "new", "guest"])["token"].as_str().unwrap());
     let (url, token) = (said["address"].as_str().unwrap(), user.path("token"));
     let guest = ["--url", url, "--token-file", token.to_str().unwrap()];
     let input = json!({"data_base64": data_encoding::BASE64.encode(&pdf)}).to_string();
     let inline = [guest, ["ops", "call", "query:ai.ocr.v1", &input]].concat();
-    user.is_refused(&inline, "denied", "node/ocr");
+    is_refused(&user, &inline, "denied", "node/ocr");
     user.says(&["grant", "guest", "node/ocr"]);
     assert_eq!(user.json(&inline)["text"], TEXT);
     user.says(&["grant", "guest", "sys/seal", "--prefix", "/.althing/scratch"]);
-    assert_eq!(user.says(&[&guest[..], &["ocr", &user.file(&pdf)]].concat()), TEXT);
+    assert_eq!(user.says(&[&guest[..], &["ocr", &sample_file(&user, &pdf)]].concat()), TEXT);
     // The cache has this file by now.
-    user.is_refused(&[&guest[..], &["ocr", "--capsule", "/a.pdf"]].concat(), "denied", "sys/get");
+    is_refused(&user, &[&guest[..], &["ocr", "--capsule", "/a.pdf"]].concat(), "denied", "sys/get");
 }
 
 #[test]
@@ -54,10 +55,10 @@ fn no_page_of_a_long_pdf_is_dropped_silently() {
     let user = User::new();
     let _node = user.up();
     let pages = (1..=500).map(|n| stream("", &format!("BT /F 9 Tf 9 9 Td (Page {n}) Tj ET")));
-    let file = user.file(&Sample { pages: pages.collect(), ..Sample::default() }.pdf());
-    user.is_refused(&["ocr", &file], "invalid", "has 500 pages");
+    let file = sample_file(&user, &Sample { pages: pages.collect(), ..Sample::default() }.pdf());
+    is_refused(&user, &["ocr", &file], "invalid", "has 500 pages");
     for range in ["0", "501", "3-2", "1-51"] {
-        user.is_refused(&["ocr", &file, "--pages", range], "invalid", "500");
+        is_refused(&user, &["ocr", &file, "--pages", range], "invalid", "500");
     }
     assert_eq!(user.json(&["ocr", &file, "--pages", "451-"])["pages"][49]["number"], 500);
     let end = user.json(&["ocr", &file, "--pages", "499-600"]);
@@ -79,12 +80,12 @@ fn with_attachments(count: usize, xml: &str) -> Vec<u8> {
 fn embedded_xml_comes_along_within_limits() {
     let user = User::new();
     let _node = user.up();
-    let read = user.ocr(&with_attachments(1, "\u{feff}<a>ä</a>"));
+    let read = ocr(&user, &with_attachments(1, "\u{feff}<a>ä</a>"));
     assert_eq!(read["attachments"], json!([{"name": "bill.xml", "text": "<a>ä</a>"}]));
-    user.ocr_refuses(&with_attachments(ATTACHMENTS_MAX + 1, "<a/>"), "embeds more");
-    user.ocr_refuses(&with_attachments(1, &"a".repeat(ATTACHMENTS_BYTES_MAX + 1)), "embeds more");
+    ocr_refuses(&user, &with_attachments(ATTACHMENTS_MAX + 1, "<a/>"), "embeds more");
+    ocr_refuses(&user, &with_attachments(1, &"a".repeat(ATTACHMENTS_BYTES_MAX + 1)), "embeds more");
     // JSON takes six bytes for each of these.
-    user.ocr_refuses(&with_attachments(1, &"\u{1}".repeat(3 << 20)), "too much text");
+    ocr_refuses(&user, &with_attachments(1, &"\u{1}".repeat(3 << 20)), "too much text");
 }
 
 #[test]
@@ -94,12 +95,12 @@ fn locked_cut_and_overfull_pdfs_are_refused() {
     let key = "ab".repeat(32);
     let objects = vec![format!("<< /Filter /Standard /V 1 /R 2 /P -4 /O <{key}> /U <{key}> >>")];
     let trailer = format!("/Encrypt 4 0 R /ID [<{key}> <{key}>]");
-    user.ocr_refuses(&Sample { objects, trailer, ..Sample::of(RECEIPT) }.pdf(), "locked");
-    user.ocr_refuses(&Sample::of(RECEIPT).pdf()[..500], "cut short");
+    ocr_refuses(&user, &Sample { objects, trailer, ..Sample::of(RECEIPT) }.pdf(), "locked");
+    ocr_refuses(&user, &Sample::of(RECEIPT).pdf()[..500], "cut short");
     let pages = vec![stream("", RECEIPT), stream("/Filter /ASCIIHexDecode", "no hex")];
-    user.ocr_refuses(&Sample { pages, ..Sample::default() }.pdf(), "page 2: is damaged");
+    ocr_refuses(&user, &Sample { pages, ..Sample::default() }.pdf(), "page 2: is damaged");
     let lines = format!("BT /F 1 Tf {} ET", "0 1 Td (a) Tj ".repeat(PAGE_LINES_MAX + 1));
-    user.ocr_refuses(&Sample { height: Some(11_000), ..Sample::of(&lines) }.pdf(), "10001 lines");
+    ocr_refuses(&user, &Sample { height: Some(11_000), ..Sample::of(&lines) }.pdf(), "10001 lines");
 }
 
 #[test]
@@ -114,9 +115,9 @@ fn random_damage_never_looks_like_a_fault_of_the_node() {
         for _ in 0..8 {
             bytes[random.random_range(0..1000)] = random.random();
         }
-        let ran = user.run(&["ocr", &user.file(&bytes), "--json"]);
+        let ran = user.run(&["ocr", &sample_file(&user, &bytes), "--json"]);
         let is_refusal = ran.err.contains("\"invalid\"") || ran.err.contains("models install");
         assert!(ran.code == 0 || is_refusal, "seed {seed}: {ran:?}");
     }
-    assert_eq!(user.ocr(&files[0])["text"], TEXT);
+    assert_eq!(ocr(&user, &files[0])["text"], TEXT);
 }

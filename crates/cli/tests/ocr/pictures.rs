@@ -1,10 +1,10 @@
 //! Pixels, read by the real model.
 
 use crate::{
-    common::User,
-    model_dir,
+    model_dir, needs_model, ocr, ocr_refuses,
     samples::{PICTURE, RECEIPT, Sample, TEXT, scan, scan_in},
 };
+use althing_harness::User;
 use image::ImageFormat::{Jpeg, Png, WebP};
 use serde_json::Value;
 
@@ -23,18 +23,18 @@ fn pictures_are_turned_upright_and_read_in_rows() {
     let _node = user.up();
     user.says(&["models", "install", "ocr", "--from", model_dir()]);
     for (degrees, format) in [(7.0, Jpeg), (90.0, Png), (175.0, WebP), (-90.0, Jpeg)] {
-        is_receipt(&user.ocr(&Sample::turned(degrees).picture(format)), degrees);
+        is_receipt(&ocr(&user, &Sample::turned(degrees).picture(format)), degrees);
     }
     // Orientation 2 says that the pixels are mirrored.
     let exif =
         b"\xff\xe1\0\x22Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x02\0\0\0\0\0\0";
     let mirrored = Sample::of(&format!("-1 0 0 1 150 0 cm {RECEIPT}")).picture(Jpeg);
-    is_receipt(&user.ocr(&[&mirrored[..2], exif, &mirrored[2..]].concat()), 0.0);
-    assert_eq!(user.ocr(&Sample::of("").picture(Jpeg))["text"], "");
+    is_receipt(&ocr(&user, &[&mirrored[..2], exif, &mirrored[2..]].concat()), 0.0);
+    assert_eq!(ocr(&user, &Sample::of("").picture(Jpeg))["text"], "");
 
     // The rows cross the seam between two tiles of the detector.
     let long = Sample::of(&format!("{RECEIPT} 1 0 0 1 0 45 cm ").repeat(10));
-    let read = user.ocr(&Sample { height: Some(560), ..long }.picture(Png));
+    let read = ocr(&user, &Sample { height: Some(560), ..long }.picture(Png));
     assert_eq!(read["text"], [TEXT; 10].join("\n"));
 }
 
@@ -45,7 +45,7 @@ fn the_files_of_phones_and_scanners_are_read() {
     user.says(&["models", "install", "ocr", "--from", model_dir()]);
     // Pillow wrote the pages: black and white as a fax, grey and turned, and in colour as a JPEG.
     for (file, pages) in [(HEIC, 1), (include_bytes!("pages.tiff"), 3)] {
-        let read = user.ocr(file);
+        let read = ocr(&user, file);
         assert_eq!(read["page_count"], pages);
         let totals =
             read["text"].as_str().unwrap().split("\n\n").filter(|page| page.contains("38.50"));
@@ -58,13 +58,13 @@ fn the_pixels_of_a_pdf_overrule_a_wrong_text_layer_even_in_the_cache() {
     let user = User::new();
     let _node = user.up();
     let shifted = Sample::scrambled(0x22).pdf();
-    assert_ne!(user.ocr(&shifted)["text"], TEXT);
+    assert_ne!(ocr(&user, &shifted)["text"], TEXT);
     user.says(&["models", "install", "ocr", "--from", model_dir()]);
-    is_receipt(&user.ocr(&shifted), 0.0);
-    assert_eq!(user.ocr(&scan())["text"], format!("{TEXT}\nScanned"));
-    assert_eq!(user.ocr(&Sample::turned(90.0).pdf())["pages"][0]["source"], "text");
+    is_receipt(&ocr(&user, &shifted), 0.0);
+    assert_eq!(ocr(&user, &scan())["text"], format!("{TEXT}\nScanned"));
+    assert_eq!(ocr(&user, &Sample::turned(90.0).pdf())["pages"][0]["source"], "text");
     user.says(&["models", "remove", "ocr"]);
-    user.needs_model(&scan());
+    needs_model(&user, &scan());
 }
 
 #[test]
@@ -79,13 +79,13 @@ fn the_hidden_text_of_a_scan_counts_only_without_the_model() {
     ]
     .map(|content| scan_in(&content));
     for scan in &scans {
-        let read = user.ocr(scan);
+        let read = ocr(&user, scan);
         assert_eq!(read["text"], TEXT.replace("5,85", "5,35"));
         assert_eq!(read["lines"][0]["confidence"], 0.0);
     }
     user.says(&["models", "install", "ocr", "--from", model_dir()]);
     for scan in &scans {
-        is_receipt(&user.ocr(scan), 0.0);
+        is_receipt(&ocr(&user, scan), 0.0);
     }
 }
 
@@ -93,16 +93,16 @@ fn the_hidden_text_of_a_scan_counts_only_without_the_model() {
 fn unreadable_pictures_get_a_reason_and_a_remedy() {
     let user = User::new();
     let _node = user.up();
-    user.ocr_refuses(b"", "sample: is empty");
-    user.ocr_refuses(b"hello", "no JPEG, PNG, WebP, HEIC, TIFF or PDF");
-    user.ocr_refuses(&HEIC[..500], "damaged");
-    user.ocr_refuses(b"II*\0\x08\0\0\0", "damaged");
-    user.ocr_refuses(&Sample::of(RECEIPT).picture(Png)[..500], "damaged");
+    ocr_refuses(&user, b"", "sample: is empty");
+    ocr_refuses(&user, b"hello", "no JPEG, PNG, WebP, HEIC, TIFF or PDF");
+    ocr_refuses(&user, &HEIC[..500], "damaged");
+    ocr_refuses(&user, b"II*\0\x08\0\0\0", "damaged");
+    ocr_refuses(&user, &Sample::of(RECEIPT).picture(Png)[..500], "damaged");
     let mut jpeg = Sample::of(RECEIPT).picture(Jpeg);
-    user.ocr_refuses(&jpeg[..jpeg.len() / 2], "cut short");
+    ocr_refuses(&user, &jpeg[..jpeg.len() / 2], "cut short");
     // Phones append a video to a photo.
-    user.needs_model(&[&jpeg[..], b"video"].concat());
+    needs_model(&user, &[&jpeg[..], b"video"].concat());
     let frame = jpeg.windows(2).position(|marker| marker == [0xff, 0xc0]).unwrap();
     jpeg[frame + 5..frame + 9].fill(0xf0);
-    user.ocr_refuses(&jpeg, "61680 x 61680 pixels");
+    ocr_refuses(&user, &jpeg, "61680 x 61680 pixels");
 }

@@ -1,9 +1,10 @@
 //! A node whose program `althing-models` is missing or outdated.
 
 use crate::{
-    common::{Running, User, until},
+    is_refused, sample_file,
     samples::{RECEIPT, Sample, TEXT},
 };
+use althing_harness::{Running, User, until};
 use std::{
     fs,
     os::unix::fs::{PermissionsExt as _, symlink},
@@ -20,11 +21,11 @@ fn without_program(user: &User) -> (Running, PathBuf) {
 fn each_fault_of_the_program_is_named_and_a_receipt_waits_for_the_remedy() {
     let user = User::new();
     let (_node, program) = without_program(&user);
-    let file = user.file(&Sample::of(RECEIPT).pdf());
-    let refuses = |words| user.is_refused(&["ocr", &file], "conflict", words);
+    let file = sample_file(&user, &Sample::of(RECEIPT).pdf());
+    let refuses = |words| is_refused(&user, &["ocr", &file], "conflict", words);
     refuses("althing-models is missing");
     refuses("correct ai.program");
-    user.is_refused(&["ai", "embed", "bread"], "conflict", "althing-models is missing");
+    is_refused(&user, &["ai", "embed", "bread"], "conflict", "althing-models is missing");
     assert!(user.says(&["models", "list"]).contains("althing-models is missing"));
     fs::write(&program, "#!/bin/sh\necho 'althing-models, interface 0'\n").unwrap();
     refuses("althing-models does not start");
@@ -53,10 +54,10 @@ fn the_remedy_for_a_missing_program_names_the_model_that_the_work_needs() {
     fs::hard_link(&user.binary, &alone).unwrap();
     user.binary = alone;
     let _node = user.up_with(&[]);
-    let file = user.file(&Sample::of(RECEIPT).pdf());
+    let file = sample_file(&user, &Sample::of(RECEIPT).pdf());
     let remedy = |model: &str| format!("run `althing models install {model}` on that machine");
-    user.is_refused(&["ocr", &file], "conflict", &remedy("ocr"));
-    user.is_refused(&["search", "bread"], "conflict", &remedy("embeddings"));
-    user.is_refused(&["ai", "embed", "bread"], "conflict", &remedy("embeddings"));
+    is_refused(&user, &["ocr", &file], "conflict", &remedy("ocr"));
+    is_refused(&user, &["search", "bread"], "conflict", &remedy("embeddings"));
+    is_refused(&user, &["ai", "embed", "bread"], "conflict", &remedy("embeddings"));
     assert!(user.says(&["models", "list"]).contains(&remedy("NAME")));
 }

@@ -1,9 +1,10 @@
 //! The worker's process, seen through `/proc`.
 
 use crate::{
-    common::{Ran, Running, User, until},
+    ocr, ocr_refuses, sample_file,
     samples::{RECEIPT, Sample, TEXT, stream},
 };
+use althing_harness::{Ran, Running, User, until};
 use rustix::process::{Pid, Resource, Rlimit, Signal, getpriority_process, kill_process, prlimit};
 use std::{fs, process::Child};
 
@@ -29,22 +30,39 @@ fn occupy(user: &User, node: &Running) -> (Child, Pid) {
     };
     let objects = (5..15).map(form).collect();
     let endless = Sample { objects, resources: "/XObject << /X 4 0 R >>", ..Sample::of("/X Do") };
-    let client = user.command(&["ocr", &user.file(&endless.pdf()), "--json"]).spawn().unwrap();
+    let client =
+        user.command(&["ocr", &sample_file(user, &endless.pdf()), "--json"]).spawn().unwrap();
     let is_busy =
         |pid: &Pid| stat(*pid).is_some_and(|fields| fields[11].parse::<u64>().unwrap() > 5);
     (client, until("a busy worker", || worker_of(node).filter(is_busy)))
 }
 
 #[test]
+fn the_worker_has_the_lowest_priority_unless_a_setting_gives_it_another() {
+    let mut user = User::new();
+    user.yields = true;
+    for (flags, niceness) in [(&[][..], 19), (&["--set", "ai.ocr_niceness=18"], 18)] {
+        let (node, _) = user.up_with(flags);
+        // The test waits for no result: at this priority, the worker gets little time.
+        let file = sample_file(&user, &Sample::turned(niceness.into()).pdf());
+        let mut client = user.command(&["ocr", &file]).spawn().unwrap();
+        until(&format!("a worker with the nice value {niceness}"), || {
+            worker_of(&node).filter(|worker| getpriority_process(Some(*worker)) == Ok(niceness))
+        });
+        client.kill().unwrap();
+        client.wait().unwrap();
+    }
+}
+
+#[test]
 fn the_cache_needs_no_worker_and_a_bomb_ends_only_the_worker() {
     let user = User::new();
     let node = user.up();
-    let first = user.ocr(&Sample::of(RECEIPT).pdf());
+    let first = ocr(&user, &Sample::of(RECEIPT).pdf());
     let worker = worker_of(&node).unwrap();
-    assert_eq!(getpriority_process(Some(worker)), Ok(19));
     kill_process(worker, Signal::KILL).unwrap();
     until("the worker's end", || stat(worker).is_none().then_some(()));
-    assert_eq!(user.ocr(&Sample::of(RECEIPT).pdf()), first);
+    assert_eq!(ocr(&user, &Sample::of(RECEIPT).pdf()), first);
     assert_eq!(worker_of(&node), None);
 
     // Each filter makes 128 bytes 81 out of two: 4 GiB in the end. The rest are end markers.
@@ -53,8 +71,8 @@ fn the_cache_needs_no_worker_and_a_bomb_ends_only_the_worker() {
         pages: vec![stream(&filters, "81818181 06040200 8080808080>")],
         ..Sample::default()
     };
-    user.ocr_refuses(&bomb.pdf(), "memory");
-    assert_eq!(user.ocr(&Sample::turned(90.0).pdf())["text"], TEXT);
+    ocr_refuses(&user, &bomb.pdf(), "memory");
+    assert_eq!(ocr(&user, &Sample::turned(90.0).pdf())["text"], TEXT);
 }
 
 #[test]
@@ -62,10 +80,10 @@ fn an_idle_worker_ends_and_the_next_file_starts_another() {
     let user = User::new();
     let (node, _) = user.up_with(&["--set", "ai.idle_seconds=3"]);
     assert_eq!(worker_of(&node), None);
-    user.ocr(&Sample::of(RECEIPT).pdf());
+    ocr(&user, &Sample::of(RECEIPT).pdf());
     let worker = worker_of(&node).unwrap();
     until("the worker's end", || stat(worker).is_none().then_some(()));
-    assert_eq!(user.ocr(&Sample::turned(90.0).pdf())["text"], TEXT);
+    assert_eq!(ocr(&user, &Sample::turned(90.0).pdf())["text"], TEXT);
 }
 
 #[test]

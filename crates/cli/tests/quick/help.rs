@@ -1,6 +1,6 @@
 //! Reads the lists in the output of `--help`.
 
-use crate::common::User;
+use althing_harness::User;
 
 /// One command or one option.
 pub(crate) struct Item {

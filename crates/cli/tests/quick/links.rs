@@ -1,6 +1,7 @@
 //! Each link in the Markdown files leads somewhere, and an index leads to each page of the docs.
 
-use crate::page::{pages_in, read, root};
+use althing_harness::page::{pages_in, read};
+use althing_testing::checkout;
 use std::{
     collections::BTreeSet,
     fs,
@@ -22,7 +23,7 @@ fn prose(text: &str) -> impl Iterator<Item = &str> {
 
 /// The links of a page into the checkout: the file, and the anchor, which may be empty.
 fn links(page: &str) -> Vec<(PathBuf, String)> {
-    let (text, file) = (read(page), root().join(page));
+    let (text, file) = (read(page), checkout().join(page));
     let targets = prose(&text).flat_map(|line| line.split("](").skip(1));
     let targets = targets.filter_map(|rest| Some(rest.split_once(')')?.0));
     let link = |target: &str| {
@@ -61,6 +62,6 @@ fn an_index_names_each_page() {
     let named = BTreeSet::from_iter(named.map(|(file, _)| file));
     let mut pages = pages_in("docs");
     pages.retain(|page| page != "docs/README.md" && !SIGNPOSTS.contains(&page.as_str()));
-    pages.retain(|page| !named.contains(&root().join(page)));
+    pages.retain(|page| !named.contains(&checkout().join(page)));
     assert!(pages.is_empty(), "docs/README.md or, for internals, ARCHITECTURE.md lacks {pages:?}");
 }

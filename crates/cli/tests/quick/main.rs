@@ -1,32 +1,32 @@
 //! The product from end to end, once for each of its main uses. These are the tests of processes in the quick tier.
-#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod access;
-#[path = "../faults/cluster.rs"]
-mod cluster;
-#[path = "../common/mod.rs"]
-mod common;
-#[path = "../common/generated.rs"]
-mod generated;
 mod help;
 mod http;
 mod links;
-#[path = "../faults/machine.rs"]
-mod machine;
 mod mentions;
 mod model;
-#[path = "../manual/page.rs"]
-mod page;
 mod reference;
 
-use cluster::Cluster;
-use common::{User, until};
+use althing_harness::{Cluster, User, page, until};
 use serde_json::json;
 use std::fs;
 
+/// The node has the samples that README uses, as after `cargo xtask up`.
 #[test]
 fn readme() {
-    page::follow("README.md");
+    let user = User::new();
+    let node = user.up();
+    user.deploy("counter");
+    user.deploy("ledger");
+    user.says(&["config", "set", "board.kind", "simulated"]);
+    node.interrupt();
+    user.give_sensor();
+    for package in ["transforms/redact", "extensions/vault"] {
+        althing_testing::built(package);
+    }
+    page::follow_as(&user, "README.md");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,6 +1,7 @@
 //! Commands that the manual mentions exist. The commands in its `sh` blocks run in other tests.
 
-use crate::{common::User, help, page};
+use crate::help;
+use althing_harness::{User, page};
 use std::collections::HashMap;
 
 /// These texts stand behind `althing` in stored or hashed bytes. They only look like commands.

@@ -1,6 +1,7 @@
 //! The pages on commands and on the configuration follow the code.
 
-use crate::{common::User, generated::assert_current, help, page};
+use crate::help;
+use althing_harness::{User, assert_current, page};
 
 #[test]
 fn the_page_of_commands_follows_the_help() {
@@ -22,7 +23,7 @@ fn the_page_of_commands_follows_the_help() {
     }
     let (_, codes) = top.split_once("Exit codes:\n").unwrap();
     made += &format!("\n## Exit codes\n\n```text\n{}\n```\n", codes.trim_end());
-    assert_current("docs/reference/commands.md", "reference", &made);
+    assert_current("docs/reference/commands.md", "quick reference", &made);
 }
 
 /// A sentence with the subcommands of `command`, or nothing.
@@ -39,7 +40,7 @@ fn the_page_of_the_configuration_follows_host_toml() {
     let file = page::read("crates/node/src/host.toml");
     // The first paragraph is about the file itself.
     let made: String = file.split("\n\n").skip(1).map(section).collect();
-    assert_current("docs/reference/configuration.md", "reference", &made);
+    assert_current("docs/reference/configuration.md", "quick reference", &made);
 }
 
 /// One section of host.toml. A comment explains the header or all the keys that follow it.

@@ -2,8 +2,6 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
 mod client;
-#[path = "../common/mod.rs"]
-mod common;
 mod generator;
 #[path = "../faults/outside/ai/server.rs"]
 mod model;
@@ -14,24 +12,18 @@ mod tourist;
 #[path = "../../templates/extension/rust/src/lib.rs"]
 mod template;
 
+use althing_harness::User;
 use althing_sdk::extension::Limits;
-use common::User;
+use althing_testing::checkout;
 use serde_json::json;
-use std::{
-    env, fs,
-    path::{Path, PathBuf},
-};
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
-}
+use std::{env, fs};
 
 #[test]
 fn the_types_follow_the_registry() {
     let user = User::new();
     let _node = user.up();
     let made = generator::module(&user.json(&["ops", "call", "query:operation.list.v1"]));
-    let file = root().join("sdk/rust/src/extension/ops.rs");
+    let file = checkout().join("sdk/rust/src/extension/ops.rs");
     if env::var_os("ALTHING_BLESS").is_some() {
         althing_packaging::write_if_changed(&file, made.as_bytes()).unwrap();
     }

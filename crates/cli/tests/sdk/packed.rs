@@ -1,10 +1,8 @@
 //! A guest builds from the packed crate alone, and runs on a node.
 
-use crate::{
-    common::{User, shared::share, until},
-    model::ModelServer,
-    root, tourist,
-};
+use crate::{model::ModelServer, tourist};
+use althing_harness::{User, share_rust_builds, until};
+use althing_testing::checkout;
 use serde_json::{Value, json};
 use std::{
     env, fs,
@@ -21,7 +19,7 @@ fn run(command: &mut Command) {
 fn unpack_sdk(user: &User, sdk: &Path) {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["package", "--no-verify", "--allow-dirty", "--exclude-lockfile", "--offline"]);
-    run(cargo.arg("--target-dir").arg(user.path("")).current_dir(root().join("sdk/rust")));
+    run(cargo.arg("--target-dir").arg(user.path("")).current_dir(checkout().join("sdk/rust")));
     let packed = user.path(concat!("package/althing-sdk-", env!("CARGO_PKG_VERSION"), ".crate"));
     fs::create_dir_all(sdk).unwrap();
     // With the fixed times of the archive, cargo would take changed files for unchanged ones.
@@ -41,9 +39,9 @@ fn project(user: &User) -> PathBuf {
     fs::write(dir.join("src/lib.rs"), include_str!("tourist/lib.rs")).unwrap();
     fs::write(dir.join("src/tour.rs"), include_str!("tourist/tour.rs")).unwrap();
     fs::write(dir.join("src/filing.rs"), filing()).unwrap();
-    fs::copy(root().join("packages/extensions/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
+    fs::copy(checkout().join("packages/extensions/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
     // Not in the folder of the guests: they have other compiler flags, and would all be built anew.
-    share("guests/authors", &dir.join("build/cargo"));
+    share_rust_builds(&dir);
     dir
 }
 

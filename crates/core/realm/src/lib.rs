@@ -17,6 +17,7 @@ pub mod api;
 mod apply;
 mod audit;
 mod authors;
+pub mod background;
 mod backlog;
 mod backup;
 mod checked;

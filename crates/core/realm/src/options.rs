@@ -3,7 +3,7 @@
 use crate::Identity;
 use althing_protocol::{PublicKey, v1};
 use althing_sandbox::{Backend, Reservation};
-use std::path::PathBuf;
+use std::{path::PathBuf, time::Duration};
 
 /// How a node runs a realm.
 #[derive(Clone, Debug)]
@@ -44,6 +44,9 @@ pub struct Options {
     pub guest_reservation: Reservation,
     /// A query of a guest may take this long, in milliseconds.
     pub query_deadline_ms: u64,
+    /// How long a voter of higher priority must be healthy before it gets the leadership. This keeps a flapping node
+    /// from taking the leadership each time.
+    pub handover_after: Duration,
     /// For an observer that runs no entry: the keys that it keeps, by their prefixes.
     pub light: Option<Vec<Vec<u8>>>,
 }
@@ -69,6 +72,7 @@ impl Options {
             guest_pooling: true,
             guest_reservation: Reservation::Auto,
             query_deadline_ms: 5_000,
+            handover_after: Duration::from_secs(10),
             light: None,
         }
     }

@@ -17,8 +17,6 @@ use tokio::sync::oneshot;
 const WAITING_MAX: usize = 1_024;
 /// The most threads on any machine.
 const THREADS_MAX: usize = 16;
-/// The nice value of background threads: 0 is the normal priority, 19 the lowest.
-const NICENESS: i32 = 10;
 
 /// Is called with the time for which it waited.
 type Job = Box<dyn FnOnce(Duration) + Send>;
@@ -126,7 +124,7 @@ impl Shared {
     }
 
     fn work(&self) {
-        yield_to_others();
+        crate::background::yield_to_others();
         loop {
             let mut waiting = self.waiting.lock();
             self.changed.wait_while(&mut waiting, |it| it.jobs.is_empty() && !it.is_closed);
@@ -138,15 +136,6 @@ impl Shared {
                 tracing::error!("a query panicked: a defect");
             }
         }
-    }
-}
-
-/// Lowers the priority of the calling thread. Threads that it spawns later inherit the priority.
-pub(crate) fn yield_to_others() {
-    // On other systems, this call would affect the whole process.
-    #[cfg(target_os = "linux")]
-    if let Err(error) = rustix::process::setpriority_process(None, NICENESS) {
-        tracing::debug!(%error, "priority of a thread");
     }
 }
 

@@ -14,8 +14,8 @@
 //! The file is written only after the image was accepted and has started. So an intact cached image needs no second
 //! inspection or trial start.
 
-use crate::{Halt, functions, meter};
-use althing_protocol::{Hash, SEMANTICS};
+use crate::{Halt, claim::Claim, functions, meter};
+use althing_protocol::{Hash, SEMANTICS, if_exists};
 use std::{
     fs::{self, File},
     hash::{Hash as _, Hasher},
@@ -148,6 +148,11 @@ impl Cache {
         found
     }
 
+    /// Waits until no other compiler works on the guest `hash`. Without a claim, two may only do the same work.
+    pub(crate) fn claim(&self, hash: &Hash) -> Option<Claim> {
+        Claim::take(self.path(&self.name(&hash.0), "claim")).ok()
+    }
+
     /// Keeps `compiled`, whose image may be in a `draft` already. A failure costs the next start a compilation, and is
     /// only logged.
     pub(crate) fn put(
@@ -192,6 +197,11 @@ impl Cache {
         Some(records)
     }
 
+    /// The time at which the records of compiled functions were last replaced.
+    pub(crate) fn functions_changed(&self) -> Option<SystemTime> {
+        fs::metadata(self.path(&self.name(functions::MAGIC), "functions")).ok()?.modified().ok()
+    }
+
     /// Replaces the stored records of compiled functions.
     pub(crate) fn keep_functions(&self, records: &[u8]) {
         let name = self.name(functions::MAGIC);
@@ -222,7 +232,8 @@ impl Cache {
         let mut entries = Vec::new();
         for entry in fs::read_dir(&self.dir)? {
             let entry = entry?;
-            let metadata = entry.metadata()?;
+            // Another process may have finished its draft meanwhile.
+            let Some(metadata) = if_exists(entry.metadata())? else { continue };
             entries.push((metadata.modified()?, metadata.len(), entry.path()));
         }
         entries.sort_by(|a, b| b.cmp(a));

@@ -11,9 +11,11 @@ use crate::{
     config::{self, Layout},
     fault,
     functions::{Functions, Progress, Size},
+    shared,
 };
 use althing_protocol::{Error, Hash};
 use std::{path::Path, sync::Arc};
+use tempfile::NamedTempFile;
 use wasmtime::{Module, component::Component};
 
 /// Compiles guests, or takes them from its cache.
@@ -23,6 +25,14 @@ pub struct Compiler {
     child_flags: Vec<&'static str>,
     functions: Arc<Functions>,
     cache: Option<Cache>,
+    shared: Option<Cache>,
+}
+
+/// A compiled guest.
+struct Output<T> {
+    compiled: T,
+    /// The file of its image, if a child process has written one.
+    draft: Option<NamedTempFile>,
 }
 
 impl Compiler {
@@ -51,10 +61,11 @@ impl Compiler {
             let config = config::config(options, layout, &functions);
             match config.and_then(|config| wasmtime::Engine::new(&config)) {
                 Ok(engine) => {
-                    let dir = options.cache_dir.as_ref();
-                    let cache = dir.map(|dir| Cache::open(dir, &engine)).transpose()?;
+                    let open = |dir| Cache::open(dir, &engine);
+                    let cache = options.cache_dir.as_deref().map(open).transpose()?;
+                    let shared = shared::folder().map(open).transpose()?;
                     let child_flags = child::flags(options, layout);
-                    return Ok(Self { engine, layout, child_flags, functions, cache });
+                    return Ok(Self { engine, layout, child_flags, functions, cache, shared });
                 }
                 Err(error) => failed = format!("{error:#}"),
             }
@@ -111,6 +122,42 @@ impl Compiler {
         accept: impl FnOnce(&T) -> Result<U, LoadError>,
     ) -> wasmtime::Result<Result<U, LoadError>> {
         let cache = self.cache.as_ref();
+        let Output { compiled, draft } = match &self.shared {
+            Some(shared) => self.take_or_share(shared, bytes, facts, progress)?,
+            None => self.translate(cache, bytes, progress)?,
+        };
+        let accepted = accept(&compiled);
+        if let (Some(cache), Ok(_)) = (cache, &accepted) {
+            cache.put(hash, &compiled, draft, facts);
+        }
+        Ok(accepted)
+    }
+
+    /// Takes the image of `bytes` from the cache `shared`, or compiles it for all who use that cache.
+    fn take_or_share<T: Compiled>(
+        &self,
+        shared: &Cache,
+        bytes: &[u8],
+        facts: Facts,
+        progress: &Arc<Progress>,
+    ) -> wasmtime::Result<Output<T>> {
+        let key = shared::key(bytes);
+        let _claim = shared.claim(&key);
+        if let Some((compiled, _)) = shared.get(&self.engine, &key) {
+            return Ok(Output { compiled, draft: None });
+        }
+        let Output { compiled, draft } = self.translate(Some(shared), bytes, progress)?;
+        shared.put(&key, &compiled, draft, facts);
+        Ok(Output { compiled, draft: None })
+    }
+
+    /// Runs the compiler. `cache` has the functions of earlier compilations, and room for a draft.
+    fn translate<T: Compiled>(
+        &self,
+        cache: Option<&Cache>,
+        bytes: &[u8],
+        progress: &Arc<Progress>,
+    ) -> wasmtime::Result<Output<T>> {
         let by_child = cache.filter(|_| Size::of(bytes).is_large()).and_then(|cache| {
             let draft = cache.draft().ok()?;
             let flags = &self.child_flags;
@@ -124,10 +171,6 @@ impl Compiler {
                 self.functions.during(bytes, cache, progress, || T::new(&self.engine, bytes))?
             }
         };
-        let accepted = accept(&compiled);
-        if let (Some(cache), Ok(_)) = (cache, &accepted) {
-            cache.put(hash, &compiled, draft, facts);
-        }
-        Ok(accepted)
+        Ok(Output { compiled, draft })
     }
 }

@@ -89,13 +89,20 @@ impl Functions {
         let _one = self.one.lock().unwrap_or_else(PoisonError::into_inner);
         let total = Size::of(component).functions;
         let cache = cache.filter(|_| total >= KEPT_FUNCTIONS_MIN);
+        let changed = cache.and_then(Cache::functions_changed);
         let known = cache.and_then(Cache::functions).map(|records| parse(&records));
         progress.begin(total);
         let (progress, known) = (Arc::clone(progress), known.unwrap_or_default());
         *self.run() = Run { progress, is_kept: cache.is_some(), known };
         let compiled = compile();
-        let run = std::mem::take(&mut *self.run());
+        let mut run = std::mem::take(&mut *self.run());
         if let Some(cache) = cache {
+            // Another process that shares the cache has stored its functions meanwhile.
+            if cache.functions_changed() != changed {
+                for (key, code) in parse(&cache.functions().unwrap_or_default()) {
+                    run.known.entry(key).or_insert(code);
+                }
+            }
             cache.keep_functions(&run.records());
         }
         compiled
@@ -207,6 +214,20 @@ mod tests {
             assert_eq!(during(&finds), is_kept);
             assert_eq!(progress.functions(), (2, functions));
         }
+    }
+
+    #[test]
+    fn two_compilations_that_overlap_both_keep_their_functions() {
+        let dir = tempfile::tempdir().unwrap();
+        let cache = Cache::open(dir.path(), &wasmtime::Engine::default()).unwrap();
+        let (guest, progress) = (module(KEPT_FUNCTIONS_MIN), Arc::default());
+        let (outer, inner) = (Functions::default(), Functions::default());
+        outer.during(&guest, Some(&cache), &progress, || {
+            outer.insert(&[1; KEY_BYTES], vec![1]);
+            inner
+                .during(&guest, Some(&cache), &progress, || inner.insert(&[2; KEY_BYTES], vec![2]));
+        });
+        assert_eq!(parse(&cache.functions().unwrap()).len(), 2);
     }
 
     fn run(codes: &[(u8, usize, bool)]) -> Run {

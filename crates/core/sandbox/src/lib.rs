@@ -22,6 +22,7 @@ mod cache;
 mod call;
 mod census;
 mod child;
+mod claim;
 mod compiler;
 mod config;
 mod deadline;
@@ -39,6 +40,7 @@ mod meter;
 mod options;
 pub mod placement;
 mod report;
+mod shared;
 mod signature;
 mod state;
 pub mod wasi;
@@ -59,6 +61,7 @@ pub use image::Image;
 pub use inspect::{Inspection, Kind, inspect, inspect_under};
 pub use options::{Allocation, Backend, EngineOptions, Reservation};
 pub use report::{Function, Import, Report, report};
+pub use shared::share_compiled_guests;
 
 /// Limits of the sandbox itself. They belong to the semantics: a node that allowed more would
 /// arrive at another outcome.

@@ -64,7 +64,7 @@ impl Ai {
         let runner = Arc::new(Runner {
             capsules: Arc::clone(capsules),
             runs_models: settings.run_models,
-            program: Program::at(&settings.program),
+            program: Program::new(&settings.program, settings.ocr_niceness),
             idle: Duration::from_secs(settings.idle_seconds.into()),
         });
         Ok(Arc::new(Self {

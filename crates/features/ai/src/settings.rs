@@ -2,7 +2,7 @@
 
 use crate::prompts::Endpoint;
 use althing_outbound::http;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, limits::within};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -10,6 +10,8 @@ use std::time::Duration;
 const OWN_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
 /// A prompt seldom takes more than three requests, and a member waits at most an hour for another member.
 const TIMEOUT_SECONDS_MAX: u32 = 900;
+/// The lowest priority.
+const NICENESS_MAX: u8 = 19;
 
 /// `[ai]`: the models of this node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,6 +23,8 @@ pub struct Settings {
     pub program: String,
     /// That program ends after this time without work.
     pub idle_seconds: u32,
+    /// The nice value of OCR: from 0, the priority of other programs, to 19, the lowest.
+    pub ocr_niceness: u8,
     /// The base address of an OpenAI-compatible server; empty for none.
     pub endpoint: String,
     /// The name of the language model at that server.
@@ -39,6 +43,7 @@ impl Default for Settings {
             run_models: true,
             program: String::new(),
             idle_seconds: 60,
+            ocr_niceness: NICENESS_MAX,
             endpoint: String::new(),
             model: String::new(),
             credential: String::new(),
@@ -54,6 +59,7 @@ impl Settings {
     /// # Errors
     /// `invalid`, with the key and the remedy.
     pub fn check(&self) -> Result<()> {
+        within("ai.ocr_niceness", self.ocr_niceness, 0..=NICENESS_MAX)?;
         self.to_endpoint().map(drop)
     }
 

@@ -220,7 +220,7 @@ mod tests {
         let interpreter = althing_testing::built("plugins/python");
         let options = Options {
             dir: dir.into(),
-            cache_dir: interpreter.with_file_name("compiled"),
+            cache_dir: althing_testing::compiled(),
             permission_file: dir.join("permission.toml"),
             node: "kitchen".into(),
             interval: Duration::from_secs(1),

@@ -20,6 +20,7 @@ use std::{
     collections::HashMap,
     path::PathBuf,
     sync::{Arc, OnceLock, Weak},
+    time::Duration,
 };
 use tokio::sync::{OnceCell, Semaphore, watch};
 
@@ -33,6 +34,7 @@ pub struct Extensions {
     /// Weak, because the node holds the extensions.
     running_node: OnceLock<Weak<dyn RunningNode>>,
     pub(crate) cache_dir: PathBuf,
+    pub(crate) lease_ttl: Duration,
     pub(crate) engine: OnceCell<Arc<Engine>>,
     pub(crate) compiling: Arc<Semaphore>,
     pub(crate) shared_states: Mutex<HashMap<String, Arc<SharedState>>>,
@@ -44,13 +46,20 @@ pub struct Extensions {
 }
 
 impl Extensions {
-    /// `cache_dir` is for compiled components. It is made with the first extension.
-    pub fn new(node: NodeContext, capsules: &Arc<Capsules>, cache_dir: PathBuf) -> Arc<Self> {
+    /// `cache_dir` is for compiled components. It is made with the first extension. If the node of a single instance
+    /// dies, another node waits at most `lease_ttl`.
+    pub fn new(
+        node: NodeContext,
+        capsules: &Arc<Capsules>,
+        cache_dir: PathBuf,
+        lease_ttl: Duration,
+    ) -> Arc<Self> {
         Arc::new(Self {
             node,
             capsules: Arc::clone(capsules),
             running_node: OnceLock::new(),
             cache_dir,
+            lease_ttl,
             engine: OnceCell::new(),
             compiling: Arc::new(Semaphore::new(COMPILING_MAX)),
             shared_states: Mutex::default(),

@@ -20,8 +20,6 @@ use std::{
 };
 use tokio::{select, time::sleep};
 
-/// If the node of a single instance dies, another node waits at most this long.
-const LEASE_TTL: Duration = Duration::from_secs(10);
 /// Between two tries to get the lease, the progress or the code.
 const PAUSE: Duration = Duration::from_millis(250);
 
@@ -103,8 +101,11 @@ impl InstanceLoop {
         if let Some(command) = missing_grant(node, &name) {
             return Err(Error::denied(command));
         }
-        let terms =
-            LeaseTerms { name, note: "the single instance of an extension", ttl: LEASE_TTL };
+        let terms = LeaseTerms {
+            name,
+            note: "the single instance of an extension",
+            ttl: self.extensions.lease_ttl,
+        };
         let take = node.take_lease(&terms).boxed();
         let Some(taken) = self.shared_state.ended.run_until_cancelled(take).await else {
             return Ok(());

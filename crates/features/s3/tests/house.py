@@ -63,9 +63,11 @@ def run(*command: str | Path, **env: str) -> subprocess.CompletedProcess[str]:
 
 def until(condition: Callable[[], bool]) -> None:
     deadline = time.monotonic() + 60
+    pause = 0.05
     while not condition():
         assert time.monotonic() < deadline, "the condition did not come true"
-        time.sleep(0.05)
+        time.sleep(pause)
+        pause = min(pause * 1.2, 0.5)
 
 
 def crc32(data: bytes) -> str:
@@ -141,7 +143,12 @@ class Node:
     def __init__(self, *command: str, **settings: str) -> None:
         self.home = folder()
         self.data = self.home / "data"
-        self.env = {"HOME": str(self.home), "ALTHING_DATA": str(self.data)}
+        self.env = {
+            "HOME": str(self.home),
+            "ALTHING_DATA": str(self.data),
+            "ALTHING_CACHE": str(ROOT / "target"),
+            "ALTHING_NODE_BACKGROUND_NICENESS": "0",
+        }
         settings = {"s3_listen": "127.0.0.1:0", "log": "off"} | settings
         env = self.env | {f"ALTHING_{name.upper()}": value for name, value in settings.items()}
         listen = ["--listen", "127.0.0.1:0", "--peers", "127.0.0.1:0"]

@@ -19,6 +19,9 @@ pub const PROGRAM: &str = "althing-models";
 /// an argument: a node refuses a program with another number.
 pub const GREETING: &str = "althing-models, interface 1\n";
 
+/// The variable that gives a worker for OCR its nice value. Without it, the worker takes the lowest priority.
+pub const OCR_NICENESS: &str = "ALTHING_OCR_NICENESS";
+
 /// The work of a worker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Request {

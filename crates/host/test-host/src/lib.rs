@@ -13,33 +13,13 @@ mod caller;
 mod founding;
 mod node;
 
+pub use althing_testing::{until, until_some};
 pub use caller::{OWNER, context, key};
 pub use founding::TestHost;
 pub use node::TestNode;
 
 use althing_protocol::{Kind, Result};
 use serde_json::Value;
-use std::time::{Duration, Instant};
-
-/// Generous, because other tests share the processor.
-const PATIENCE: Duration = Duration::from_secs(120);
-
-/// Asks until the answer is `Some`. Panics with `condition` if that takes too long.
-pub async fn until_some<T>(condition: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
-    let begun = Instant::now();
-    loop {
-        if let Some(answer) = ask().await {
-            return answer;
-        }
-        assert!(begun.elapsed() < PATIENCE, "{condition}: did not come to pass");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-}
-
-/// As [`until_some`], for a condition without a value.
-pub async fn until(condition: &str, mut holds: impl AsyncFnMut() -> bool) {
-    until_some(condition, async || holds().await.then_some(())).await;
-}
 
 /// The call must have failed with this kind and with `words`.
 #[track_caller]

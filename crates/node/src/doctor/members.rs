@@ -2,11 +2,9 @@
 
 use super::{counted, diagnosis::Notes};
 use crate::{house::House, names};
-use althing_protocol::SEMANTICS;
+use althing_protocol::{Build, SEMANTICS};
 use althing_realm::MemberShown;
 use std::collections::{BTreeMap, BTreeSet};
-
-const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The members, with their names for people. A stopped node does not know how they are.
 pub(super) struct Members {
@@ -64,24 +62,48 @@ fn two_voters(notes: &mut Notes, voters: u64) {
     }
 }
 
+/// The binary that a member runs.
+struct Binary {
+    member: u64,
+    build: Build,
+    /// The highest number that it knows.
+    semantics: u32,
+}
+
+impl Binary {
+    fn of(member: &MemberShown) -> Option<Self> {
+        let live = member.live.as_ref()?;
+        let build = live.version.as_ref()?.parse().ok()?;
+        Some(Self { member: member.id, build, semantics: live.semantics? })
+    }
+}
+
 pub(super) fn versions(semantics: u32, members: &Members) -> Notes {
+    // A running node checks itself, and may have another binary than the command line.
+    let binary = if members.me == 0 { "This binary" } else { "The node's binary" };
     let mut notes = Notes::new(format!(
-        "This binary is version {VERSION}. The realm runs semantics {semantics}."
+        "{binary} is version {}. The realm runs semantics {semantics}.",
+        Build::current()
     ));
     let remedy = "Start each node with the newest binary.";
     if semantics > SEMANTICS {
         let finding = format!("This binary runs only semantics {SEMANTICS}.");
         notes.find("binary-too-old", finding, remedy, None);
     }
-    let binary = |member: &MemberShown| {
-        let live = member.live.as_ref()?;
-        Some((member.id, live.version.clone()?, live.semantics?))
-    };
-    let binaries = Vec::from_iter(members.answering().filter_map(binary));
-    let kinds = BTreeSet::from_iter(binaries.iter().map(|(_, version, runs)| (version, runs)));
-    if kinds.len() > 1 {
-        let each = binaries.iter().map(|(id, version, runs)| {
-            format!("{} has version {version} with semantics {runs}", members.name(*id))
+    let binaries = Vec::from_iter(members.answering().filter_map(Binary::of));
+    let unoptimised = binaries.iter().filter(|it| it.build.is_unoptimised);
+    let unoptimised = Vec::from_iter(unoptimised.map(|it| members.name(it.member)));
+    if !unoptimised.is_empty() {
+        notes.see(format!(
+            "The binary is unoptimised on {}. `cargo build --release --package althing-cli` builds a faster one.",
+            unoptimised.join(", ")
+        ));
+    }
+    // The profile changes only the speed.
+    let sources = binaries.iter().map(|it| (it.build.version, &it.build.commit, it.semantics));
+    if BTreeSet::from_iter(sources).len() > 1 {
+        let each = binaries.iter().map(|Binary { member, build, semantics }| {
+            format!("{} has version {build} with semantics {semantics}", members.name(*member))
         });
         let finding = format!(
             "The members run different binaries: {}. An older binary lacks features, and stops at a \

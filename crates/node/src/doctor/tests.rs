@@ -85,6 +85,23 @@ fn an_upgrade_that_is_half_done_is_a_finding_and_an_older_realm_is_none() {
 }
 
 #[test]
+fn another_commit_is_a_finding_and_another_profile_is_none() {
+    let binary = |version: &str| MemberNow {
+        version: Some(version.into()),
+        semantics: Some(SEMANTICS),
+        ..MemberNow::default()
+    };
+    for (other, expected) in [
+        ("0.1.1+1a2b3c4d.unoptimised", &[][..]),
+        ("0.1.1+5e6f7a8b", &["binaries-differ"]),
+        ("0.1.0", &["binaries-differ"]),
+    ] {
+        let members = answering(["0.1.1+1a2b3c4d", other].map(binary));
+        assert_eq!(members::versions(SEMANTICS, &members).ids(), expected, "{other}");
+    }
+}
+
+#[test]
 fn a_certificate_must_last_two_more_weeks() {
     let (now_s, left_s) = (NOW_US / SECOND_US, ports::LEFT_US_MIN / SECOND_US);
     for (from_s, until_s, expected) in [

@@ -3,10 +3,12 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{HttpRequest, TestNode, line_with};
+use althing_testing::{PATIENCE, promise, until};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 use tokio::io::BufReader;
 use tokio::net::TcpStream;
+use tokio::time::timeout;
 
 type Stream = BufReader<TcpStream>;
 
@@ -125,7 +127,8 @@ async fn the_stream_ends_with_its_token_and_says_so() {
 
 #[tokio::test]
 async fn a_node_that_stops_says_so_and_does_not_wait_for_pages() {
-    let test = TestNode::start().await;
+    // A node that waited for its pages would take this long.
+    let test = TestNode::start_with(&[("http.shutdown_timeout_ms", "3600000")]).await;
     let mut pages = Vec::new();
     for _ in 0..8 {
         let mut live = test.request("GET", "/v1/live").open().await;
@@ -133,8 +136,8 @@ async fn a_node_that_stops_says_so_and_does_not_wait_for_pages() {
         pages.push(live);
     }
     let begun = Instant::now();
-    test.node.shutdown().await.unwrap();
-    assert!(begun.elapsed() < Duration::from_secs(4), "{:?}", begun.elapsed());
+    timeout(PATIENCE, test.node.shutdown()).await.expect("it waits for the pages").unwrap();
+    promise("a stop with eight open pages", begun.elapsed(), Duration::from_secs(4));
     for mut live in pages {
         assert_eq!(next(&mut live, "refused").await.1["error"]["kind"], "unavailable");
     }
@@ -149,14 +152,12 @@ async fn a_page_that_is_closed_frees_its_place() {
     assert_eq!((refused.status, refused.kind().as_str()), (429, "exhausted"));
     drop(live);
     let begun = Instant::now();
-    loop {
+    until("its place is free", async || {
         let mut again = test.request("GET", "/v1/live").open().await;
-        if line_with(&mut again, "HTTP/1.1 ").await.starts_with("200") {
-            break;
-        }
-        assert!(begun.elapsed() < Duration::from_secs(10), "its place is still taken");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+        line_with(&mut again, "HTTP/1.1 ").await.starts_with("200")
+    })
+    .await;
+    promise("the place of a closed page", begun.elapsed(), Duration::from_secs(10));
 }
 
 #[tokio::test]

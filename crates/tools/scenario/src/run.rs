@@ -107,7 +107,11 @@ pub async fn run(
     carry(&kept, &cache);
     // Whatever this user's environment says about other nodes.
     let overrides = Overrides {
-        flags: vec![("http.listen".to_owned(), "127.0.0.1:0".to_owned())],
+        flags: vec![
+            ("http.listen".to_owned(), "127.0.0.1:0".to_owned()),
+            // A person waits for the compiler, and no other client waits for this log.
+            ("node.background_niceness".to_owned(), "0".to_owned()),
+        ],
         ..Overrides::default()
     };
     let node = Node::start(Config::load(&data, &overrides)?).await?;

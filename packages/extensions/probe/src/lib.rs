@@ -13,7 +13,8 @@ use std::{
     sync::{LazyLock, OnceLock},
 };
 
-wit_bindgen::generate!({ path: "../../../wit/extension", world: "extension" });
+// The plain bindings, without the SDK. `verify/bindings` writes them.
+include!("bindings.rs");
 
 static CONFIG: OnceLock<Value> = OnceLock::new();
 static IS_QUIET: LazyLock<bool> =

@@ -310,7 +310,7 @@ class Queries:
         return self._call("query:name.list.v1", input)
 
     def node_ping(self, input: types.QueryNodePingV1Input | None = None) -> types.QueryNodePingV1Output:
-        """Repeats a text, and names the caller's key. Needs no grant."""
+        """Repeats a text, and names the caller's key and the node's version. Needs no grant."""
         return self._call("query:node.ping.v1", input)
 
     def operation_list(self, input: types.QueryOperationListV1Input | None = None) -> types.QueryOperationListV1Output:

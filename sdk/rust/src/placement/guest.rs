@@ -4,7 +4,7 @@
 
 use crate::placement as plain;
 
-wit_bindgen::generate!({ path: "wit/placement", world: "placement", pub_export_macro: true });
+include!("../bindings/placement.rs");
 
 fn labels(labels: Vec<Label>) -> plain::Labels {
     // `collect` would link a sort into each program.

@@ -2,7 +2,6 @@
 
 use althing_corpus::Corpus;
 use althing_sandbox::EngineOptions;
-use std::path::Path;
 
 pub fn corpus() -> Corpus {
     for guest in ["counter", "counter-js", "counter-python", "tagger", "token"] {
@@ -13,6 +12,5 @@ pub fn corpus() -> Corpus {
 
 /// With images kept between runs: to compile Python takes most of a minute here.
 pub fn cached(options: EngineOptions) -> EngineOptions {
-    let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("images");
-    EngineOptions { cache_dir: Some(dir), ..options }
+    EngineOptions { cache_dir: Some(althing_testing::compiled()), ..options }
 }

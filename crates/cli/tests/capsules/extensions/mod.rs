@@ -2,7 +2,8 @@
 
 mod watch;
 
-use crate::{House, common::Ran, from_windows};
+use crate::from_windows;
+use althing_harness::{House, Ran};
 use serde_json::{Value, json};
 use std::fs;
 
@@ -12,11 +13,10 @@ const WRITES: &str = r#"{operations = ["action:kv.put.v1"], path = "/a", reason 
 const OCR: &str = r#"{operations = ["query:ai.ocr.v1"], path = "/a", reason = "To read."}"#;
 const INSTALL: &str = "extension install x.wasm";
 
-impl House {
-    /// Writes the package `x.wasm`. Its `init` runs the instruction `init`, and then succeeds.
-    fn package(&self, version: &str, requests: &[&str], init: &str) {
-        let component = wat::parse_str(format!(
-            r#"(component
+/// Writes the package `x.wasm`. Its `init` runs the instruction `init`, and then succeeds.
+fn package(house: &House, version: &str, requests: &[&str], init: &str) {
+    let component = wat::parse_str(format!(
+        r#"(component
               (core module $m
                 (memory (export "memory") 1)
                 (func (export "realloc") (param i32 i32 i32 i32) (result i32) i32.const 64)
@@ -27,75 +27,73 @@ impl House {
                   (memory (core memory $i "memory")) (realloc (core func $i "realloc"))))
               (instance $start (export "init" (func $init)))
               (export "althing:extension/start@1.0.0" (instance $start)))"#
-        ));
-        let grants = requests.join(",");
-        let manifest = format!(
-            "name = 'x'\nversion = '{version}'\ngrants = [{grants}]\nsettings.unit = 'kg'\n"
-        );
-        fs::write(self.user.path("x.wasm"), component.unwrap()).unwrap();
-        fs::write(self.user.path("x.toml"), from_windows(&manifest)).unwrap();
-    }
+    ));
+    let grants = requests.join(",");
+    let manifest =
+        format!("name = 'x'\nversion = '{version}'\ngrants = [{grants}]\nsettings.unit = 'kg'\n");
+    fs::write(house.user.path("x.wasm"), component.unwrap()).unwrap();
+    fs::write(house.user.path("x.toml"), from_windows(&manifest)).unwrap();
+}
 
-    fn answer(&self, answers: &str) -> Ran {
-        self.user.run_with(&["extension", "grant", "x"], answers.as_bytes())
-    }
+fn answer(house: &House, answers: &str) -> Ran {
+    house.user.run_with(&["extension", "grant", "x"], answers.as_bytes())
+}
 
-    /// The active version, the staged version, and the methods of the grants.
-    fn standing(&self) -> Value {
-        let x = self.json("extension list x");
-        let methods = x["grants"].as_array().unwrap().iter().map(|held| &held["grant"]["method"]);
-        json!([x["active"]["version"], x["staged"]["version"], Vec::from_iter(methods)])
-    }
+/// The active version, the staged version, and the methods of the grants.
+fn standing(house: &House) -> Value {
+    let x = house.json("extension list x");
+    let methods = x["grants"].as_array().unwrap().iter().map(|held| &held["grant"]["method"]);
+    json!([x["active"]["version"], x["staged"]["version"], Vec::from_iter(methods)])
 }
 
 #[test]
 fn a_version_waits_until_each_request_has_an_answer() {
     let house = House::new();
-    house.package("1", &[READS, WRITES], "nop");
+    package(&house, "1", &[READS, WRITES], "nop");
     house.ends(INSTALL, 1, "althing extension grant x");
-    let half = house.answer("y\n");
+    let half = answer(&house, "y\n");
     assert!(half.code == 1 && half.err.contains("It may write everything under /a"), "{half:?}");
     assert!(!(half.err + &house.says("extension list x")).contains('\x1b'));
-    assert_eq!(house.answer("maybe\ny\ny\n").code, 2);
-    assert_eq!(house.standing(), json!([null, "1", []]));
-    house.answer("Y\r\n\r\n");
-    assert_eq!(house.standing(), json!(["1", null, ["get"]]));
-    house.answer("yes");
-    assert_eq!(house.standing(), json!(["1", null, ["get", "put"]]));
+    assert_eq!(answer(&house, "maybe\ny\ny\n").code, 2);
+    assert_eq!(standing(&house), json!([null, "1", []]));
+    answer(&house, "Y\r\n\r\n");
+    assert_eq!(standing(&house), json!(["1", null, ["get"]]));
+    answer(&house, "yes");
+    assert_eq!(standing(&house), json!(["1", null, ["get", "put"]]));
     house.ends("extension revoke x --all", 0, "has no grants");
 }
 
 #[test]
 fn an_upgrade_runs_only_if_it_starts_and_the_owner_agrees() {
     let house = House::new();
-    house.package("1", &[READS], "nop");
+    package(&house, "1", &[READS], "nop");
     house.says(&format!("{INSTALL} --grant none"));
-    house.package("2", &[READS], "nop");
+    package(&house, "2", &[READS], "nop");
     house.says(INSTALL);
-    house.package("3", &[READS, WRITES], "unreachable");
+    package(&house, "3", &[READS, WRITES], "unreachable");
     house.ends(&format!("{INSTALL} --grant all"), 8, "stays as it was");
-    assert_eq!(house.standing(), json!(["2", null, []]));
-    house.package("4", &[READS, WRITES], "nop");
+    assert_eq!(standing(&house), json!(["2", null, []]));
+    package(&house, "4", &[READS, WRITES], "nop");
     house.ends(&format!("{INSTALL} --grant 1"), 1, "It asks to write");
-    house.answer("y\nn\nn\n");
-    assert_eq!(house.standing(), json!(["2", "4", []]));
+    answer(&house, "y\nn\nn\n");
+    assert_eq!(standing(&house), json!(["2", "4", []]));
     house.says("extension grant x --grant 2");
     house.says("extension rollback x --to 1");
     house.says("extension rollback x --dry-run");
-    assert_eq!(house.standing(), json!(["1", null, ["put"]]));
+    assert_eq!(standing(&house), json!(["1", null, ["put"]]));
 
     house.says("key new release");
     house.says("sign x.wasm --key release");
     house.ends(&format!("{INSTALL} --grant all"), 1, "another publisher");
     house.says(&format!("{INSTALL} --grant all --yes"));
-    house.package("5", &[READS], "nop");
+    package(&house, "5", &[READS], "nop");
     house.ends(INSTALL, 2, "sign the component again");
 }
 
 #[test]
 fn a_mistake_names_its_remedy_and_installs_nothing() {
     let house = House::new();
-    house.package("1", &[OCR], "nop");
+    package(&house, "1", &[OCR], "nop");
     house.take("target/guests/counter.wasm", "counter.wasm");
     house.user.write("typo.toml", "name = 'x'\ngrant = []");
     for (line, code, text) in [
@@ -122,7 +120,7 @@ fn a_mistake_names_its_remedy_and_installs_nothing() {
 #[test]
 fn each_command_takes_a_raw_module_for_an_extension() {
     let house = House::new();
-    house.package("1", &[], "nop");
+    package(&house, "1", &[], "nop");
     let write = |fields: &str| {
         let module = wat::parse_str(format!(r#"(module {fields} (memory (export "memory") 1))"#));
         fs::write(house.user.path("x.wasm"), module.unwrap()).unwrap();
@@ -150,7 +148,7 @@ fn each_command_takes_a_raw_module_for_an_extension() {
 #[test]
 fn a_rotation_that_the_user_signs_moves_the_grants() {
     let house = House::new();
-    house.package("1", &[READS], "nop");
+    package(&house, "1", &[READS], "nop");
     let before = house.json(&format!("{INSTALL} --grant all"));
     house.says("key new own");
     house.says("grant own sys/get");
@@ -170,9 +168,9 @@ fn a_final_star_means_the_folder_in_a_manifest_and_in_a_grant() {
             x["grants"].as_array().unwrap().iter().map(|it| it["grant"]["prefix"].clone()),
         )
     };
-    house.package("1", &[&WRITES.replace("/a", "/a*")], "nop");
+    package(&house, "1", &[&WRITES.replace("/a", "/a*")], "nop");
     house.ends(&format!("{INSTALL} --grant all"), 2, "a * is a wildcard only");
-    house.package("1", &[&WRITES.replace("/a", "/a/*")], "nop");
+    package(&house, "1", &[&WRITES.replace("/a", "/a/*")], "nop");
     house.says(&format!("{INSTALL} --grant all"));
     assert_eq!(prefixes(), json!(["/a"]));
     house.says("extension revoke x sys/put --prefix /a/*");

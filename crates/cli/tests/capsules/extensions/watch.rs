@@ -1,7 +1,7 @@
 //! `reload --watch`, with a project that has no dependencies and so builds at once.
 
-use super::WRITES;
-use crate::{House, common::Running};
+use super::{WRITES, standing};
+use althing_harness::{House, Running};
 use serde_json::{Value, json};
 use std::{fs, iter::repeat_with};
 use wit_component::{StringEncoding, metadata};
@@ -55,5 +55,5 @@ fn a_watch_outlives_failures_and_gives_no_grant() {
     house.user.write("x/althing.toml", &format!("name = 'x'\nversion = '3'\ngrants = [{WRITES}]"));
     wait_for(&mut watch, "/staged/version", "3");
     watch.interrupt();
-    assert_eq!(house.standing(), json!(["2", "3", []]));
+    assert_eq!(standing(&house), json!(["2", "3", []]));
 }

@@ -1,7 +1,8 @@
 //! The bytes that were put come back, or an error does.
 
 use super::{MIB, alone, flip, noise};
-use crate::machine::until;
+use crate::capsules::HttpClients as _;
+use althing_testing::until;
 use serde_json::json;
 use std::{fs, io::Write, process::Stdio, thread};
 

@@ -2,10 +2,11 @@
 
 use super::{MIB, alone, noise};
 use crate::{
-    cluster::Cluster,
+    capsules::HttpClients as _,
     jobs::clocks::{Clock, YEAR},
-    machine::{Machine, until},
 };
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::json;
 use std::{fs, thread};
 

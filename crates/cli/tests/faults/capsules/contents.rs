@@ -1,11 +1,9 @@
 //! Contracts read and write capsules: on every node, again after a restart, and with damaged chunks.
 
 use super::{Http, MIB, Reply, alone, flip, noise};
-use crate::{
-    cluster::{Cluster, SHORT_LOG},
-    common::{self, Running, User},
-    machine::{Machine, until},
-};
+use crate::capsules::HttpClients as _;
+use althing_harness::{Cluster, Machine, Running, SHORT_LOG, User};
+use althing_testing::until;
 use serde_json::{Value, json};
 use std::{
     fs::{self, File},
@@ -40,43 +38,41 @@ impl Http {
     }
 }
 
-impl Machine {
-    /// The chunks that the node keeps for entries.
-    fn kept_for_entries(&self) -> Vec<PathBuf> {
-        let mut files = self.files("capsules/contents");
-        files.retain(|file| file.file_name().unwrap().len() == 64);
-        files
-    }
+/// The chunks that the node keeps for entries.
+fn kept_for_entries(machine: &Machine) -> Vec<PathBuf> {
+    let mut files = machine.files("capsules/contents");
+    files.retain(|file| file.file_name().unwrap().len() == 64);
+    files
+}
 
-    /// Damages all chunks, and keeps the node from storing better ones until [`unblock`].
-    fn damage(&self) -> Vec<PathBuf> {
-        self.chunks().iter().for_each(|file| fs::write(file, "rot").unwrap());
-        self.block()
-    }
+/// Damages all chunks, and keeps the node from storing better ones until [`unblock`].
+fn damage(machine: &Machine) -> Vec<PathBuf> {
+    machine.chunks().iter().for_each(|file| fs::write(file, "rot").unwrap());
+    block(machine)
+}
 
-    /// Puts directories in the place of the chunks for entries.
-    fn block(&self) -> Vec<PathBuf> {
-        let kept = self.kept_for_entries();
-        for file in &kept {
-            fs::remove_file(file).and_then(|()| fs::create_dir(file)).unwrap();
-        }
-        kept
+/// Puts directories in the place of the chunks for entries.
+fn block(machine: &Machine) -> Vec<PathBuf> {
+    let kept = kept_for_entries(machine);
+    for file in &kept {
+        fs::remove_file(file).and_then(|()| fs::create_dir(file)).unwrap();
     }
+    kept
+}
 
-    async fn waits_for_the_book(&mut self) {
-        until("apply waits", async || {
-            let status = self.status().await.unwrap_or_default();
-            status["waits_for"].as_str().is_some_and(|words| words.contains(BOOK))
-        })
-        .await;
-    }
+async fn waits_for_the_book(machine: &mut Machine) {
+    until("apply waits", async || {
+        let status = machine.status().await.unwrap_or_default();
+        status["waits_for"].as_str().is_some_and(|words| words.contains(BOOK))
+    })
+    .await;
+}
 
-    /// A number of `/proc/PID/FILE`.
-    fn kernel_says(&self, file: &str, name: &str) -> usize {
-        let text = fs::read_to_string(self.process().join(file)).unwrap();
-        let line = text.lines().find_map(|line| line.strip_prefix(name)).unwrap();
-        line.split_whitespace().next().unwrap().parse().unwrap()
-    }
+/// A number of `/proc/PID/FILE`.
+fn kernel_says(machine: &Machine, file: &str, name: &str) -> usize {
+    let text = fs::read_to_string(machine.process().join(file)).unwrap();
+    let line = text.lines().find_map(|line| line.strip_prefix(name)).unwrap();
+    line.split_whitespace().next().unwrap().parse().unwrap()
 }
 
 fn unblock(blocked: &[PathBuf]) {
@@ -120,7 +116,7 @@ async fn all_nodes_agree_through_damage_restarts_and_collections() {
     cluster.agree_on_leader().await;
     let late = cluster.add_as("learner", Machine::new(SHORT_LOG)).await;
     cluster.agree().await;
-    assert!(cluster.machines[late].kept_for_entries().len() >= chunks, "it took no snapshot");
+    assert!(kept_for_entries(&cluster.machines[late]).len() >= chunks, "it took no snapshot");
     for machine in &cluster.machines {
         assert!(report(&machine.user).as_str().unwrap().contains(&book.len().to_string()));
     }
@@ -134,7 +130,7 @@ async fn each_voter_fetches(cluster: &mut Cluster, chunks: usize) {
     // If a fetch of a node fails, only the next call makes the node fetch again.
     until("each voter has the book", async || {
         http.count_step(BOOK, STEP).ok();
-        cluster.machines.iter().all(|machine| machine.kept_for_entries().len() == chunks)
+        cluster.machines.iter().all(|machine| kept_for_entries(machine).len() == chunks)
     })
     .await;
     cluster.agree().await;
@@ -142,7 +138,7 @@ async fn each_voter_fetches(cluster: &mut Cluster, chunks: usize) {
 
 async fn no_entry_comes_before_a_quorum(cluster: &mut Cluster) {
     let leader = cluster.leader().await;
-    let blocked = [1, 2].map(|next| cluster.machines[(leader + next) % 3].block());
+    let blocked = [1, 2].map(|next| block(&cluster.machines[(leader + next) % 3]));
     let http = cluster.machines[leader].http();
     let progress = json!({"program": "wc", "method": "progress", "args": {"path": BOOK}});
     let progress = || http.call("query:program.query.v1", progress.clone())["output"].clone();
@@ -161,10 +157,10 @@ async fn no_entry_comes_before_a_quorum(cluster: &mut Cluster) {
 
 async fn a_damaged_leader_hands_over(cluster: &mut Cluster) {
     let leader = cluster.leader().await;
-    let blocked = cluster.machines[leader].damage();
+    let blocked = damage(&cluster.machines[leader]);
     let http = cluster.machines[(leader + 1) % 3].http();
     let call = thread::spawn(move || http.count_step(BOOK, STEP).json());
-    cluster.machines[leader].waits_for_the_book().await;
+    waits_for_the_book(&mut cluster.machines[leader]).await;
     until("another voter leads", async || cluster.leader().await != leader).await;
     assert_eq!(call.join().unwrap()["output"]["done"], false);
     unblock(&blocked);
@@ -173,9 +169,9 @@ async fn a_damaged_leader_hands_over(cluster: &mut Cluster) {
 
 async fn a_waiting_node_stops_and_fetches_while_it_starts(cluster: &mut Cluster) {
     let (leader, follower) = (cluster.leader().await, cluster.follower().await);
-    let blocked = cluster.machines[follower].damage();
+    let blocked = damage(&cluster.machines[follower]);
     cluster.machines[leader].http().count_step(BOOK, STEP).ok();
-    cluster.machines[follower].waits_for_the_book().await;
+    waits_for_the_book(&mut cluster.machines[follower]).await;
     cluster.machines[follower].terminate();
     unblock(&blocked);
     cluster.machines[follower].start().await;
@@ -184,12 +180,12 @@ async fn a_waiting_node_stops_and_fetches_while_it_starts(cluster: &mut Cluster)
 
 async fn the_chunks_go_with_the_entries(cluster: &mut Cluster) {
     let long_ago = SystemTime::now() - Duration::from_secs(3_600);
-    for file in cluster.machines.iter().flat_map(Machine::kept_for_entries) {
+    for file in cluster.machines.iter().flat_map(kept_for_entries) {
         File::open(file.parent().unwrap()).unwrap().set_modified(long_ago).unwrap();
     }
     cluster.cut_logs().await;
     for machine in &cluster.machines {
-        until("the chunks go", async || machine.kept_for_entries().is_empty()).await;
+        until("the chunks go", async || kept_for_entries(machine).is_empty()).await;
         assert!(report(&machine.user).is_string(), "the report is held");
     }
 }
@@ -208,14 +204,14 @@ async fn a_large_capsule_takes_little_memory_and_bad_records_stall_nothing() {
     machine.start().await;
     http.count_all("/books/small", &small);
     fs::write(machine.process().join("clear_refs"), "5").unwrap();
-    let before_kib = machine.kernel_says("status", "VmHWM:");
+    let before_kib = kernel_says(&machine, "status", "VmHWM:");
     http.count_step(BOOK, STEP).ok();
-    let read = machine.kernel_says("io", "rchar:");
+    let read = kernel_says(&machine, "io", "rchar:");
     http.count_step(BOOK, STEP).ok();
-    let read = machine.kernel_says("io", "rchar:") - read;
+    let read = kernel_says(&machine, "io", "rchar:") - read;
     assert!(read < 8 * MIB, "the second call read {read} bytes");
     http.count_all(BOOK, &book);
-    let grown_mib = machine.kernel_says("status", "VmHWM:").saturating_sub(before_kib) >> 10;
+    let grown_mib = kernel_says(&machine, "status", "VmHWM:").saturating_sub(before_kib) >> 10;
     println!("{mib} MiB were counted, and the node grew by {grown_mib} MiB");
     assert!(grown_mib < 40, "the node grew by {grown_mib} MiB");
 
@@ -227,7 +223,7 @@ async fn a_large_capsule_takes_little_memory_and_bad_records_stall_nothing() {
     http.try_call("action:program.call.v1", call).refused(400, "capsules");
 
     // The node has checked this capsule before, and must notice the damage all the same.
-    machine.kept_for_entries().iter().for_each(flip);
+    kept_for_entries(&machine).iter().for_each(flip);
     http.count_step("/books/small", STEP).refused(500, "missing or damaged on every node");
     http.put("/books/small", &small).ok();
     http.count_step("/books/small", STEP).ok();
@@ -259,7 +255,7 @@ fn observer(member: &User, is_granted: bool) -> (User, Running) {
 fn follows(hub: &User, member: &User, value: &str) {
     member.says(&["kv", "put", "/lamp", value]);
     let index = member.json(&["status"])["index"].as_u64().unwrap();
-    common::until("the voter vouches", || {
+    althing_harness::until("the voter vouches", || {
         (hub.json(&["status"])["house"]["reads"]["vouched_to"].as_u64()? >= index).then_some(())
     });
     assert_eq!(hub.says(&["kv", "get", "/lamp"]), value);

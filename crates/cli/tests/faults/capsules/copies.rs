@@ -1,10 +1,9 @@
 //! Several nodes keep the chunks, and replace each other's losses.
 
 use super::{MIB, flip, noise, transform};
-use crate::{
-    cluster::Cluster,
-    machine::{Machine, until},
-};
+use crate::capsules::HttpClients as _;
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use std::fs;
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! Results of transforms: the cache, ranges, and guests that fail.
 
 use super::{MIB, UPPERCASE, alone, flip, noise, transform};
+use crate::capsules::HttpClients as _;
 use althing_transforms::identity;
 use serde_json::json;
 use std::{io::Read, thread};

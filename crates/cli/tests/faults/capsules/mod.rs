@@ -11,7 +11,8 @@ mod secrecy;
 mod shards;
 mod storm;
 
-use crate::machine::{HTTP_PORT, Machine, until};
+use althing_harness::{HTTP_PORT, Machine};
+use althing_testing::until;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 use serde_json::{Value, json};
 use std::{
@@ -208,34 +209,23 @@ impl Http {
     }
 }
 
-impl Machine {
-    pub(crate) fn http(&self) -> Http {
+/// The clients of HTTP that a machine has.
+pub(crate) trait HttpClients {
+    /// The caller `local`.
+    fn http(&self) -> Http;
+
+    /// A caller with a token that has these flags.
+    fn guest(&self, flags: &[&str]) -> Http;
+}
+
+impl HttpClients for Machine {
+    fn http(&self) -> Http {
         let token = fs::read_to_string(self.data().join("callers/local.token")).unwrap();
         Http { url: format!("http://{}:{HTTP_PORT}", self.address), token: token.trim().to_owned() }
     }
 
-    /// A caller with a token that has these flags.
-    pub(crate) fn guest(&self, flags: &[&str]) -> Http {
+    fn guest(&self, flags: &[&str]) -> Http {
         let made = self.user.json(&[&["token", "new", "guest"], flags].concat());
         Http { token: made["token"].as_str().unwrap().to_owned(), ..self.http() }
-    }
-
-    pub(crate) fn files(&self, folder: &str) -> Vec<PathBuf> {
-        let entries = walkdir::WalkDir::new(self.data().join(folder))
-            .sort_by_file_name()
-            .into_iter()
-            .flatten();
-        entries
-            .filter(|entry| entry.file_type().is_file())
-            .map(walkdir::DirEntry::into_path)
-            .collect()
-    }
-
-    fn chunks(&self) -> Vec<PathBuf> {
-        self.files("capsules/chunks")
-    }
-
-    fn stored(&self) -> usize {
-        self.chunks().iter().map(|file| file.metadata().unwrap().len() as usize).sum()
     }
 }

@@ -4,11 +4,9 @@ use super::{
     MIB, noise,
     shards::{Part, parts},
 };
-use crate::{
-    cluster::Cluster,
-    common::package,
-    machine::{Machine, until},
-};
+use crate::capsules::HttpClients as _;
+use althing_harness::{Cluster, Machine, package};
+use althing_testing::until;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fs, process::Command};
 use wit_component::{ComponentEncoder, StringEncoding, embed_component_metadata};

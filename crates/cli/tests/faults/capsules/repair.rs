@@ -1,10 +1,9 @@
 //! Repairs and moves on real nodes. Each test looks at the disks afterwards.
 
 use super::{Http, MIB, flip, noise, placement::place, shards::parts};
-use crate::{
-    cluster::Cluster,
-    machine::{Machine, until},
-};
+use crate::capsules::HttpClients as _;
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},

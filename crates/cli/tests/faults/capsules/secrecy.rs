@@ -1,7 +1,9 @@
 //! No way leads around a policy, and no byte is readable without the keys.
 
 use super::{UPPERCASE, alone};
-use crate::machine::{Machine, until};
+use crate::capsules::HttpClients as _;
+use althing_harness::Machine;
+use althing_testing::until;
 use serde_json::json;
 use std::fs;
 

@@ -1,10 +1,9 @@
 //! Shards on real disks: where a put leaves them, and how many of them a read can do without.
 
 use super::{Http, MIB, flip, noise, placement::place, transform};
-use crate::{
-    cluster::Cluster,
-    machine::{Machine, until},
-};
+use crate::capsules::HttpClients as _;
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::json;
 use std::{
     collections::{BTreeMap, BTreeSet},

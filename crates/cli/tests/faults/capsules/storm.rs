@@ -3,15 +3,13 @@
 //! `ALTHING_FAULT_ROUNDS` sets the number of kills, and `ALTHING_FAULT_SEED` repeats a run's lots.
 
 use super::{
-    Http, noise,
+    Http, HttpClients as _, noise,
     placement::place,
     repair::{census, wait},
 };
-use crate::{
-    cluster::Cluster,
-    lots::{Lots, rounds},
-    machine::{Machine, until},
-};
+use crate::lots::{Lots, rounds};
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::json;
 use std::{
     collections::BTreeMap,

@@ -1,6 +1,7 @@
 //! `althing audit` on real nodes.
 
-use crate::{capsules::alone, cluster::Cluster, common::User, machine::Machine};
+use crate::capsules::alone;
+use althing_harness::{Cluster, User};
 use serde_json::{Value, json};
 
 fn records(user: &User, filters: &[&str]) -> Vec<Value> {
@@ -84,16 +85,17 @@ async fn the_command_filters_and_explains_itself() {
 /// `cargo xtask test-upgrade` finds its tests by the name of this module.
 mod upgrade {
     use super::*;
+    use crate::upgrade::released_machine;
 
     #[tokio::test(flavor = "multi_thread")]
     #[ignore = "needs the released binary: cargo xtask test-upgrade"]
     async fn a_replay_finds_the_grants_and_the_release_still_opens_the_folder() {
-        let mut machine = Machine::released(&[]);
+        let mut machine = released_machine(&[]);
         machine.start().await;
         let grant = camera_puts_photos(&machine.user);
         // The second round reads a file that the released binary wrote while it had notes.
         for round in ["/notes/1", "/notes/2"] {
-            machine.exchange(crate::upgrade::present()).await;
+            machine.exchange(althing_harness::present_binary()).await;
             let user = &machine.user;
             user.says(&["kv", "put", round, "x"]);
             assert!(

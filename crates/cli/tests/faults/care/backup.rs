@@ -1,11 +1,11 @@
 //! Backups by hand: every machine is lost, the backup is damaged, the restore is killed.
 
 use crate::{
-    capsules::{alone, noise, placement::place},
-    cluster::Cluster,
+    capsules::{HttpClients as _, alone, noise, placement::place},
     disks::SmallDisk,
-    machine::{Machine, until},
 };
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -160,7 +160,7 @@ async fn a_backup_that_is_damaged_or_foreign_changes_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore() {
-    let old = Machine::new(crate::cluster::SHORT_LOG);
+    let old = Machine::new(althing_harness::SHORT_LOG);
     old.user.says(&["init", "--semantics", "1"]);
     let settings = "[http]\nlisten = \"192.0.2.1:3000\"\n[limits]\nburst = 4321\n";
     old.user.write("data/config/host.toml", settings);

@@ -1,14 +1,13 @@
 //! `althing doctor` and `althing status` on nodes that have a fault.
 
 use crate::{
-    capsules::{alone, noise},
-    cluster::Cluster,
-    common::Ran,
+    capsules::{HttpClients as _, alone, noise},
     disks::{FLUSH_MS, SLOW},
     jobs::clocks::{Clock, YEAR},
-    machine::{HTTP_PORT, Machine, until},
     preload,
 };
+use althing_harness::{Cluster, HTTP_PORT, Machine, Ran};
+use althing_testing::until;
 use serde_json::Value;
 use std::{fs, net::TcpListener, path::Path, process::Command};
 
@@ -69,7 +68,7 @@ async fn each_fault_of_one_machine_is_named() {
     let image = images.into_iter().find(|entry| entry.file_type().is_file()).unwrap().into_path();
     fs::write(&image, "rubbish").unwrap();
     assert_eq!(found(&machine), ["image-counter"]);
-    let (component, manifest) = crate::common::package("counter");
+    let (component, manifest) = althing_harness::package("counter");
     let (component, manifest) = (component.to_str().unwrap(), manifest.to_str().unwrap());
     machine.user.says(&["deploy", component, "--manifest", manifest]);
     assert_eq!(found(&machine), [""; 0], "the remedy works");

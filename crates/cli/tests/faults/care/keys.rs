@@ -1,6 +1,6 @@
 //! The recovery key, and keys that are rotated or revoked.
 
-use crate::common::User;
+use althing_harness::User;
 use serde_json::{Value, json};
 use std::{
     fs,

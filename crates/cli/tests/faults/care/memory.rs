@@ -1,10 +1,7 @@
 //! A node under a hard limit of memory, as on a small board.
 
 use super::package::few_built_packages;
-use crate::{
-    common::{User, package, until},
-    machine::Machine,
-};
+use althing_harness::{Machine, User, package, until};
 use std::{
     fs::{self, File},
     path::{Path, PathBuf},
@@ -70,10 +67,15 @@ fn distributed(user: &User) -> PathBuf {
 #[tokio::test]
 async fn all_plugins_measure_under_a_hard_limit_and_too_large_a_program_is_refused() {
     let cgroup = Cgroup::new();
-    let machine = Machine::new(&["board.kind=simulated", "polling.interval_seconds=1"]);
+    let machine = Machine::new(&[
+        "board.kind=simulated",
+        "polling.interval_seconds=1",
+        "node.background_niceness=0",
+    ]);
     let address = machine.address;
     let mut machine = machine.elsewhere(cgroup.launcher(), address);
     machine.user.binary = distributed(&machine.user);
+    machine.user.cache = None;
     machine.start().await;
     let all_measure = |user: &User| {
         let plugins = user.json(&["plugins"]);

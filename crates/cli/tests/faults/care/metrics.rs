@@ -1,6 +1,7 @@
 //! A node's output for the programs that watch it: metrics as the docs list them, and diagnostics as JSON.
 
-use crate::{capsules::alone, common::User, generated::assert_current};
+use crate::capsules::{HttpClients as _, alone};
+use althing_harness::{User, assert_current};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
@@ -64,7 +65,7 @@ async fn the_docs_list_each_metric_and_the_dashboard_uses_no_other() {
     machine.user.says(&["kv", "put", "/readings/garden/shed/temperature", &reading.to_string()]);
     let text = String::from_utf8(machine.http().send("/metrics", &[]).ok()).unwrap();
 
-    let page = assert_current("docs/reference/metrics.md", "care::metrics", &tables(&text));
+    let page = assert_current("docs/reference/metrics.md", "faults care::metrics", &tables(&text));
 
     serde_json::from_str::<Value>(DASHBOARD).unwrap();
     assert!(metrics_named(DASHBOARD).count() > 20);

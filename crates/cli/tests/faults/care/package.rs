@@ -2,14 +2,10 @@
 //!
 //! `dist/try-debian.sh` tries the Debian package itself, under a real systemd.
 
-use crate::{
-    cluster::Cluster,
-    common::{PATIENCE, User, until},
-    load::Load,
-    machine::Machine,
-    preload,
-};
+use crate::{load::Load, preload};
 use althing_client::{Endpoint, Options};
+use althing_harness::{Cluster, Machine, User, until};
+use althing_testing::PATIENCE;
 use std::{
     fs::{self, File},
     os::unix::{

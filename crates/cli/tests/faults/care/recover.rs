@@ -1,7 +1,7 @@
 //! Most voters are lost, and the survivors go on alone.
 
-use crate::cluster::Cluster;
-use crate::machine::{Machine, until};
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::{Value, json};
 use std::fs;
 

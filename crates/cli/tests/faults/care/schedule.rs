@@ -1,11 +1,11 @@
 //! Scheduled backups: a holder that dies, a bucket that is away, a full disk, and a realm without leases.
 
 use crate::{
-    capsules::noise,
-    cluster::Cluster,
+    capsules::{HttpClients as _, noise},
     disks::{MIB, SmallDisk},
-    machine::{Machine, until},
 };
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::{Value, json};
 use std::{fs, path::Path};
 

@@ -1,7 +1,7 @@
 //! Grants decide, and some things stay closed whatever the grants say.
 
 use super::{PUT, ask, may_write, probe, write};
-use crate::capsules::alone;
+use crate::capsules::{HttpClients as _, alone};
 use althing_operations::{Descriptors, text::encode_base64};
 use althing_protocol::{sys, v1};
 use serde_json::{Value, json};

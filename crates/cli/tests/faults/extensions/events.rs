@@ -1,7 +1,9 @@
 //! Events come in order and at least once: through failures, restarts, a cut log and a dead leader.
 
 use super::write;
-use crate::{capsules::alone, cluster::Cluster, machine::until};
+use crate::capsules::{HttpClients as _, alone};
+use althing_harness::Cluster;
+use althing_testing::until;
 use serde_json::json;
 
 #[tokio::test]

@@ -1,12 +1,13 @@
 //! Guests that send rubbish, loop, grow and flood.
 
 use super::{PING, ask, may_write, write};
-use crate::{capsules::alone, machine::until};
+use crate::capsules::{HttpClients as _, alone};
 use althing_capsules::{
     limits::{SCRATCH_BYTES_MAX, UPLOADS_EACH_MAX, UPLOADS_MAX},
     path::SCRATCH,
 };
 use althing_extensions::limits::JOURNAL_CALLS_MAX;
+use althing_testing::until;
 use serde_json::{Value, json};
 
 #[tokio::test]

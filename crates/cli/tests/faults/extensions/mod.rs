@@ -7,10 +7,8 @@ mod events;
 mod limits;
 mod versions;
 
-use crate::{
-    capsules::{Http, Reply},
-    machine::until,
-};
+use crate::capsules::{Http, Reply};
+use althing_testing::until;
 use serde_json::{Value, json};
 
 const PING: &str = "query:node.ping.v1";

@@ -2,26 +2,14 @@
 
 use super::{may_write, probe};
 use crate::{
-    capsules::alone,
+    capsules::{HttpClients as _, alone},
     lots::rounds,
-    machine::{Machine, until},
 };
 use althing_protocol::{Hash, ImageClaim, SecretKey, limits::PROGRAM_VERSIONS_MAX};
+use althing_testing::until;
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use std::fs;
-
-impl Machine {
-    /// The number of threads that run an extension.
-    pub(crate) fn guests(&self) -> usize {
-        let threads = fs::read_dir(self.process().join("task")).unwrap().flatten();
-        threads
-            .filter(|thread| {
-                fs::read(thread.path().join("comm")).is_ok_and(|name| name == b"althing-ext\n")
-            })
-            .count()
-    }
-}
 
 #[tokio::test]
 async fn an_upgrade_waits_if_it_asks_for_more_or_has_another_publisher() {

@@ -1,11 +1,9 @@
 //! Wall clocks that jump while jobs run.
 
 use super::{PLACE, Queue, each_took_effect_once, worker::Worker};
-use crate::{
-    cluster::Cluster,
-    machine::{Machine, until},
-    preload,
-};
+use crate::preload;
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::json;
 use std::{fs, os::unix::fs::symlink, path::PathBuf};
 use tempfile::TempDir;

@@ -2,11 +2,11 @@
 
 use super::{Queue, each_took_effect_once, worker::Worker};
 use crate::{
-    cluster::Cluster,
     disks::{MIB, SmallDisk},
     load::brisk,
-    machine::{Machine, until},
 };
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

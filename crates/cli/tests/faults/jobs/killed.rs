@@ -1,11 +1,9 @@
 //! kill -9 of nodes and workers while jobs run.
 
 use super::{Queue, each_took_effect_once, worker::Worker};
-use crate::{
-    cluster::Cluster,
-    common::PATIENCE,
-    lots::{Lots, rounds},
-};
+use crate::lots::{Lots, rounds};
+use althing_harness::Cluster;
+use althing_testing::PATIENCE;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
 use tokio::{net::TcpSocket, time::timeout};

@@ -6,13 +6,14 @@ mod killed;
 mod severed;
 pub(crate) mod worker;
 
-use crate::{cluster::Cluster, machine::until};
 use althing_client::{Client, Options};
+use althing_harness::Cluster;
 use althing_operations::{
     Freshness,
     jobs::{JobsChanged, JobsOverview},
 };
 use althing_protocol::{Result, limits};
+use althing_testing::until;
 use serde_json::{Value, json};
 use std::time::Duration;
 

@@ -1,8 +1,10 @@
 //! A partition with a holder of the same lease on each side.
 
 use super::{Queue, each_took_effect_once, worker::Worker};
-use crate::{cluster::Cluster, load::brisk, machine::until, network::Network};
+use crate::load::brisk;
+use althing_harness::{Cluster, Network};
 use althing_protocol::{Kind, Result};
+use althing_testing::until;
 use serde_json::{Value, json};
 
 /// Gives the fence.

@@ -1,10 +1,8 @@
 //! A process of `althing worker`, with a home and a key of its own.
 
-use crate::{
-    common::{Running, User},
-    disks::MIB,
-    machine::{HTTP_PORT, Machine, until},
-};
+use crate::disks::MIB;
+use althing_harness::{HTTP_PORT, Machine, Running, User};
+use althing_testing::until;
 use std::{fs, os::unix::fs::PermissionsExt as _};
 
 /// The host command `gate`. It runs until the test opens the gate, and prints the worker's name.

@@ -1,7 +1,10 @@
 //! The credentials that an extension sees and stores. The tests of refreshes are in `crates/host/outbound`, and the test
 //! with a browser is in `dashboard/tests`.
 
-use crate::{capsules::alone, extensions::ask};
+use crate::{
+    capsules::{HttpClients as _, alone},
+    extensions::ask,
+};
 use serde_json::{Value, json};
 
 const STORE: &str = "action:credentials.store.v1";

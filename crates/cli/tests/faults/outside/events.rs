@@ -1,14 +1,14 @@
 //! Published events, the lag of a queue, and the nodes on which an extension runs.
 
 use crate::{
-    capsules::{Http, alone},
-    cluster::Cluster,
+    capsules::{Http, HttpClients as _, alone},
     extensions::{Probe, ask},
-    machine::{Machine, until},
 };
 use althing_client::Options;
+use althing_harness::{Cluster, Machine};
 use althing_operations::Freshness;
 use althing_protocol::SecretKey;
+use althing_testing::until;
 use serde_json::{Value, json};
 
 const PUBLISH: &str = "action:events.publish.v1";
@@ -170,7 +170,7 @@ async fn a_stuck_extension_has_a_bounded_queue_holds_up_no_other_and_misses_noth
 async fn extensions_follow_their_placement_and_one_instance_survives_a_frozen_node() {
     let mut cluster = Cluster::of(1).await;
     for _ in 0..2 {
-        cluster.add_as("learner", Machine::new(&[])).await;
+        cluster.add_as("learner", Machine::new(&["timings.extension_lease_seconds=5"])).await;
     }
     let http = cluster.machines[0].http();
     let label = |id: u64, given: Value| {

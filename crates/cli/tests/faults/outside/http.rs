@@ -1,9 +1,7 @@
 //! Manifests with grants that reach beyond the realm, and an extension that sends requests to its own node.
 
-use crate::{
-    capsules::alone,
-    machine::{HTTP_PORT, Machine},
-};
+use crate::capsules::{HttpClients as _, alone};
+use althing_harness::{HTTP_PORT, Machine};
 use serde_json::{Value, json};
 use std::net::TcpListener;
 

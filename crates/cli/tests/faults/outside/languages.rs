@@ -3,11 +3,10 @@
 //! Each language gets one component: the template with a tour of the SDK. To build and to compile an
 //! interpreter takes long, so `target/` keeps both results until a source changes.
 
-use crate::common::{Running, User, until};
+use althing_harness::{User, until};
 use serde_json::json;
 use std::{
     fs,
-    os::unix::fs::symlink,
     path::{Path, PathBuf},
 };
 
@@ -65,17 +64,10 @@ fn build(user: &User, language: &Language) -> String {
     built["component"].as_str().unwrap().to_owned()
 }
 
-fn node(user: &User) -> Running {
-    user.json(&["init"]);
-    // The plugins have the same interpreters, so their compiled functions serve here too.
-    symlink(kept("plugins/compiled"), user.path("data/extensions")).unwrap();
-    user.up()
-}
-
 fn check(language: &Language) {
     let user = User::new();
     let component = build(&user, language);
-    let _node = node(&user);
+    let _node = user.up();
     let put = |key: &str| user.json(&["kv", "put", key, "a löaf of bread -"]);
     let logged = |words: &str| {
         until(words, || {

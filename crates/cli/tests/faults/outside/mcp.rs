@@ -1,9 +1,7 @@
 //! MCP: the tools of a token, the guard, and input that breaks the protocol. `crates/features/mcp/tests` has a real client.
 
-use crate::{
-    capsules::alone,
-    machine::{HTTP_PORT, Machine},
-};
+use crate::capsules::alone;
+use althing_harness::{HTTP_PORT, Machine};
 use serde_json::{Value, json};
 use std::{fs, process::Command};
 

@@ -1,7 +1,7 @@
 //! Mails become receipts: a real node, the shipped extension, and a model behind an endpoint.
 
 use super::ai::ModelServer;
-use crate::common::{User, until};
+use althing_harness::{User, until};
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fs};
 

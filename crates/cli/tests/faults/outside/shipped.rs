@@ -1,10 +1,11 @@
 //! The extensions `photos` and `vault`, the limit of an extension's jobs, and `remove`.
 
 use crate::{
-    capsules::{Http, alone},
+    capsules::{Http, HttpClients as _, alone},
     extensions::ask,
-    machine::{Machine, until},
 };
+use althing_harness::Machine;
+use althing_testing::until;
 use serde_json::{Value, json};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");

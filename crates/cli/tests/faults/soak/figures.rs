@@ -1,7 +1,8 @@
 //! The figures of a run, as `cargo xtask soak` prints them.
 
 use super::{Plan, fault::Fault};
-use crate::{load::Ledger, machine::Machine};
+use crate::load::Ledger;
+use althing_harness::Machine;
 use std::{collections::BTreeMap, fmt, fs, time::Duration};
 
 /// The differences of one kind of work that the figures name.

@@ -3,12 +3,12 @@
 use super::{Plan, figures::Figures};
 use crate::{
     capsules::placement::place,
-    cluster::{Cluster, SHORT_LOG},
     disks::{MIB, SmallDisk},
     jobs::clocks::Clock,
-    machine::{Machine, until},
 };
 use althing_client::{Client, Endpoint, Options, Token};
+use althing_harness::{Cluster, Machine, SHORT_LOG};
+use althing_testing::until;
 use std::{fs, path::PathBuf, time::Duration};
 use tempfile::TempDir;
 

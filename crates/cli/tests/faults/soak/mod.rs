@@ -49,7 +49,7 @@ impl Plan {
         Self {
             seed: lots::seed().unwrap_or_else(usual_seed),
             length: Duration::from_secs(minutes * 60),
-            binary: path("ALTHING_SOAK_BINARY").unwrap_or(env!("CARGO_BIN_EXE_althing").into()),
+            binary: path("ALTHING_SOAK_BINARY").unwrap_or(althing_harness::present_binary()),
             released: path("ALTHING_RELEASED"),
             logs: path("ALTHING_SOAK_LOGS"),
         }

@@ -1,10 +1,7 @@
 //! The data that a realm of 34baeae or a later release has, and that each binary must serve.
 
-use crate::{
-    capsules::{noise, placement::place},
-    cluster::Cluster,
-    machine::Machine,
-};
+use crate::capsules::{HttpClients as _, noise, placement::place};
+use althing_harness::{Cluster, Machine};
 use std::collections::BTreeMap;
 
 /// No chunk is so large.

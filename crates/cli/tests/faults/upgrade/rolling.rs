@@ -3,15 +3,11 @@
 use super::{
     THINK,
     contents::{Contents, LARGE_BYTES, paths},
-    present, write_under, writers,
+    write_under, writers,
 };
-use crate::{
-    cluster::{Cluster, SHORT_LOG},
-    common::Ran,
-    jobs::worker::Worker,
-    load::Load,
-    machine::{Machine, until},
-};
+use crate::{capsules::HttpClients as _, jobs::worker::Worker, load::Load};
+use althing_harness::{Cluster, Machine, Ran, SHORT_LOG, present_binary};
+use althing_testing::until;
 use serde_json::json;
 use std::{
     path::{Path, PathBuf},
@@ -94,7 +90,7 @@ pub(super) async fn move_over_and_back(old: &Path) {
     let (mut cluster, mut contents) = old_realm(old, &[]).await;
     let mut load = Load::of(writers(&cluster, old).await, THINK);
     for (place, folders) in [(0, ["a", "b"]), (1, ["c", "d"])] {
-        exchange(&mut cluster, place, present()).await;
+        exchange(&mut cluster, place, present_binary()).await;
         // A new node puts files under an old leader, and an old node under a new leader.
         for ((leader, writer), folder) in [(2, place), (place, 2)].into_iter().zip(folders) {
             write_under(leader, &mut cluster, &mut load).await;
@@ -105,7 +101,7 @@ pub(super) async fn move_over_and_back(old: &Path) {
 
     for (stop, folder) in [Machine::terminate, Machine::kill].into_iter().zip(["e", "f"]) {
         // The node that goes back has led, and has stored files with the present binary.
-        exchange(&mut cluster, 2, present()).await;
+        exchange(&mut cluster, 2, present_binary()).await;
         write_under(2, &mut cluster, &mut load).await;
         contents.put_files(&cluster.machines[2], folder).await;
         stop(&mut cluster.machines[2]);
@@ -127,7 +123,7 @@ pub(super) async fn move_over_and_back(old: &Path) {
 pub(super) async fn catch_up_by_snapshots(old: &Path) {
     let (mut cluster, mut contents) = old_realm(old, SHORT_LOG).await;
     for (leading, following, folder) in
-        [(old.to_owned(), present(), "a"), (present(), old.to_owned(), "b")]
+        [(old.to_owned(), present_binary(), "a"), (present_binary(), old.to_owned(), "b")]
     {
         // The restart also ends the offer of the last snapshot, which would keep the log from being cut.
         exchange(&mut cluster, 0, leading).await;
@@ -154,7 +150,7 @@ pub(super) async fn exchange_backups(old: &Path) {
     let (mut cluster, mut contents) = old_realm(old, &[]).await;
     cluster.machines[0].user.says(&["key", "recovery", "--out", &words]);
     assert!(back_up(&cluster.machines[0]) > 2 * LARGE_BYTES);
-    exchange(&mut cluster, 0, present()).await;
+    exchange(&mut cluster, 0, present_binary()).await;
     contents.put_files(&cluster.machines[0], "new").await;
     delete_files(&cluster.machines[0], "old");
     assert!(back_up(&cluster.machines[0]) < 3 * LARGE_BYTES, "only the new files are added");
@@ -167,12 +163,12 @@ pub(super) async fn exchange_backups(old: &Path) {
         machine.start().await;
         [machine]
     };
-    contents.check(&restore(present(), "1").await, &["old"]);
+    contents.check(&restore(present_binary(), "1").await, &["old"]);
     // An old node has taken the third backup, and the present binary the second.
-    for (binary, id) in [(present(), "3"), (old.to_owned(), "2")] {
+    for (binary, id) in [(present_binary(), "3"), (old.to_owned(), "2")] {
         let mut restored = restore(binary, id).await;
         contents.check(&restored, &["new"]);
-        restored[0].exchange(present()).await;
+        restored[0].exchange(present_binary()).await;
         undelete(&restored[0], "old");
         contents.check_files(&restored, "old");
     }

@@ -4,16 +4,14 @@
 
 use super::{
     contents::{LARGE_BYTES, paths},
-    present,
     rolling::{
         self, add_automation_and_private_folder, as_token, delete_files, exchange, exchange_all,
         measure, old_realm, undelete,
     },
 };
-use crate::{
-    cluster::Cluster,
-    machine::{Machine, until},
-};
+use crate::capsules::HttpClients as _;
+use althing_harness::{Cluster, Machine, present_binary};
+use althing_testing::until;
 use serde_json::Value;
 use std::{env, path::PathBuf};
 
@@ -47,7 +45,7 @@ async fn each_binary_catches_up_by_a_snapshot_of_the_other() {
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn one_new_member_fills_the_trash_and_old_nodes_keep_it() {
     let (mut cluster, mut contents) = old_realm(&old(), &[]).await;
-    exchange(&mut cluster, 0, present()).await;
+    exchange(&mut cluster, 0, present_binary()).await;
     for (leader, through, folder) in [(0, 2, "a"), (1, 0, "b"), (1, 2, "c")] {
         cluster.hand_over(leader).await;
         contents.put_files(&cluster.machines[through], folder).await;
@@ -66,7 +64,7 @@ async fn one_new_member_fills_the_trash_and_old_nodes_keep_it() {
     assert!(gc(&cluster.machines[0]) > 4 * LARGE_BYTES, "three copies, and shards of 2+1");
     contents.check(&cluster.machines, &["old", "c"]);
 
-    exchange_all(&mut cluster, present()).await;
+    exchange_all(&mut cluster, present_binary()).await;
     assert_eq!(trash(&cluster.machines[1]), versions);
     undelete(&cluster.machines[1], "a");
     undelete(&cluster.machines[2], "b");
@@ -101,7 +99,7 @@ async fn check_switching(cluster: &mut Cluster, before: &str, after: &str) {
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn a_private_folder_an_automation_and_the_end_of_a_token_outlast_the_way_back() {
     let (mut cluster, contents) = old_realm(&old(), &[]).await;
-    exchange(&mut cluster, 0, present()).await;
+    exchange(&mut cluster, 0, present_binary()).await;
     cluster.hand_over(1).await;
     add_automation_and_private_folder(&cluster.machines[0]);
     let tokens = cluster.machines[0].user.json(&["token", "list"]);
@@ -114,9 +112,9 @@ async fn a_private_folder_an_automation_and_the_end_of_a_token_outlast_the_way_b
     check_access(&cluster);
     contents.check(&cluster.machines, &["old"]);
 
-    exchange(&mut cluster, 0, present()).await;
+    exchange(&mut cluster, 0, present_binary()).await;
     check_switching(&mut cluster, "on", "off").await;
-    exchange_all(&mut cluster, present()).await;
+    exchange_all(&mut cluster, present_binary()).await;
     check_access(&cluster);
     assert_eq!(cluster.machines[0].user.json(&["token", "list"]), tokens);
     cluster.agree().await;
@@ -126,4 +124,14 @@ async fn a_private_folder_an_automation_and_the_end_of_a_token_outlast_the_way_b
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn each_binary_continues_and_restores_the_backups_of_the_other() {
     rolling::exchange_backups(&old()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn a_newer_command_line_says_that_its_node_is_older() {
+    let mut machine = Machine::new(&[]);
+    machine.exchange(old()).await;
+    machine.user.binary = present_binary();
+    let (.., message) = machine.user.fails(&["automation", "list"]);
+    assert!(message.contains("newer than the node") && message.contains("runs 0.1.0"), "{message}");
 }

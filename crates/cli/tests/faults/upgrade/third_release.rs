@@ -2,14 +2,12 @@
 //!
 //! `cargo xtask test-upgrade` names the binary of that release in `ALTHING_RELEASED_5919EA28`.
 
-use super::{
-    present,
-    rolling::{
-        self, add_automation_and_private_folder, as_token, delete_files, exchange, exchange_all,
-        measure, old_realm, undelete,
-    },
+use super::rolling::{
+    self, add_automation_and_private_folder, as_token, delete_files, exchange, exchange_all,
+    measure, old_realm, undelete,
 };
-use crate::{cluster::Cluster, machine::until};
+use althing_harness::{Cluster, present_binary};
+use althing_testing::until;
 use std::{env, path::PathBuf};
 
 fn old() -> PathBuf {
@@ -57,7 +55,7 @@ async fn an_automation_a_private_folder_and_the_trash_work_under_each_binary() {
     until_plug_is(&cluster, "on").await;
 
     // Each leader goes on with the record that a leader with the other binary has written.
-    exchange(&mut cluster, 0, present()).await;
+    exchange(&mut cluster, 0, present_binary()).await;
     for (leader, percent, plug) in [(0, 50, "off"), (1, 70, "on"), (0, 50, "off")] {
         cluster.hand_over(leader).await;
         measure(&cluster.machines[0], percent);
@@ -65,7 +63,7 @@ async fn an_automation_a_private_folder_and_the_trash_work_under_each_binary() {
         check_private_folder(&cluster);
     }
 
-    for binary in [present(), old()] {
+    for binary in [present_binary(), old()] {
         delete_files(&cluster.machines[2], "old");
         exchange_all(&mut cluster, binary).await;
         undelete(&cluster.machines[1], "old");

@@ -1,7 +1,8 @@
 //! A worker loses a job, its node, or its life.
 
 use super::*;
-use crate::{common::User, leases::with_growing_ttl};
+use crate::leases::with_growing_ttl;
+use althing_harness::User;
 
 /// On a slow machine, a short lease can also run out by itself, which costs an attempt.
 const TIRELESS: &str = "hold --attempts 100 --backoff 1ms";

@@ -4,10 +4,7 @@ mod commands;
 mod losses;
 mod setup;
 
-use crate::{
-    House,
-    common::{Running, until},
-};
+use althing_harness::{House, Running, until};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use std::{fs, path::Path};

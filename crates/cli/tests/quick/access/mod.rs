@@ -7,10 +7,8 @@ mod rules;
 mod steps;
 mod summaries;
 
-use crate::{
-    common::{Ran, Running, User, until},
-    http::request,
-};
+use crate::http::request;
+use althing_harness::{Ran, Running, User, until};
 use serde_json::Value;
 use std::fs;
 

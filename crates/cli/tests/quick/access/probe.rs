@@ -1,10 +1,9 @@
 //! One token's requests to all operations and routes. The node's own descriptions name them, and give their inputs.
 
 use super::bearer;
-use crate::{
-    common::{PATIENCE, User},
-    http::{send, signed},
-};
+use crate::http::{send, signed};
+use althing_harness::User;
+use althing_testing::PATIENCE;
 use data_encoding::BASE64_NOPAD;
 use serde_json::{Value, json};
 use std::{

@@ -1,7 +1,7 @@
 //! Faults, each with the remedy that the manual names. None of them may cost a version.
 
 use super::{PATHS, Run, bytes};
-use crate::common::until;
+use althing_harness::until;
 use rand::{RngExt, seq::IndexedRandom};
 use serde_json::Value;
 use std::{collections::BTreeSet, fs};

@@ -1,9 +1,7 @@
 //! A node whose capsules lie on a disk of their own, and the routes to its files.
 
-use crate::{
-    common::{Ran, Running, User},
-    http::{request, signed},
-};
+use crate::http::{request, signed};
+use althing_harness::{Ran, Running, User};
 use serde_json::Value;
 use std::{fs, os::unix::fs::symlink};
 

@@ -11,12 +11,13 @@ use std::{
 };
 use tokio::{io::AsyncWriteExt, net::TcpListener};
 
-#[tokio::test]
+/// The clock is tokio's paused one, so the load of the machine does not count.
+#[tokio::test(start_paused = true)]
 async fn a_listener_that_never_answers() {
     let node = Node::start(1).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let peer = node.at(listener.local_addr().unwrap());
-    let began = Instant::now();
+    let began = tokio::time::Instant::now();
     let short = Duration::from_millis(200);
     check_error(node.ask(&peer, ECHO, short).await, &["unavailable", "no connection", "200ms"]);
     assert!(began.elapsed() < limits::HANDSHAKE_MAX / 2);

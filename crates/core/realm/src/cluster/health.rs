@@ -8,7 +8,7 @@
 
 use super::{Cluster, clock, kind};
 use crate::{intake::now_us, realm::Core, tasks::every};
-use althing_protocol::{Error, Kind, Result, SEMANTICS, decode, v1};
+use althing_protocol::{Build, Error, Kind, Result, SEMANTICS, decode, v1};
 use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::Mutex;
@@ -42,7 +42,7 @@ pub(crate) struct Health {
     /// The highest number of the semantics that its binary runs.
     #[prost(uint32, tag = "4")]
     pub(crate) semantics: u32,
-    /// Version of its binary.
+    /// Its binary, as [`Build::to_semver`] gives it.
     #[prost(string, tag = "5")]
     pub(crate) version: String,
 }
@@ -156,7 +156,7 @@ impl Core {
             applied: self.progress.applied(),
             unfit: self.why_cannot_lead().unwrap_or_default(),
             semantics: SEMANTICS,
-            version: env!("CARGO_PKG_VERSION").into(),
+            version: Build::current().to_semver(),
         }
     }
 }

@@ -18,15 +18,12 @@ const TICK: Duration = Duration::from_millis(500);
 /// The largest lag, in entries, at which a learner is promoted. A lagging voter counts towards the size of the quorum,
 /// but cannot help to commit.
 const VOTER_LAG_MAX: u64 = 1_024;
-/// How long a voter of higher priority must be healthy before it gets the leadership. This keeps a flapping node from
-/// taking the leadership each time.
-const STEADY: Duration = Duration::from_secs(10);
 
 /// Runs until the realm ends.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
     let mut ticks = every(TICK);
-    let mut successor = Successor::default();
+    let mut successor = Successor::new(core.options.handover_after);
     loop {
         tokio::select! {
             _ = ticks.tick() => {}
@@ -41,7 +38,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 async fn step(core: &Arc<Core>, successor: &mut Successor) -> Result<()> {
     let Ok(log) = core.cluster.log() else { return Ok(()) };
     if !log.standing().leads {
-        *successor = Successor::default();
+        successor.candidate = None;
         return Ok(());
     }
     // Until `prepare_to_lead` succeeds, the state may be stale.
@@ -145,12 +142,19 @@ fn wanted(
 }
 
 /// The candidate for the leadership, and since when it has qualified.
-#[derive(Debug, Default)]
-struct Successor(Option<(u64, Instant)>);
+struct Successor {
+    /// How long a voter must qualify.
+    wait: Duration,
+    candidate: Option<(u64, Instant)>,
+}
 
 impl Successor {
+    fn new(wait: Duration) -> Self {
+        Self { wait, candidate: None }
+    }
+
     /// The voter to hand over to now. It has the highest priority among the `fit` voters that have caught up, outranks
-    /// this node, and has qualified for `STEADY`.
+    /// this node, and has qualified for long enough.
     fn after(
         &mut self,
         standing: &Leadership,
@@ -173,16 +177,16 @@ impl Successor {
         // The lowest id wins a tie.
         let best = candidates.max_by_key(|member| (member.priority, u64::MAX - member.id));
         let Some(best) = best else {
-            self.0 = None;
+            self.candidate = None;
             return None;
         };
-        match self.0 {
-            Some((id, since)) if id == best.id => (since.elapsed() >= STEADY).then(|| {
-                self.0 = None;
+        match self.candidate {
+            Some((id, since)) if id == best.id => (since.elapsed() >= self.wait).then(|| {
+                self.candidate = None;
                 id
             }),
             _ => {
-                self.0 = Some((best.id, Instant::now()));
+                self.candidate = Some((best.id, Instant::now()));
                 None
             }
         }
@@ -298,15 +302,16 @@ mod tests {
         let mut members: Vec<_> = (1..=3).map(|id| member(id, v1::MemberRole::Voter)).collect();
         let progress = BTreeMap::from([(2, at(9, 1)), (3, at(9, 1))]);
         let now = standing(&[1, 2, 3], &[]);
-        let mut successor = Successor::default();
-        let steady = |id| Successor(Some((id, Instant::now() - STEADY)));
+        let wait = Duration::from_secs(10);
+        let mut successor = Successor::new(wait);
+        let steady = |id| Successor { wait, candidate: Some((id, Instant::now() - wait)) };
         let after = |successor: &mut Successor, members: &[_], progress, fit: &[u64]| {
             successor.after(&now, members, progress, 9, 1, fit)
         };
         assert_eq!(after(&mut successor, &members, &progress, &[2, 3]), None, "all are alike");
         members[2].priority = 200;
         assert_eq!(after(&mut successor, &members, &progress, &[2, 3]), None, "not yet");
-        assert!(successor.0.is_some());
+        assert!(successor.candidate.is_some());
         successor = steady(3);
         assert_eq!(after(&mut successor, &members, &progress, &[2, 3]), Some(3));
         let silent = BTreeMap::from([(3, at(9, 60_000))]);
@@ -315,7 +320,7 @@ mod tests {
         {
             successor = steady(3);
             assert_eq!(after(&mut successor, &members, progress, fit), None, "{why}");
-            assert!(successor.0.is_none(), "{why}");
+            assert!(successor.candidate.is_none(), "{why}");
         }
     }
 }

@@ -97,15 +97,7 @@ mod tests {
         testing::{key, options},
     };
     use althing_protocol::limits::{BATCH_PAYLOADS_MAX, SESSION_WINDOW};
-    use std::time::Instant;
-
-    async fn until(what: &str, is_so: impl Fn() -> bool) {
-        let begun = Instant::now();
-        while !is_so() {
-            assert!(begun.elapsed() < Duration::from_secs(60), "{what} did not come to pass");
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    }
+    use althing_testing::until;
 
     #[tokio::test(flavor = "multi_thread")]
     async fn the_book_does_not_wait_for_what_cannot_be_said() {
@@ -122,7 +114,7 @@ mod tests {
         Realm::create(&options, founding).unwrap();
         let realm = Realm::open(options).await.unwrap();
         let core = &realm.core;
-        until("its address", || news(core).unwrap().is_none()).await;
+        until("its address", async || news(core).unwrap().is_none()).await;
 
         // Instructions that wait for an image use up all permits of the node's key.
         let fetching = core.cluster.fetching.lock().await;
@@ -139,7 +131,7 @@ mod tests {
                 tokio::spawn(async move { realm.submit_as(&key(1), stage).await })
             })
             .collect();
-        let is_full = || core.intake.waiting() >= waiting.len();
+        let is_full = async || core.intake.waiting() >= waiting.len();
         until("a full queue", is_full).await;
         // Closing the links changes the address that the node must report.
         core.cluster.links.close().await;
@@ -149,7 +141,7 @@ mod tests {
             let member = v1::Member { id: id.into(), key: key.0.to_vec(), ..v1::Member::default() };
             let told = Members { as_of: u64::from(id) << 32, members: vec![member] };
             crate::cluster::roster::hear_of_members(core, told).await.unwrap();
-            let knows = || core.cluster.links.directory().id(&key) == Some(id.into());
+            let knows = async || core.cluster.links.directory().id(&key) == Some(id.into());
             until("what was told in the book", knows).await;
         }
         assert!(news(core).unwrap().is_some(), "it still waits to say that");

@@ -16,7 +16,7 @@ impl NodeImages {
     /// Compiles the images of the queue, until the realm ends.
     pub(super) fn compile_all(&self) {
         // The compiler's worker threads inherit this thread's low priority.
-        crate::queries::yield_to_others();
+        crate::background::yield_to_others();
         let next = |image_cache: &mut ImageCache| {
             let hash = image_cache.queue.pop_front()?;
             Some((hash, Arc::clone(&image_cache.jobs.get(&hash)?.progress)))

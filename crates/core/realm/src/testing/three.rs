@@ -3,11 +3,8 @@
 use super::{invite, key};
 use crate::{Identity, Options, Realm};
 use althing_protocol::{Contact, JoinToken, v1};
-use std::{
-    path::Path,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+pub(crate) use althing_testing::until;
+use std::{path::Path, sync::Arc};
 use tempfile::TempDir;
 
 pub(crate) fn options(dir: &Path, node: u8) -> Options {
@@ -21,14 +18,6 @@ pub(crate) fn options(dir: &Path, node: u8) -> Options {
     let options =
         Options { identity: Some(identity), guest_instances_max: 16, ..Options::new(dir) };
     Options { disk_low_water_bytes: 0, ..options }
-}
-
-pub(crate) async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
-    let begun = Instant::now();
-    while !is_so().await {
-        assert!(begun.elapsed() < Duration::from_secs(120), "{what} did not come to pass");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
 }
 
 /// Three voters of one realm. The founder is `key(1)`.

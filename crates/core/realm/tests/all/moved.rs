@@ -4,6 +4,7 @@
 use crate::nodes::{key, options, run, three, until, value};
 use althing_protocol::{Kind, sys};
 use althing_realm::{Elsewhere, Freshness, Options, Realm};
+use althing_testing::promise;
 use std::time::{Duration, Instant};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -52,7 +53,7 @@ async fn whoever_asks_is_told_soon_which_voters_are_away() {
     let begun = Instant::now();
     let write = first.submit_as(&key(1), vec![sys::put(b"/a", b"1")]).await.unwrap_err();
     let read = first.view(Freshness::Linearizable).await.map(drop).unwrap_err();
-    assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
+    promise("two refusals without a majority", begun.elapsed(), Duration::from_secs(10));
     for error in [write, read] {
         assert_eq!(error.kind, Kind::Unavailable);
         assert!(error.message.contains("2 of 3 voters do not answer: 2 ("), "{error}");

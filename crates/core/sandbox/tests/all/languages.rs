@@ -7,7 +7,7 @@ use crate::common::{Memory, apply, load};
 use althing_protocol::{Error, Kind};
 use althing_sandbox::{Backend, Call, Engine, EngineOptions, Export, Image, Level, Observed};
 use serde_json::Value;
-use std::{collections::BTreeMap, path::Path, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Memory that a call may have: the default of a manifest.
 const MEMORY: u64 = 64 << 20;
@@ -52,7 +52,7 @@ fn guest(name: &str) -> Vec<u8> {
 
 /// Compiling Python takes a while, so the tests of `cli` and `corpus` and later runs share the result.
 fn engine(backend: Backend) -> Engine {
-    let cache_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("images");
+    let cache_dir = althing_testing::compiled();
     let options = EngineOptions { backend, cache_dir: Some(cache_dir), ..EngineOptions::default() };
     Engine::new(&options).unwrap()
 }

@@ -95,8 +95,7 @@ impl World {
     async fn bare(grants: Vec<v1::Grant>) -> Self {
         // Compiling the actor takes seconds, so all tests share the result.
         let adjust = |options: &mut Options| {
-            let compiled = althing_testing::built("guests/alarm").with_file_name("compiled");
-            std::fs::create_dir_all(&compiled).unwrap();
+            let compiled = althing_testing::compiled();
             if options.dir.exists() {
                 std::os::unix::fs::symlink(compiled, options.dir.join("cache")).unwrap();
             }

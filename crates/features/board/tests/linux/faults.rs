@@ -1,5 +1,6 @@
 //! Devices that are missing, are something else, or hang.
 
+use althing_testing::promise;
 use std::io::Write as _;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
@@ -67,8 +68,14 @@ fn a_device_that_hangs_in_the_kernel_fails_in_time_and_the_others_go_on() {
             scope.spawn(|| hangs(0.5));
         }
     });
-    (0..100).for_each(|_| hangs(1.0));
-    assert!(begun.elapsed() < Duration::from_secs(10), "only the first calls wait");
+    // A call that waits for the device takes a second or more. Load may delay a few other calls, but not most.
+    let has_waited = |_: &u32| {
+        let called = Instant::now();
+        hangs(1.0);
+        called.elapsed() >= Duration::from_secs(1)
+    };
+    assert!((0..100).filter(has_waited).count() < 10, "only the first calls wait");
+    promise("104 calls of a device that hangs", begun.elapsed(), Duration::from_secs(10));
     board.gpio_pwm(19, 50, 0.5).unwrap();
     board.uart_read(1).unwrap();
     device.write_all(b"on").unwrap();

@@ -78,7 +78,11 @@ fn a_sound_ends_by_itself_with_the_board_and_after_a_crash() {
     until("the end of the second sound", is_silent);
     assert!((100..9000).contains(&begun.elapsed().as_millis()), "{:?}", begun.elapsed());
 
+    let begun = Instant::now();
     board.beep(2000, 10_000).unwrap();
     drop(board);
-    assert!(is_silent() && begun.elapsed() < Duration::from_secs(10));
+    assert!(
+        is_silent() && begun.elapsed() < Duration::from_secs(10),
+        "the sound has run its course"
+    );
 }

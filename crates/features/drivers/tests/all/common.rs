@@ -101,7 +101,7 @@ impl Machine {
         let host = fs::read_to_string(place(dir.path(), "host.toml")).unwrap_or_default();
         let options = Options {
             dir: dir.path().join("plugins"),
-            cache_dir: checkout().join("target/plugins/compiled"),
+            cache_dir: althing_testing::compiled(),
             permission_file: place(dir.path(), "permission.toml"),
             node: "kitchen".into(),
             interval,

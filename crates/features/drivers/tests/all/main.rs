@@ -1,6 +1,6 @@
 //! Plugins on a simulated board: those that we ship, and those that nobody wants.
 //!
-//! All tests share the compiled interpreter for Python, in `target/plugins/compiled`.
+//! All tests share the compiled interpreter for Python, in `target/compiled`.
 #![allow(missing_docs)]
 
 mod common;

@@ -11,9 +11,11 @@ mod versions;
 
 use althing_extensions::Extensions;
 use althing_test_host::{TestHost, TestNode};
+use althing_testing::compiled;
 use althing_vdfs::Tree;
-use std::path::Path;
+use std::time::Duration;
 
+const LEASE_TTL: Duration = Duration::from_secs(10);
 const PUT: &str = "action:kv.put.v1";
 
 /// A node with capsules, entries and extensions.
@@ -21,8 +23,6 @@ async fn alone() -> TestNode {
     let node = TestHost::new(althing_context::lease::grants()).with_capsules().node().await;
     let capsules = node.storing_capsules().await;
     node.offer(&Tree::new(&capsules), althing_vdfs::operations);
-    // Compiling the probe takes seconds, so all tests share the result.
-    let compiled = Path::new(env!("CARGO_TARGET_TMPDIR")).join("compiled-extensions");
-    node.add(|context| Extensions::new(context, &capsules, compiled));
+    node.add(|context| Extensions::new(context, &capsules, compiled(), LEASE_TTL));
     node
 }

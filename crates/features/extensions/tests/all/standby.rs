@@ -8,7 +8,9 @@ use std::fs;
 
 async fn start_extensions(node: &TestNode) {
     let capsules = node.storing_capsules().await;
-    node.add(|context| Extensions::new(context, &capsules, node.dir.path().join("compiled")));
+    node.add(|context| {
+        Extensions::new(context, &capsules, node.dir.path().join("compiled"), crate::LEASE_TTL)
+    });
 }
 
 /// Waits until the cache of `node` has `count` modules, beside the empty component that they share.

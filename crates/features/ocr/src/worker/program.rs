@@ -1,6 +1,6 @@
 //! Finds the program `althing-models`, and checks that it fits this version.
 
-use althing_models_wire::{GREETING, PROGRAM};
+use althing_models_wire::{GREETING, OCR_NICENESS, PROGRAM};
 use althing_protocol::{Error, Result};
 use std::{
     env::{self, consts::ARCH},
@@ -26,14 +26,16 @@ const RETRY_AFTER_MS: u64 = 10_000;
 pub struct Program {
     /// The setting `ai.program`.
     named: Option<PathBuf>,
+    /// The setting `ai.ocr_niceness`.
+    ocr_niceness: u8,
     /// The inode and the time of change of the file that has passed the last check.
     checked: Mutex<Option<(u64, i64, i64)>>,
 }
 
 impl Program {
     /// The program at `path`. If `path` is empty, the program in the folder of `althing`.
-    pub fn at(path: &str) -> Self {
-        Self { named: (!path.is_empty()).then(|| path.into()), ..Self::default() }
+    pub fn new(path: &str, ocr_niceness: u8) -> Self {
+        Self { named: (!path.is_empty()).then(|| path.into()), ocr_niceness, ..Self::default() }
     }
 
     /// The path of the program, if the program runs and fits this version.
@@ -54,7 +56,7 @@ impl Program {
 
     /// Starts the program, and takes its greeting. Dropping the child kills the process.
     pub(super) async fn start(&self, argument: &str) -> Result<Child, String> {
-        let mut child = spawn(&self.path(), argument).map_err(fault)?;
+        let mut child = spawn(&self.path(), argument, self.ocr_niceness).map_err(fault)?;
         let mut greeting = [0; GREETING.len()];
         if let Some(output) = &mut child.stdout {
             // After a failed read, the comparison fails too.
@@ -97,11 +99,12 @@ fn fault(error: io::Error) -> String {
     }
 }
 
-fn spawn(path: &Path, argument: &str) -> io::Result<Child> {
+fn spawn(path: &Path, argument: &str, ocr_niceness: u8) -> io::Result<Child> {
     Command::new(path)
         .arg(argument)
         // The node's environment may hold secrets.
         .env_clear()
+        .env(OCR_NICENESS, ocr_niceness.to_string())
         // The log keeps the other cores.
         .envs([("RTEN_NUM_THREADS", "1"), ("RAYON_NUM_THREADS", "1")])
         // The allocator would reserve 1 GiB at a time, and reserved memory counts as used.

@@ -7,7 +7,6 @@ use rayon::{ThreadPool, ThreadPoolBuildError, ThreadPoolBuilder};
 use std::sync::LazyLock;
 use tokio::sync::oneshot;
 
-const NICENESS: i32 = 10;
 /// Work on this many bytes takes about as long as the way to another thread and back.
 const INLINE_BYTES_MAX: usize = 16 << 10;
 
@@ -15,8 +14,7 @@ const INLINE_BYTES_MAX: usize = 16 << 10;
 static POOL: LazyLock<Result<ThreadPool, ThreadPoolBuildError>> = LazyLock::new(|| {
     ThreadPoolBuilder::new()
         .thread_name(|number| format!("althing-chunk-{number}"))
-        // On Linux, this call changes only the thread.
-        .start_handler(|_| _ = rustix::process::setpriority_process(None, NICENESS))
+        .start_handler(|_| althing_realm::background::yield_to_others())
         .panic_handler(drop)
         .build()
 });

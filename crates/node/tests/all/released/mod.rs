@@ -62,3 +62,22 @@ async fn routes_stay() {
         assert!(methods.split(',').all(|method| allowed.contains(method)), "{line}: {reply:?}");
     }
 }
+
+/// `doctor` and the command line tell an older node by its version.
+#[test]
+fn the_version_has_risen_with_each_release() {
+    let releases = fs::read_dir(Path::new(ROOT).join("verify/corpus/releases")).unwrap().count();
+    // The first three releases all have the version 0.1.0.
+    assert_eq!(env!("CARGO_PKG_VERSION"), format!("0.1.{}", releases - 2));
+    for manifest in [
+        "clients/python/pyproject.toml",
+        "clients/typescript/package.json",
+        "sdk/js/package.json",
+        "sdk/python/pyproject.toml",
+    ] {
+        assert!(
+            read(manifest).contains(concat!('"', env!("CARGO_PKG_VERSION"), '"')),
+            "{manifest}"
+        );
+    }
+}

@@ -5,7 +5,8 @@ use super::{
     search::{paths, put},
     token,
 };
-use crate::{cluster::Cluster, common::User, machine::until};
+use althing_harness::{Cluster, User};
+use althing_testing::until;
 
 async fn until_found(user: &User, words: &str, path: &str) {
     until(path, async || paths(user, &[words, "--limit", "1"]) == [path]).await;

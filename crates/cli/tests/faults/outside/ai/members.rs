@@ -1,10 +1,9 @@
 //! A node without models asks a node with models.
 
 use super::{ModelServer, install_without_grants, refuses};
-use crate::{
-    cluster::Cluster,
-    machine::{Machine, until},
-};
+use crate::capsules::HttpClients as _;
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
 use serde_json::json;
 
 const WITHOUT_MODELS: &str = "ai.run_models=false";

@@ -8,7 +8,7 @@ mod server;
 
 pub(super) use server::ModelServer;
 
-use crate::common::User;
+use althing_harness::User;
 use serde_json::Value;
 use std::path::Path;
 

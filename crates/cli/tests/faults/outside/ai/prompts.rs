@@ -1,8 +1,9 @@
 //! Prompts, with models and servers that misbehave.
 
 use super::{CLASSIFY, ModelServer, refuses, refuses_call, server::completion, token};
-use crate::{common::User, machine::Machine};
+use crate::capsules::HttpClients as _;
 use althing_ai::limits::{PROMPT_BYTES_MAX, RESPONSE_BYTES_MAX, TEXT_BYTES_MAX};
+use althing_harness::{Machine, User};
 use serde_json::{Value, json};
 use std::thread;
 

@@ -1,8 +1,8 @@
 //! Labels, embeddings and search, with the real model.
 
 use super::{CLASSIFY, install_without_grants, refuses, refuses_call, token};
-use crate::{common::User, machine::Machine};
 use althing_ai::limits::{INDEX_ENTRIES_MAX, LABEL_BYTES_MAX, LABELS_MAX};
+use althing_harness::{Machine, User};
 use althing_vdfs::limits::{EMBEDDINGS_AT_ONCE_MAX, SIMILAR_ENTRIES_MAX};
 use serde_json::{Value, json};
 

@@ -1,7 +1,8 @@
 //! Accounts that a node follows: IDLE, polling, silence, and the death of the node.
 
 use super::*;
-use crate::{capsules::alone, cluster::Cluster};
+use crate::capsules::alone;
+use althing_harness::Cluster;
 
 #[tokio::test]
 async fn one_node_follows_and_another_takes_over() {

@@ -7,7 +7,9 @@ mod logins;
 mod odd;
 mod scripted;
 
-use crate::machine::{Machine, until};
+use crate::capsules::HttpClients as _;
+use althing_harness::Machine;
+use althing_testing::until;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::{

@@ -5,10 +5,11 @@
 //! crossing.
 
 use super::{Work, value_at};
-use crate::{lots::Lots, machine::until};
+use crate::lots::Lots;
 use althing_client::Client;
 use althing_operations::Freshness::Linearizable;
 use althing_protocol::{Error, Result};
+use althing_testing::until;
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};

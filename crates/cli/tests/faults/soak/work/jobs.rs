@@ -4,10 +4,11 @@ use super::{
     Work,
     capsules::{Content, difference},
 };
-use crate::{load::items, lots::Lots, machine::until};
+use crate::{load::items, lots::Lots};
 use althing_client::Client;
 use althing_operations::{Freshness, jobs::JobsOverview};
 use althing_protocol::{Result, limits};
+use althing_testing::until;
 use futures::future::BoxFuture;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};

@@ -12,10 +12,11 @@ use super::{
     figures::{Figures, Row},
     house::House,
 };
-use crate::{common::PATIENCE, load::brisk, lots::Lots, machine::until};
+use crate::{load::brisk, lots::Lots};
 use althing_client::{Client, Options, Token};
 use althing_operations::Freshness;
 use althing_protocol::{Kind, Result};
+use althing_testing::{PATIENCE, until};
 use futures::future::{BoxFuture, join_all};
 use private::{ANN, BEN, Private};
 use serde_json::json;

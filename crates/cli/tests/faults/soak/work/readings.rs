@@ -1,10 +1,11 @@
 //! Looks at the newest temperature of each board. A reading that a node has shown must stay in the history.
 
 use super::Work;
-use crate::{load::items, lots::Lots, machine::until, soak::house::NODES};
+use crate::{load::items, lots::Lots, soak::house::NODES};
 use althing_client::Client;
 use althing_operations::Freshness;
 use althing_protocol::Result;
+use althing_testing::until;
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

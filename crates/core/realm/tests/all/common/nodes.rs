@@ -7,11 +7,8 @@ use crate::common::founding;
 use althing_protocol::{Contact, JoinToken, SEMANTICS, SecretKey, sys, v1};
 use althing_realm::{Founding, Freshness, Identity, Options, Realm};
 use althing_state::Key;
-use std::{
-    path::Path,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+pub use althing_testing::until;
+use std::{path::Path, sync::Arc};
 
 pub fn founder() -> SecretKey {
     key(1)
@@ -45,15 +42,6 @@ pub async fn found_at(dir: &Path, semantics: u32) -> Arc<Realm> {
 
 pub async fn run(realm: &Realm, instruction: v1::Instruction) -> v1::Outcome {
     realm.submit_as(&founder(), vec![instruction]).await.unwrap().remove(0)
-}
-
-/// Waits until `is_so` holds. Panics after a minute.
-pub async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
-    let begun = Instant::now();
-    while !is_so().await {
-        assert!(begun.elapsed() < Duration::from_secs(60), "{what} did not come to pass");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
 }
 
 /// Invites node `node` through `realm` as a voter, and opens it.

@@ -1,5 +1,6 @@
 //! Gives tests the guests that they need, so that plain `cargo test` passes in a fresh clone.
 
+use crate::checkout;
 use std::{
     env,
     fs::{self, File},
@@ -14,7 +15,7 @@ use std::{
 /// # Panics
 /// If the build fails.
 pub fn built(project: &str) -> PathBuf {
-    let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let checkout = checkout();
     let package = checkout.join("target").join(project).with_extension("wasm");
     if !package.exists()
         && let Err(error) = build(&checkout, project)
@@ -30,6 +31,16 @@ pub fn built(project: &str) -> PathBuf {
 /// As [`built`].
 pub fn component(project: &str) -> Vec<u8> {
     fs::read(built(project)).unwrap_or_else(|error| panic!("{project}: {error}"))
+}
+
+/// The one folder in which all tests and runs keep compiled guests. The interpreter for Python alone takes minutes.
+///
+/// # Panics
+/// If the folder cannot be made.
+pub fn compiled() -> PathBuf {
+    let folder = checkout().join("target/compiled");
+    fs::create_dir_all(&folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+    folder
 }
 
 fn build(checkout: &Path, project: &str) -> io::Result<()> {

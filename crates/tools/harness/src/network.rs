@@ -3,7 +3,7 @@
 //!
 //! Clients of a machine stay where they are. A thread in its namespace takes their connections on.
 
-use crate::machine::{HTTP_PORT, Machine, launched};
+use crate::{HTTP_PORT, Machine, launched};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use std::{
     fs::File,
@@ -20,13 +20,13 @@ const NOWHERE: &str = "02:00:00:00:00:ff";
 /// The end of the cable in a namespace.
 const CABLE: &str = "eth0";
 
-pub(crate) struct Network {
+pub struct Network {
     bridge: String,
     count: usize,
 }
 
 impl Network {
-    pub(crate) fn of(count: usize) -> Self {
+    pub fn of(count: usize) -> Self {
         static MADE: AtomicUsize = AtomicUsize::new(0);
         let made = MADE.fetch_add(1, Ordering::Relaxed);
         // A name of an interface has 15 characters at most.
@@ -62,7 +62,7 @@ impl Network {
     }
 
     /// The machines, each in its place.
-    pub(crate) fn machines(&self) -> Vec<Machine> {
+    pub fn machines(&self) -> Vec<Machine> {
         let machines = (0..self.count).map(|place| {
             let space = self.space(place);
             let launcher = ["ip", "netns", "exec", &space].map(str::to_owned);
@@ -74,14 +74,12 @@ impl Network {
     }
 
     /// The same command, in the namespace of a machine.
-    #[allow(dead_code, reason = "the tests of spokes use it")]
-    pub(crate) fn inside(&self, place: usize, command: Command) -> Command {
+    pub fn inside(&self, place: usize, command: Command) -> Command {
         launched(&["ip", "netns", "exec", &self.space(place)].map(str::to_owned), command)
     }
 
     /// Runs `work` on a thread in the namespace of a machine.
-    #[allow(dead_code, reason = "the tests of spokes use it")]
-    pub(crate) fn within(&self, place: usize, work: impl FnOnce() + Send) {
+    pub fn within(&self, place: usize, work: impl FnOnce() + Send) {
         let space = File::open(format!("/run/netns/{}", self.space(place))).unwrap();
         thread::scope(|scope| {
             scope.spawn(|| {
@@ -92,19 +90,19 @@ impl Network {
     }
 
     /// Pulls the cable of a machine.
-    pub(crate) fn cut(&self, place: usize) {
+    pub fn cut(&self, place: usize) {
         ip(&format!("link set {} down", self.end(place))).unwrap();
     }
 
     /// Nothing that one sends reaches the other. The other way is open.
-    pub(crate) fn silence(&self, from: usize, to: usize) {
+    pub fn silence(&self, from: usize, to: usize) {
         let (space, to) = (self.space(from), address(to));
         ip(&format!("-n {space} neigh replace {to} lladdr {NOWHERE} dev {CABLE} nud permanent"))
             .unwrap();
     }
 
     /// Puts everything back.
-    pub(crate) fn mend(&self) {
+    pub fn mend(&self) {
         for place in 0..self.count {
             ip(&format!("link set {} up", self.end(place))).unwrap();
             ip(&format!("-n {} neigh flush dev {CABLE} nud permanent", self.space(place))).unwrap();
@@ -123,7 +121,7 @@ impl Drop for Network {
 }
 
 /// Where other machines reach the machine in `place`.
-pub(crate) fn address(place: usize) -> Ipv4Addr {
+pub fn address(place: usize) -> Ipv4Addr {
     Ipv4Addr::new(10, 61, 0, 1 + place as u8)
 }
 

@@ -1,33 +1,34 @@
 //! Machines that are one realm.
 
-use crate::machine::{Machine, until};
+use crate::Machine;
 use althing_client::{Client, Keystore, Options};
 use althing_protocol::{SecretKey, sys};
+use althing_testing::until;
 use futures::future::join_all;
 use serde_json::Value;
 
 /// The settings of machines whose logs [`Cluster::cut_logs`] cuts.
-pub(crate) const SHORT_LOG: &[&str] = &["log.keep_bytes=1048576"];
+pub const SHORT_LOG: &[&str] = &["log.keep_bytes=1048576"];
 
-pub(crate) struct Cluster {
-    pub(crate) machines: Vec<Machine>,
+pub struct Cluster {
+    pub machines: Vec<Machine>,
     /// The founder's key, which signs for all clients.
-    pub(crate) key: SecretKey,
+    pub key: SecretKey,
 }
 
 impl Cluster {
     /// `count` machines that vote.
-    pub(crate) async fn of(count: usize) -> Self {
+    pub async fn of(count: usize) -> Self {
         Self::with(count, &[]).await
     }
 
     /// `count` machines that vote, with these settings each.
-    pub(crate) async fn with(count: usize, settings: &[&str]) -> Self {
+    pub async fn with(count: usize, settings: &[&str]) -> Self {
         Self::on((0..count).map(|_| Machine::new(settings)).collect()).await
     }
 
     /// These machines; the first founds the realm.
-    pub(crate) async fn on(machines: Vec<Machine>) -> Self {
+    pub async fn on(machines: Vec<Machine>) -> Self {
         let mut machines = machines.into_iter();
         let mut founder = machines.next().unwrap();
         founder.start().await;
@@ -43,12 +44,12 @@ impl Cluster {
     }
 
     /// Lets a machine join as a voter, and waits until it votes. Gives its place.
-    pub(crate) async fn add(&mut self, machine: Machine) -> usize {
+    pub async fn add(&mut self, machine: Machine) -> usize {
         self.add_as("voter", machine).await
     }
 
     /// Lets a machine join, and waits until it has the `role`. Gives its place.
-    pub(crate) async fn add_as(&mut self, role: &str, mut machine: Machine) -> usize {
+    pub async fn add_as(&mut self, role: &str, mut machine: Machine) -> usize {
         let invitation = self.running().user.json(&["invite", "--role", role]);
         machine.join(invitation["token"].as_str().unwrap()).await;
         self.machines.push(machine);
@@ -62,17 +63,17 @@ impl Cluster {
     }
 
     /// A machine that can be asked.
-    pub(crate) fn running(&self) -> &Machine {
+    pub fn running(&self) -> &Machine {
         self.machines.iter().find(|machine| machine.runs()).unwrap()
     }
 
     /// What each machine says of itself; none where none answers.
-    pub(crate) async fn statuses(&mut self) -> Vec<Option<Value>> {
+    pub async fn statuses(&mut self) -> Vec<Option<Value>> {
         join_all(self.machines.iter_mut().map(Machine::status)).await
     }
 
     /// The place of the machine that leads: it says so, and no other one knows of a later leader.
-    pub(crate) async fn leader(&mut self) -> usize {
+    pub async fn leader(&mut self) -> usize {
         let mut found = None;
         until("a node leads", async || {
             let statuses = self.statuses().await;
@@ -87,7 +88,7 @@ impl Cluster {
     }
 
     /// Makes the machine at `place` the leader.
-    pub(crate) async fn hand_over(&mut self, place: usize) {
+    pub async fn hand_over(&mut self, place: usize) {
         let id = self.machines[place].number("member").await.to_string();
         until("the leadership moves", async || {
             // If the machine has not caught up yet, the leader refuses.
@@ -99,13 +100,13 @@ impl Cluster {
 
     /// Writes until each machine that runs has cut off all entries that exist now. A node that
     /// lacks one of these entries then needs a snapshot. The machines must have [`SHORT_LOG`].
-    pub(crate) async fn cut_logs(&mut self) {
+    pub async fn cut_logs(&mut self) {
         let leader = self.leader().await;
         let last = self.machines[leader].number("index").await;
         let client = self.machines[leader].client(&self.key, Options::default()).await;
         for machine in self.machines.iter_mut().filter(|machine| machine.runs()) {
             until("the log is cut", async || {
-                write_ballast(&client).await;
+                write_ballast(&client, 8).await;
                 machine.number("first_kept").await > last + 1
             })
             .await;
@@ -113,16 +114,14 @@ impl Cluster {
     }
 
     /// Writes twice as much as [`SHORT_LOG`] keeps, and waits for no cut.
-    pub(crate) async fn overfill_logs(&mut self) {
+    pub async fn overfill_logs(&mut self) {
         let leader = self.leader().await;
         let client = self.machines[leader].client(&self.key, Options::default()).await;
-        for _ in 0..32 {
-            write_ballast(&client).await;
-        }
+        write_ballast(&client, 32).await;
     }
 
     /// Waits until all machines that run follow the same leader in the same term.
-    pub(crate) async fn agree_on_leader(&mut self) {
+    pub async fn agree_on_leader(&mut self) {
         until("all nodes know the same leader", async || {
             let statuses = self.statuses().await.into_iter().zip(&self.machines);
             let running = statuses.filter(|(_, machine)| machine.runs());
@@ -139,14 +138,14 @@ impl Cluster {
     }
 
     /// The place of a machine that runs and does not lead.
-    pub(crate) async fn follower(&mut self) -> usize {
+    pub async fn follower(&mut self) -> usize {
         let leader = self.leader().await;
         let mut places = (0..self.machines.len()).rev();
         places.find(|place| *place != leader && self.machines[*place].runs()).unwrap()
     }
 
     /// Waits until all machines that run have applied the same entries, with the same results.
-    pub(crate) async fn agree(&mut self) {
+    pub async fn agree(&mut self) {
         until("all nodes agree", async || {
             let statuses = self.statuses().await.into_iter().zip(&self.machines);
             let running = statuses.filter(|(_, machine)| machine.runs());
@@ -161,19 +160,21 @@ impl Cluster {
     }
 
     /// Has every machine that runs recompute its chains, signatures and state.
-    pub(crate) fn verify(&self) {
+    pub fn verify(&self) {
         for machine in self.machines.iter().filter(|machine| machine.runs()) {
             assert_eq!(machine.user.json(&["log", "verify"])["agrees"], true);
         }
     }
 
     /// A client of each machine that runs.
-    pub(crate) async fn clients(&self, options: Options) -> Vec<Client> {
+    pub async fn clients(&self, options: Options) -> Vec<Client> {
         let running = self.machines.iter().filter(|machine| machine.runs());
         join_all(running.map(|machine| machine.client(&self.key, options.clone()))).await
     }
 }
 
-async fn write_ballast(client: &Client) {
-    client.submit(vec![sys::put("/ballast", vec![b'x'; 64 << 10])]).await.unwrap();
+async fn write_ballast(client: &Client, entries: usize) {
+    for _ in 0..entries {
+        client.submit(vec![sys::put("/ballast", vec![b'x'; 64 << 10])]).await.unwrap();
+    }
 }

@@ -5,29 +5,26 @@
 //! until then. A command gets the words behind `# answer` as lines on stdin. `# press Ctrl-C` ends the command
 //! that was started last. `page.sh` comes first.
 
-use crate::common::User;
+use crate::{User, present_binary};
+use althing_testing::checkout;
 use std::{
     collections::BTreeMap,
     env,
     fs::{self, File},
     net::TcpListener,
     os::unix::fs::symlink,
-    path::{Path, PathBuf},
+    path::Path,
     process::Command,
 };
 
-pub(crate) fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
-}
-
-pub(crate) fn read(page: &str) -> String {
-    fs::read_to_string(root().join(page)).unwrap()
+pub fn read(page: &str) -> String {
+    fs::read_to_string(checkout().join(page)).unwrap()
 }
 
 /// The Markdown files in a folder of the checkout and below it, without those of builds and of packages from outside.
-pub(crate) fn pages_in(folder: &str) -> Vec<String> {
+pub fn pages_in(folder: &str) -> Vec<String> {
     let mut pages = Vec::new();
-    for entry in fs::read_dir(root().join(folder)).unwrap().map(Result::unwrap) {
+    for entry in fs::read_dir(checkout().join(folder)).unwrap().map(Result::unwrap) {
         let name = entry.file_name().into_string().unwrap();
         let path = Path::new(folder).join(&name).to_str().unwrap().to_owned();
         if name.starts_with('.') || ["data", "node_modules", "target"].contains(&name.as_str()) {
@@ -42,20 +39,24 @@ pub(crate) fn pages_in(folder: &str) -> Vec<String> {
 }
 
 /// Runs the commands of a page in a directory that looks like a checkout, as far as pages look at it.
-pub(crate) fn follow(page: &str) {
-    let user = User::new();
+pub fn follow(page: &str) {
+    follow_as(&User::new(), page);
+}
+
+/// As [`follow`], for a `user` whose node the test has prepared.
+pub fn follow_as(user: &User, page: &str) {
     fs::create_dir(user.path("target")).unwrap();
     for built in ["extensions", "guests", "models", "plugins", "tasks", "transforms"] {
-        symlink(root().join("target").join(built), user.path("target").join(built)).unwrap();
+        symlink(checkout().join("target").join(built), user.path("target").join(built)).unwrap();
     }
-    symlink(root().join("packages/plugins"), user.path("target/plugin-sources")).unwrap();
-    symlink(root().join("docs"), user.path("docs")).unwrap();
-    fs::copy(root().join("docs/pictures/house.png"), user.path("photo.jpg")).unwrap();
+    symlink(checkout().join("packages/plugins"), user.path("target/plugin-sources")).unwrap();
+    symlink(checkout().join("docs"), user.path("docs")).unwrap();
+    fs::copy(checkout().join("docs/pictures/house.png"), user.path("photo.jpg")).unwrap();
     let commands = commands(&read(page)).join("\n");
     let mut ports = BTreeMap::new();
     let script = with_free_ports(&format!("{}\n{commands}\n", include_str!("page.sh")), &mut ports);
     user.write("page.sh", &script);
-    let ran = shell(&user).arg("page.sh").output().unwrap();
+    let ran = shell(user).arg("page.sh").output().unwrap();
     let (out, err) = (String::from_utf8_lossy(&ran.stdout), String::from_utf8_lossy(&ran.stderr));
     assert!(ran.status.success(), "{page}: {}\n{out}\n{err}", ran.status);
 }
@@ -69,17 +70,17 @@ fn shell(user: &User) -> Command {
             None => shell.env_remove(name),
         };
     }
-    let own = Path::new(env!("CARGO_BIN_EXE_althing")).parent().unwrap().to_owned();
+    let own = present_binary().parent().unwrap().to_owned();
     let others = env::var_os("PATH").unwrap();
     let path = env::join_paths([own].into_iter().chain(env::split_paths(&others))).unwrap();
     // The SDK's dependencies are most of a first build in Rust, and are the same for all new projects.
-    shell.env("CARGO_BUILD_BUILD_DIR", root().join("target/guests/authors"));
+    shell.env("CARGO_BUILD_BUILD_DIR", checkout().join("target/guests/authors"));
     shell.env("PATH", path).current_dir(user.path(""));
     shell
 }
 
 /// The lines of all shell blocks of a page, without those that build or install.
-pub(crate) fn commands(page: &str) -> Vec<String> {
+pub fn commands(page: &str) -> Vec<String> {
     let blocks = page.split("\n```sh\n").skip(1).filter_map(|rest| rest.split("\n```").next());
     let lines = blocks.flat_map(str::lines);
     let ours = lines.filter(|line| !line.starts_with("cargo ") && !line.starts_with("apt-get "));
@@ -125,7 +126,7 @@ fn with_free_ports(script: &str, held: &mut BTreeMap<String, (u16, File)>) -> St
 /// A free port, and the lock that keeps other pages from it. From 32,768 on, the kernel could give the port to another
 /// test before the page listens.
 fn reserve_port() -> (u16, File) {
-    let locks = Path::new(env!("CARGO_TARGET_TMPDIR")).join("ports");
+    let locks = checkout().join("target/tmp/ports");
     fs::create_dir_all(&locks).unwrap();
     let reserve = |port: u16| {
         let lock = File::create(locks.join(port.to_string())).unwrap();

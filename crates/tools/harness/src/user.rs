@@ -1,63 +1,67 @@
 //! A user with a home of their own, and the node they run.
 
-pub(crate) mod shared;
-
+use crate::Running;
+use althing_testing::checkout;
 use serde_json::Value;
 use std::{
-    fs,
-    io::{BufRead as _, BufReader, Write as _},
+    env, fs,
+    io::Write as _,
+    os::unix::fs::symlink,
     path::{Path, PathBuf},
-    process::{Child, ChildStdout, Command, Output, Stdio},
-    thread,
-    time::{Duration, Instant},
+    process::{Command, Output, Stdio},
 };
 use tempfile::TempDir;
 
-/// Nothing here takes this long unless it hangs.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
-
-/// Asks until the answer is `Some`.
-#[allow(dead_code)]
-pub(crate) fn until<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
-    let begun = Instant::now();
-    loop {
-        if let Some(answer) = ask() {
-            return answer;
-        }
-        assert!(begun.elapsed() < PATIENCE, "{what} did not come to pass");
-        thread::sleep(Duration::from_millis(50));
-    }
-}
-
 /// A user: data, configuration and keys lie in a temporary directory.
-pub(crate) struct User {
+pub struct User {
     home: TempDir,
     /// The binary that runs the user's commands and node.
-    pub(crate) binary: PathBuf,
+    pub binary: PathBuf,
+    /// The value of `ALTHING_CACHE`, for the guests that other tests have compiled. A test of compiling has none.
+    pub cache: Option<PathBuf>,
+    /// Whether compiling, OCR and other work keep their low priority. Then they get almost no time while other tests run.
+    pub yields: bool,
 }
 
 /// What a command printed, and how it ended.
 #[derive(Debug)]
-pub(crate) struct Ran {
-    pub(crate) code: i32,
-    pub(crate) out: String,
-    pub(crate) err: String,
+pub struct Ran {
+    pub code: i32,
+    pub out: String,
+    pub err: String,
+}
+
+impl Default for User {
+    fn default() -> Self {
+        Self::new()
+    }
 }
 
 impl User {
-    pub(crate) fn new() -> Self {
-        Self { home: tempfile::tempdir().unwrap(), binary: env!("CARGO_BIN_EXE_althing").into() }
+    pub fn new() -> Self {
+        let home = tempfile::tempdir().unwrap();
+        let cache = Some(checkout().join("target"));
+        Self { home, binary: present_binary(), cache, yields: false }
     }
 
     /// A path in the user's home.
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
+    pub fn path(&self, name: &str) -> PathBuf {
         self.home.path().canonicalize().unwrap().join(name)
     }
 
-    pub(crate) fn command(&self, args: &[&str]) -> Command {
+    pub fn command(&self, args: &[&str]) -> Command {
         let mut command = Command::new(&self.binary);
-        for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("ALTHING_")) {
+        for (name, _) in env::vars().filter(|(name, _)| name.starts_with("ALTHING_")) {
             command.env_remove(name);
+        }
+        if let Some(folder) = &self.cache {
+            command.env("ALTHING_CACHE", folder);
+        }
+        // A released binary refuses these settings.
+        if !self.yields && self.binary == present_binary() {
+            command
+                .env("ALTHING_NODE_BACKGROUND_NICENESS", "0")
+                .env("ALTHING_AI_OCR_NICENESS", "0");
         }
         command
             .args(args)
@@ -72,32 +76,32 @@ impl User {
     }
 
     /// Runs a command to its end.
-    pub(crate) fn run(&self, args: &[&str]) -> Ran {
+    pub fn run(&self, args: &[&str]) -> Ran {
         Ran::from(self.command(args).output().unwrap())
     }
 
     /// Runs a command with something on stdin.
-    pub(crate) fn run_with(&self, args: &[&str], stdin: &[u8]) -> Ran {
+    pub fn run_with(&self, args: &[&str], stdin: &[u8]) -> Ran {
         let mut child = self.command(args).stdin(Stdio::piped()).spawn().unwrap();
         child.stdin.take().unwrap().write_all(stdin).unwrap();
         Ran::from(child.wait_with_output().unwrap())
     }
 
     /// Runs a command that must succeed; what it prints to people, without the last line end.
-    pub(crate) fn says(&self, args: &[&str]) -> String {
+    pub fn says(&self, args: &[&str]) -> String {
         let ran = self.run(args);
         assert_eq!(ran.code, 0, "{args:?}: {ran:?}");
         ran.out.trim_end_matches('\n').to_owned()
     }
 
     /// Runs a command that must succeed with `--json`; the one document it prints.
-    pub(crate) fn json(&self, args: &[&str]) -> Value {
+    pub fn json(&self, args: &[&str]) -> Value {
         let text = self.says(&[args, &["--json"]].concat());
         serde_json::from_str(&text).unwrap_or_else(|e| panic!("{args:?}: {e}: {text}"))
     }
 
     /// Runs a command that must fail; its exit code, and the kind and message it gives with `--json`.
-    pub(crate) fn fails(&self, args: &[&str]) -> (i32, String, String) {
+    pub fn fails(&self, args: &[&str]) -> (i32, String, String) {
         let ran = self.run(&[args, &["--json"]].concat());
         let document: Value =
             serde_json::from_str(&ran.err).unwrap_or_else(|e| panic!("{args:?}: {e}: {ran:?}"));
@@ -106,31 +110,29 @@ impl User {
     }
 
     /// Runs a command whose stdout nobody reads.
-    pub(crate) fn run_unheard(&self, args: &[&str]) -> Ran {
+    pub fn run_unheard(&self, args: &[&str]) -> Ran {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
         Ran::from(self.command(args).stdout(writer).output().unwrap())
     }
 
     /// Starts a command that prints a JSON document a line until it is interrupted.
-    pub(crate) fn start(&self, args: &[&str]) -> Running {
+    pub fn start(&self, args: &[&str]) -> Running {
         self.start_for_people(&[args, &["--json"]].concat())
     }
 
     /// Starts a command that prints text until it is interrupted.
-    pub(crate) fn start_for_people(&self, args: &[&str]) -> Running {
-        let mut child = self.command(args).stderr(Stdio::inherit()).spawn().unwrap();
-        let lines = BufReader::new(child.stdout.take().unwrap());
-        Running { child, lines }
+    pub fn start_for_people(&self, args: &[&str]) -> Running {
+        Running::of(self.command(args).stderr(Stdio::inherit()).spawn().unwrap())
     }
 
     /// Starts the node, and waits until it has said where it is.
-    pub(crate) fn up(&self) -> Running {
+    pub fn up(&self) -> Running {
         self.up_with(&[]).0
     }
 
     /// Starts the node with more flags; also what it said.
-    pub(crate) fn up_with(&self, args: &[&str]) -> (Running, Value) {
+    pub fn up_with(&self, args: &[&str]) -> (Running, Value) {
         let mut node = self.start(&[&["up", "--listen", "127.0.0.1:0"], args].concat());
         let said = node.line();
         assert!(said["address"].as_str().unwrap().starts_with("http://127.0.0.1:"), "{said}");
@@ -138,7 +140,7 @@ impl User {
     }
 
     /// Deploys a guest that `cargo xtask guests` built.
-    pub(crate) fn deploy(&self, guest: &str) {
+    pub fn deploy(&self, guest: &str) {
         let (component, manifest) = package(guest);
         let (component, manifest) = (component.to_str().unwrap(), manifest.to_str().unwrap());
         let deployed = self.json(&["deploy", component, "--manifest", manifest]);
@@ -147,33 +149,48 @@ impl User {
         assert_eq!(again["state"], "unchanged");
     }
 
-    /// Gives the node one driver, in Rust, which starts at once. The node installs no plugin that it has
-    /// installed before.
-    #[allow(dead_code)]
-    pub(crate) fn give_sensor(&self) {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        let shipped =
-            fs::read_dir(root.join("packages/plugins")).unwrap().map(|file| file.unwrap().path());
-        let names = shipped.map(|file| format!("{}\n", file.file_stem().unwrap().display()));
-        self.write("data/plugins/installed-once", &names.collect::<String>());
+    /// Gives the node one driver, in Rust, which starts at once, and no other plugin.
+    pub fn give_sensor(&self) {
+        self.decline_shipped_plugins();
         fs::copy(althing_testing::built("plugins/bme280"), self.path("data/plugins/bme280.wasm"))
             .unwrap();
     }
 
+    /// Marks the shipped plugins as installed before, so that the node builds none of them.
+    pub fn decline_shipped_plugins(&self) {
+        let shipped = fs::read_dir(checkout().join("packages/plugins")).unwrap();
+        let names = shipped
+            .map(|file| format!("{}\n", file.unwrap().path().file_stem().unwrap().display()));
+        self.write("data/plugins/installed-once", &names.collect::<String>());
+    }
+
     /// Makes a file in the home with what is above it.
-    pub(crate) fn write(&self, name: &str, text: &str) {
+    pub fn write(&self, name: &str, text: &str) {
         let path = self.path(name);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
 }
 
+/// The binary under test. Cargo puts it into the folder above the binaries of tests.
+pub fn present_binary() -> PathBuf {
+    env::current_exe().unwrap().ancestors().nth(2).unwrap().join("althing")
+}
+
+/// Lets cargo build `project` in the folder that all new projects share. The SDK's dependencies are the same for all.
+pub fn share_rust_builds(project: &Path) {
+    let shared = checkout().join("target/guests/authors");
+    fs::create_dir_all(&shared).unwrap();
+    fs::create_dir_all(project.join("build")).unwrap();
+    symlink(shared.canonicalize().unwrap(), project.join("build/cargo")).unwrap();
+}
+
 /// Where the toolchains of who runs the tests are: another home would hide them. Tools that builds
 /// install are shared with `cargo xtask guests`.
 fn toolchains() -> Vec<(&'static str, PathBuf)> {
-    let home = std::env::home_dir().unwrap();
-    let of = |name, dir| std::env::var_os(name).map_or_else(|| home.join(dir), PathBuf::from);
-    let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/tools");
+    let home = env::home_dir().unwrap();
+    let of = |name, dir| env::var_os(name).map_or_else(|| home.join(dir), PathBuf::from);
+    let tools = checkout().join("target/tools");
     let mut found = vec![("ALTHING_TOOLS", tools)];
     for (name, dir) in [("CARGO_HOME", ".cargo"), ("RUSTUP_HOME", ".rustup")] {
         let dir = of(name, dir);
@@ -183,10 +200,9 @@ fn toolchains() -> Vec<(&'static str, PathBuf)> {
 }
 
 /// Component and manifest of a guest.
-pub(crate) fn package(guest: &str) -> (PathBuf, PathBuf) {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+pub fn package(guest: &str) -> (PathBuf, PathBuf) {
     let component = althing_testing::built(&format!("guests/{guest}"));
-    (component, root.join("packages/guests").join(guest).join("althing.toml"))
+    (component, checkout().join("packages/guests").join(guest).join("althing.toml"))
 }
 
 impl From<Output> for Ran {
@@ -196,55 +212,5 @@ impl From<Output> for Ran {
             out: String::from_utf8_lossy(&output.stdout).into_owned(),
             err: String::from_utf8_lossy(&output.stderr).into_owned(),
         }
-    }
-}
-
-/// A command that runs until it is interrupted.
-pub(crate) struct Running {
-    child: Child,
-    lines: BufReader<ChildStdout>,
-}
-
-impl Running {
-    /// The id of its process.
-    #[allow(dead_code)]
-    pub(crate) fn id(&self) -> u32 {
-        self.child.id()
-    }
-
-    /// The next line it prints.
-    pub(crate) fn line(&mut self) -> Value {
-        serde_json::from_str(&self.text()).unwrap()
-    }
-
-    /// The next line it prints for people.
-    pub(crate) fn text(&mut self) -> String {
-        let mut line = String::new();
-        self.lines.read_line(&mut line).unwrap();
-        assert!(!line.is_empty(), "it ended: {:?}", self.child.wait());
-        line
-    }
-
-    /// Waits until it ends by itself, which must be well.
-    #[allow(dead_code)]
-    pub(crate) fn end(mut self) {
-        let status = self.child.wait().unwrap();
-        assert!(status.success(), "{status}");
-    }
-
-    /// Interrupts it like a terminal does, and waits for its end.
-    pub(crate) fn interrupt(mut self) {
-        let pid = rustix::process::Pid::from_child(&self.child);
-        rustix::process::kill_process(pid, rustix::process::Signal::INT).unwrap();
-        let status = self.child.wait().unwrap();
-        assert!(status.success(), "{status}");
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        // Nothing to do when it has ended already.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }

@@ -3,10 +3,11 @@
 //! The address stays the same when the process is started again, and no other process of this system
 //! can take a port of it by chance: connections begin at 127.0.0.1.
 
-use crate::common::User;
+use crate::User;
 use althing_client::{Client, Endpoint, Options, RetryPolicy};
 use althing_operations::Freshness;
 use althing_protocol::SecretKey;
+use althing_testing::{until, until_some};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::{
@@ -16,27 +17,14 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command, ExitStatus, Stdio},
     sync::atomic::{AtomicU8, Ordering},
-    time::{Duration, Instant},
+    time::Duration,
 };
 use tempfile::TempDir;
 
-pub(crate) const HTTP_PORT: u16 = 3000;
+pub const HTTP_PORT: u16 = 3000;
 const PEERS_PORT: u16 = 3001;
-/// For anything that must come to pass.
-const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two looks whether it has.
-const LOOK: Duration = Duration::from_millis(20);
 /// Lines of a node's log that a failed test shows.
 const LOG_LINES: usize = 40;
-
-/// Waits until `holds`, which must come to pass.
-pub(crate) async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let begun = Instant::now();
-    while !holds().await {
-        assert!(begun.elapsed() < PATIENCE, "{what}: did not come to pass");
-        tokio::time::sleep(LOOK).await;
-    }
-}
 
 /// For questions whether something has happened: no second try, no long wait.
 fn impatient() -> Options {
@@ -53,9 +41,9 @@ enum Process {
     Stopped,
 }
 
-pub(crate) struct Machine {
-    pub(crate) user: User,
-    pub(crate) address: Ipv4Addr,
+pub struct Machine {
+    pub user: User,
+    pub address: Ipv4Addr,
     /// Of the configuration, beside where it listens.
     settings: Vec<String>,
     /// Where other machines reach it.
@@ -71,7 +59,7 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    pub(crate) fn new(settings: &[&str]) -> Self {
+    pub fn new(settings: &[&str]) -> Self {
         let address = free_address();
         Self {
             user: User::new(),
@@ -88,51 +76,61 @@ impl Machine {
     }
 
     /// Has its node run by `launcher`, where other machines reach it at `peers`.
-    pub(crate) fn elsewhere(mut self, launcher: Vec<String>, peers: Ipv4Addr) -> Self {
+    pub fn elsewhere(mut self, launcher: Vec<String>, peers: Ipv4Addr) -> Self {
         self.launcher = launcher;
         self.peers = (peers, PEERS_PORT).into();
         self
     }
 
     /// From its next start on.
-    pub(crate) fn set(&mut self, setting: &str) {
+    pub fn set(&mut self, setting: &str) {
         self.settings.push(setting.to_owned());
     }
 
     /// From its next start on, in the environment of its node.
-    pub(crate) fn set_variable(&mut self, name: &str, value: &Path) {
+    pub fn set_variable(&mut self, name: &str, value: &Path) {
         self.environment.push((name.to_owned(), value.to_str().unwrap().to_owned()));
     }
 
     /// The node's data directory.
-    pub(crate) fn data(&self) -> PathBuf {
+    pub fn data(&self) -> PathBuf {
         self.user.path("data")
     }
 
     /// Whether its node runs and gets time.
-    pub(crate) fn runs(&self) -> bool {
+    pub fn runs(&self) -> bool {
         self.process == Process::Running
     }
 
     /// Starts the node, and waits until it answers.
-    pub(crate) async fn start(&mut self) {
+    pub async fn start(&mut self) {
         self.begin(&["up"]);
         self.until_it_answers().await;
     }
 
     /// Makes it a member of the token's realm, and waits until it answers.
-    pub(crate) async fn join(&mut self, token: &str) {
+    pub async fn join(&mut self, token: &str) {
         self.begin(&["join", token]);
         self.until_it_answers().await;
     }
 
+    /// Starts the node with `binary`. If the node runs, stops it first.
+    pub async fn exchange(&mut self, binary: PathBuf) {
+        eprintln!("{} goes on with {}", self.address, binary.display());
+        if self.runs() {
+            self.terminate();
+        }
+        self.user.binary = binary;
+        self.start().await;
+    }
+
     /// Starts the node, which must end by itself; what it said in this run.
-    pub(crate) async fn refuses_to_start(&mut self) -> String {
+    pub async fn refuses_to_start(&mut self) -> String {
         self.refuses(&["up"]).await
     }
 
     /// As [`Self::refuses_to_start`], for any command that runs the node.
-    pub(crate) async fn refuses(&mut self, args: &[&str]) -> String {
+    pub async fn refuses(&mut self, args: &[&str]) -> String {
         File::create(self.log_path()).unwrap();
         self.begin(args);
         self.fails().await;
@@ -140,7 +138,7 @@ impl Machine {
     }
 
     /// Waits until its node ends by itself, and not well.
-    pub(crate) async fn fails(&mut self) {
+    pub async fn fails(&mut self) {
         let child = self.child.as_mut().unwrap();
         let mut ended = None;
         until("the node ends", async || {
@@ -153,7 +151,7 @@ impl Machine {
     }
 
     /// The exit status, if its node has ended by itself since the last look.
-    pub(crate) fn has_ended(&mut self) -> Option<ExitStatus> {
+    pub fn has_ended(&mut self) -> Option<ExitStatus> {
         let ended = self.child.as_mut()?.try_wait().unwrap()?;
         (self.child, self.process) = (None, Process::None);
         Some(ended)
@@ -175,17 +173,16 @@ impl Machine {
     }
 
     async fn until_it_answers(&mut self) {
-        let begun = Instant::now();
-        while self.status().await.is_none() {
+        until(&format!("the node of {} answers", self.address), async || {
             let ended = self.child.as_mut().unwrap().try_wait().unwrap();
             assert!(ended.is_none(), "the node of {} ended: {ended:?}", self.address);
-            assert!(begun.elapsed() < PATIENCE, "the node of {} does not answer", self.address);
-            tokio::time::sleep(LOOK).await;
-        }
+            self.status().await.is_some()
+        })
+        .await;
     }
 
     /// As `althing status --json` has it; none when the node does not answer, or not this caller.
-    pub(crate) async fn status(&mut self) -> Option<Value> {
+    pub async fn status(&mut self) -> Option<Value> {
         if !self.runs() {
             return None;
         }
@@ -198,25 +195,51 @@ impl Machine {
     }
 
     /// A number of the node's status. Waits until the node answers with that number.
-    pub(crate) async fn number(&mut self, name: &str) -> u64 {
-        let mut number = None;
-        until(&format!("the status has {name}"), async || {
-            number = self.status().await.and_then(|status| status[name].as_u64());
-            number.is_some()
-        })
-        .await;
-        number.unwrap()
+    pub async fn number(&mut self, name: &str) -> u64 {
+        let number = async || self.status().await?[name].as_u64();
+        until_some(&format!("the status has {name}"), number).await
     }
 
     /// A connection that tries for as long as the options say.
-    pub(crate) async fn client(&self, key: &SecretKey, options: Options) -> Client {
+    pub async fn client(&self, key: &SecretKey, options: Options) -> Client {
         let endpoint = Endpoint::discover(&self.data()).unwrap();
         Client::connect_with(&endpoint, Some(key.clone()), options).await.unwrap()
     }
 
     /// The folder in which the kernel describes the node.
-    pub(crate) fn process(&self) -> PathBuf {
+    pub fn process(&self) -> PathBuf {
         format!("/proc/{}", self.child.as_ref().unwrap().id()).into()
+    }
+
+    /// The files below a folder of the data directory.
+    pub fn files(&self, folder: &str) -> Vec<PathBuf> {
+        let entries = walkdir::WalkDir::new(self.data().join(folder))
+            .sort_by_file_name()
+            .into_iter()
+            .flatten();
+        entries
+            .filter(|entry| entry.file_type().is_file())
+            .map(walkdir::DirEntry::into_path)
+            .collect()
+    }
+
+    pub fn chunks(&self) -> Vec<PathBuf> {
+        self.files("capsules/chunks")
+    }
+
+    /// The bytes of all chunks.
+    pub fn stored(&self) -> usize {
+        self.chunks().iter().map(|file| file.metadata().unwrap().len() as usize).sum()
+    }
+
+    /// The number of threads that run an extension.
+    pub fn guests(&self) -> usize {
+        let threads = fs::read_dir(self.process().join("task")).unwrap().flatten();
+        threads
+            .filter(|thread| {
+                fs::read(thread.path().join("comm")).is_ok_and(|name| name == b"althing-ext\n")
+            })
+            .count()
     }
 
     fn signal(&self, signal: Signal) {
@@ -230,35 +253,35 @@ impl Machine {
     }
 
     /// SIGKILL: the process gets no chance to tidy up.
-    pub(crate) fn kill(&mut self) {
+    pub fn kill(&mut self) {
         self.signal(Signal::KILL);
         assert_eq!(self.ended().signal(), Some(Signal::KILL.as_raw()), "it ended before");
     }
 
     /// SIGTERM, as whoever supervises it would; it ends well.
-    pub(crate) fn terminate(&mut self) {
+    pub fn terminate(&mut self) {
         self.signal(Signal::TERM);
         let ended = self.ended();
         assert!(ended.success(), "{ended}: {}", self.log());
     }
 
     /// SIGSTOP: it stands still, and its connections stay open.
-    pub(crate) fn pause(&mut self) {
+    pub fn pause(&mut self) {
         self.signal(Signal::STOP);
         self.process = Process::Stopped;
     }
 
-    pub(crate) fn resume(&mut self) {
+    pub fn resume(&mut self) {
         self.process = Process::Running;
         self.signal(Signal::CONT);
     }
 
-    pub(crate) fn log_path(&self) -> PathBuf {
+    pub fn log_path(&self) -> PathBuf {
         self.logs.path().join("node.log")
     }
 
     /// The last that its node said, through all starts.
-    pub(crate) fn log(&self) -> String {
+    pub fn log(&self) -> String {
         let text = fs::read_to_string(self.log_path()).unwrap_or_default();
         let lines: Vec<_> = text.lines().collect();
         lines[lines.len().saturating_sub(LOG_LINES)..].join("\n")
@@ -279,7 +302,7 @@ impl Drop for Machine {
 }
 
 /// The same command, run by another.
-pub(crate) fn launched(launcher: &[String], command: Command) -> Command {
+pub fn launched(launcher: &[String], command: Command) -> Command {
     let Some((program, args)) = launcher.split_first() else { return command };
     let mut launched = Command::new(program);
     launched.args(args).arg(command.get_program()).args(command.get_args());

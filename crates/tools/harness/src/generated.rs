@@ -1,16 +1,16 @@
 //! Pages of the manual whose last part a test makes from the code.
 
-use std::{env, fs, path::Path};
+use althing_testing::checkout;
+use std::{env, fs};
 
 /// The text before this mark is written by hand.
 const MARK: &str = "<!-- Generated";
 
 /// Compares the part of `page` behind its mark with `made`, and returns the whole page. With `ALTHING_BLESS=1`, writes
-/// that part first. `filter` selects the calling test.
-pub(crate) fn assert_current(page: &str, filter: &str, made: &str) -> String {
-    let binary = env!("CARGO_CRATE_NAME");
-    let bless = format!("ALTHING_BLESS=1 cargo test --workspace --test {binary} {filter}");
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(page);
+/// that part first. `test` is the target of the calling test, and a filter that selects it.
+pub fn assert_current(page: &str, test: &str, made: &str) -> String {
+    let bless = format!("ALTHING_BLESS=1 cargo test --workspace --test {test}");
+    let file = checkout().join(page);
     let old = fs::read_to_string(&file).unwrap();
     let (prose, _) = old.split_once(MARK).unwrap_or_else(|| panic!("{page}: lacks `{MARK}`"));
     let new = format!("{prose}{MARK} from here on: {bless} -->\n{made}");

@@ -55,9 +55,8 @@ with_sensor() {
 
 # Gives a data directory the interpreter for Python, and marks the shipped plugins as installed, so that none is built.
 give_interpreter() {
-    mkdir -p "$1/plugins/interpreters" "$HOME/target/plugins/compiled"
+    mkdir -p "$1/plugins/interpreters"
     ln -s "$HOME/target/plugins/python.wasm" "$1/plugins/interpreters/"
-    ln -s "$HOME/target/plugins/compiled" "$1/compiled-plugins"
     ls "$HOME/target/plugin-sources/" | sed 's/\.py$//' >"$1/plugins/installed-once"
 }
 
@@ -77,7 +76,7 @@ soon() {
     deadline=$(($(date +%s) + 600))
     until out=$(attempt 2>&1) && has "$out" "$1" >/dev/null; do
         [ "$(date +%s)" -lt $deadline ] || break
-        sleep 0.3
+        sleep 0.5
     done
     has "$out" "$1"
 }

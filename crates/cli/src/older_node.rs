@@ -1,0 +1,72 @@
+//! Says so if a command fails because its node is older than the command line.
+
+use althing_client::Client;
+use althing_node::outputs::node::Pong;
+use althing_operations::{Freshness, Nothing, Op, is_unknown_to_node};
+use althing_protocol::{Build, Error, Kind, Version};
+use std::cmp::Ordering;
+
+/// Needs no grant.
+const PING: Op<Nothing, Pong> = Op::new("query:node.ping.v1");
+
+/// The `error` of a call of `operation`, in other words if the node's age is the cause. The kind stays.
+pub(crate) async fn explain(client: &Client, operation: &str, error: Error) -> Error {
+    if !is_unknown_to_node(operation, &error) {
+        return error;
+    }
+    match build_of(client).await {
+        Some(node) => reworded(operation, error, &node, &Build::current()),
+        None => error,
+    }
+}
+
+async fn build_of(client: &Client) -> Option<Build> {
+    let version = match client.send(PING, &Nothing {}, Freshness::Local).await {
+        Ok(pong) => pong.version,
+        // The first release has no ping.
+        Err(error) if error.kind == Kind::NotFound => None,
+        Err(_) => return None,
+    };
+    version.unwrap_or_else(|| Version::FIRST.to_string()).parse().ok()
+}
+
+fn reworded(operation: &str, error: Error, node: &Build, own: &Build) -> Error {
+    // Two commits of one version have no order that a binary could know.
+    let relation = match node.version.cmp(&own.version) {
+        Ordering::Less => "newer than the node",
+        Ordering::Equal if node.commit != own.commit => "of another commit than the node",
+        _ => return error,
+    };
+    let message = format!(
+        "this command line is {relation}, which does not understand its request ({operation}): the node runs \
+         {node}, and the command line is {own}; restart the node with the new binary, or use the `althing` that \
+         the node runs"
+    );
+    Error { message, ..error }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use althing_operations::unknown_operation;
+
+    const OPERATION: &str = "query:new.v1";
+
+    #[test]
+    fn only_a_node_that_may_be_older_gets_the_blame() {
+        let unknown = unknown_operation(OPERATION, [].into_iter());
+        assert!(is_unknown_to_node(OPERATION, &unknown));
+        assert!(!is_unknown_to_node(OPERATION, &Error::not_found("key /a: does not exist")));
+        let own = "0.1.1+1a2b3c4d".parse().unwrap();
+        for (node, words) in [
+            ("0.1.0", "is newer than the node"),
+            ("0.1.1+5e6f7a8b", "is of another commit than the node"),
+            ("0.1.1+1a2b3c4d.unoptimised", "does not exist"),
+            ("0.1.2+5e6f7a8b", "does not exist"),
+        ] {
+            let error = reworded(OPERATION, unknown.clone(), &node.parse().unwrap(), &own);
+            assert!(error.kind == Kind::NotFound && error.message.contains(words), "{error}");
+        }
+    }
+}

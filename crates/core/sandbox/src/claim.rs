@@ -1,0 +1,47 @@
+//! Keeps two compilers that share a cache from compiling the same guest at once.
+
+use std::{
+    fs::{self, File},
+    io,
+    path::PathBuf,
+};
+
+/// A lock on a file beside the image. The kernel releases it if the process dies.
+pub(crate) struct Claim {
+    path: PathBuf,
+    _locked: File,
+}
+
+impl Claim {
+    /// Waits until no other compiler holds the claim at `path`.
+    pub(crate) fn take(path: PathBuf) -> io::Result<Self> {
+        let file = File::create(&path)?;
+        file.lock()?;
+        Ok(Self { path, _locked: file })
+    }
+}
+
+impl Drop for Claim {
+    /// The image is stored by now, so a compiler that locks a new file at the same path finds it.
+    fn drop(&mut self) {
+        fs::remove_file(&self.path).ok();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn a_claim_locks_its_file_and_leaves_none_behind() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("a.claim");
+        let claim = Claim::take(path.clone()).unwrap();
+        let other = File::open(&path).unwrap();
+        assert!(matches!(other.try_lock(), Err(fs::TryLockError::WouldBlock)));
+        drop(claim);
+        other.lock().unwrap();
+        assert!(!path.exists());
+    }
+}

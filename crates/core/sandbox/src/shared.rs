@@ -1,0 +1,29 @@
+//! A second cache, which several processes share, so that each guest is compiled once on a machine.
+//!
+//! It stands in for the compiler and for nothing else. A node still needs the guest's bytes, checks and meters them,
+//! and keeps the image in its own cache.
+
+use althing_protocol::Hash;
+use std::{
+    path::{Path, PathBuf},
+    sync::OnceLock,
+};
+
+static FOLDER: OnceLock<PathBuf> = OnceLock::new();
+
+/// Each compiler that this process makes from now on shares its results in `folder`. Only the first call counts.
+///
+/// A node runs the code that it finds there, so the folder is closed to other users.
+pub fn share_compiled_guests(folder: PathBuf) {
+    FOLDER.get_or_init(|| folder);
+}
+
+pub(crate) fn folder() -> Option<&'static Path> {
+    FOLDER.get().map(PathBuf::as_path)
+}
+
+/// The name of the image of exactly these `bytes`. It is no guest's hash, because an image under such a hash counts as
+/// checked and metered.
+pub(crate) fn key(bytes: &[u8]) -> Hash {
+    Hash(blake3::derive_key("althing shared image v1", bytes))
+}

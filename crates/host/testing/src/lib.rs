@@ -1,0 +1,19 @@
+//! What the tests of all crates share: built guests, waits, and promises of time.
+//!
+//! Does not know: any other crate of Althing.
+
+mod guests;
+mod promise;
+mod wait;
+
+pub use guests::{built, compiled, component};
+pub use promise::promise;
+pub use wait::{PATIENCE, Wait, until, until_some};
+
+use std::path::{Path, PathBuf};
+
+/// The root of the checkout.
+pub fn checkout() -> PathBuf {
+    let own = Path::new(env!("CARGO_MANIFEST_DIR"));
+    own.ancestors().nth(3).unwrap_or(own).to_owned()
+}

@@ -1,0 +1,35 @@
+//! `[timings]`: how long a node waits before it acts.
+
+use althing_protocol::{Result, limits::within};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+const SECONDS_MAX: u32 = 3_600;
+/// The holder renews a lease three times within its time, and each renewal is a write.
+const LEASE_SECONDS_MIN: u32 = 3;
+
+section! {
+    /// `[timings]`: how long this node waits before it acts.
+    Timings {
+        /// How long a voter of higher priority must be healthy before this node hands it the leadership.
+        handover_seconds: u32 = 10,
+        /// If this node dies, another one takes over its single instances of extensions after at most this long.
+        extension_lease_seconds: u32 = 10,
+    }
+}
+
+impl Timings {
+    pub(super) fn check(&self) -> Result<()> {
+        within("timings.handover_seconds", self.handover_seconds, 1..=SECONDS_MAX)?;
+        let lease = LEASE_SECONDS_MIN..=SECONDS_MAX;
+        within("timings.extension_lease_seconds", self.extension_lease_seconds, lease).map(drop)
+    }
+
+    pub(crate) fn handover(&self) -> Duration {
+        Duration::from_secs(self.handover_seconds.into())
+    }
+
+    pub(crate) fn extension_lease(&self) -> Duration {
+        Duration::from_secs(self.extension_lease_seconds.into())
+    }
+}

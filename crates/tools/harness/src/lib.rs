@@ -1,0 +1,31 @@
+//! Runs the binary `althing` for the tests in `crates/cli/tests`, as its users do.
+//!
+//! | to test | use |
+//! |---|---|
+//! | commands | [`User`], who has a home of their own |
+//! | commands against one node | [`House`] |
+//! | nodes that are killed, paused or upgraded | [`Machine`], and [`Cluster`] for several |
+//! | cables that are cut | [`Network`] |
+//! | a page of the manual | [`page::follow`] |
+#![allow(clippy::unwrap_used, clippy::expect_used, reason = "a panic fails the test")]
+#![allow(missing_docs, reason = "only our own tests use this crate")]
+
+mod cluster;
+mod generated;
+mod house;
+mod machine;
+pub mod network;
+pub mod page;
+mod running;
+mod switch;
+mod user;
+mod wait;
+
+pub use cluster::{Cluster, SHORT_LOG};
+pub use generated::assert_current;
+pub use house::{House, words};
+pub use machine::{HTTP_PORT, Machine, launched};
+pub use network::Network;
+pub use running::Running;
+pub use user::{Ran, User, package, present_binary, share_rust_builds};
+pub use wait::{until, until_within};

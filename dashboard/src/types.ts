@@ -13,9 +13,10 @@ export interface House {
   needs: Need[];
   voters: number;
   answering: number;
-  /** Voters that may still fail. */
-  spare: number;
+  /** Machines that may still fail while writes, files and puts go on. */
+  may_fail: number;
   machines: Machine[];
+  last_backup?: object;
   /** Present on an observer. */
   reads?: object;
 }
@@ -42,6 +43,14 @@ export interface Machine {
   behind?: number;
   address?: string;
   version?: string;
+  /** What would stop or be lost without it. Absent if the node cannot tell. */
+  without?: Effect[];
+}
+
+export interface Effect {
+  kind: "lost" | "at-risk" | "stops" | "unknown";
+  part: string;
+  text: string;
 }
 
 /** `query:name.list.v1` */

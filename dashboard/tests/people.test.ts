@@ -115,6 +115,11 @@ test("a machine joins with the command, and an invitation can be taken back", as
   await press(page, "Add a machine");
   const command = await page.getByText("althing join ").innerText();
   await second.joinWith(command.replace("althing join ", ""));
+  const { grants } = await second.run<{ grants: { method: string; expires_us?: number }[] }>(
+    "grants",
+  );
+  const lent = grants.filter(({ method, expires_us }) => method === "*" && expires_us);
+  assert.deepEqual(lent, [], "the machine is an owner, and no invitation keeps a grant");
   await page.getByText("Invitation for one machine").waitFor({ state: "detached" });
   await page.context().close();
 });

@@ -1547,6 +1547,10 @@ class HistoryOutput(TypedDict):
     """The unit of all values."""
 
 
+HouseEffectKind: TypeAlias = Literal['lost', 'at-risk', 'stops', 'unknown']
+"""The kind of an effect. The worst comes first."""
+
+
 HouseState: TypeAlias = Literal['well', 'catching-up', 'away', 'unfit']
 """How a machine is."""
 
@@ -2445,38 +2449,6 @@ class Logs(TypedDict):
     """The lines, the oldest first."""
 
 
-class Machine(TypedDict):
-    """A machine of the realm."""
-
-    address: NotRequired[str | None]
-    """Where other members reach it."""
-    behind: NotRequired[int | None]
-    """Entries that the leader has and it has not."""
-    heard_us: NotRequired[int | None]
-    """
-    When it was heard last, in microseconds since the Unix epoch. If the leader has not heard it since
-    it began to lead, that time.
-    """
-    here: bool
-    """Whether it is the one that says all this."""
-    id: int
-    """Its number among the members."""
-    key: str
-    """Its public key, in hexadecimal."""
-    leads: bool
-    """Whether it leads."""
-    name: str
-    """Its name for people."""
-    role: str
-    """`voter` or `learner`."""
-    says: str
-    """Its present part in the realm, in a few words."""
-    state: HouseState
-    """`well`, `catching-up`, `away` or `unfit`."""
-    version: NotRequired[str | None]
-    """Version of its binary."""
-
-
 class MailFetched(TypedDict):
     """The result of a fetch."""
 
@@ -2567,8 +2539,11 @@ MemberNow = TypedDict(
         'clock_us': NotRequired[int | None],
         'heard_ms_ago': NotRequired[int | None],
         'is': str,
+        'misses': NotRequired[list[int]],
+        'reaches': NotRequired[list[int] | None],
         'semantics': NotRequired[int | None],
         'silent_ms': NotRequired[int | None],
+        'stalled_ms': NotRequired[int | None],
         'unfit': NotRequired[str | None],
         'version': NotRequired[str | None],
     },
@@ -3173,6 +3148,8 @@ class PollInput(TypedDict):
     """Whether the worker runs a job that may have killed workers."""
     held: NotRequired[list[JobHeldInput]]
     """The attempts that the worker runs, up to 4,096."""
+    job: NotRequired[int | None]
+    """A job for which the worker asks whether another worker could take it."""
     jobs_max: int
     """The free slots of the worker. With 0, the poll only watches `held`."""
     key: NotRequired[str | None]
@@ -3190,6 +3167,8 @@ class PollInput(TypedDict):
 class Polled(TypedDict):
     """The news for a worker."""
 
+    has_other_worker: bool
+    """Whether another worker fits `job`, is there, and is not failing."""
     has_work: bool
     """Whether a claim would get a job."""
     index: int
@@ -5073,6 +5052,13 @@ WindowInput = TypedDict(
 )
 
 
+class WithoutInput(TypedDict):
+    """The machines to leave out."""
+
+    machines: list[str]
+    """Each by its name or its number."""
+
+
 class WriteInput(TypedDict):
     """A sidecar with its bytes."""
 
@@ -5936,35 +5922,28 @@ class GrantsInput(TypedDict):
     """The name of the extension."""
 
 
-class House(TypedDict):
-    """The house at one moment. Times are absolute: a house in which nothing happens stays the same."""
+class HouseEffect(TypedDict):
+    """One consequence of the loss of machines."""
 
-    answering: int
-    """Those of them that answer."""
-    index: int
-    """Index of the last entry applied here."""
-    last_backup: NotRequired[LastBackup | None]
-    """The last good backup, if the realm has had one."""
-    machines: list[Machine]
-    """All members, by number."""
-    member: int
-    """This node's number among the members."""
-    name: str
-    """Name of the realm."""
-    needs: list[Need]
-    """Things that need a person, the most urgent first."""
-    reads: NotRequired[Reads | None]
-    """If this node is no member and only reads along: how far it is."""
-    realm: str
-    """The realm's id."""
-    rest: str
-    """How it is apart from that."""
-    sentence: str
-    """Whether anything needs a person, in one sentence."""
-    spare: int
-    """Voters that may still fail before nothing can be written."""
-    voters: int
-    """Machines that vote."""
+    files: NotRequired[int | None]
+    """The number of files that it concerns, with those in the trash. For `at-risk`, the highest possible number."""
+    kind: HouseEffectKind
+    """`lost`, `at-risk` (it may be lost), `stops` or `unknown`."""
+    part: str
+    """The part of the house: `writes`, `files`, `puts`, `owner`, `members`, or a duty like `backup` or `jobs/TYPE`."""
+    text: str
+    """A clause for people, like "12 files are lost"."""
+
+
+class HouseOutlook(TypedDict):
+    """The house without some machines. Machines that are away now count as away then."""
+
+    effects: list[HouseEffect]
+    """What would stop or be lost, the worst first. Empty if everything goes on."""
+    members: list[int]
+    """The numbers of the machines that are left out."""
+    names: list[str]
+    """Their names."""
 
 
 class InstanceShown(TypedDict):
@@ -6190,6 +6169,40 @@ class ListOutput(TypedDict):
     """
     sessions: list[Session]
     """The open sessions, oldest first."""
+
+
+class Machine(TypedDict):
+    """A machine of the realm."""
+
+    address: NotRequired[str | None]
+    """Where other members reach it."""
+    behind: NotRequired[int | None]
+    """Entries that the leader has and it has not."""
+    heard_us: NotRequired[int | None]
+    """
+    When it was heard last, in microseconds since the Unix epoch. If the leader has not heard it since
+    it began to lead, that time.
+    """
+    here: bool
+    """Whether it is the one that says all this."""
+    id: int
+    """Its number among the members."""
+    key: str
+    """Its public key, in hexadecimal."""
+    leads: bool
+    """Whether it leads."""
+    name: str
+    """Its name for people."""
+    role: str
+    """`voter` or `learner`."""
+    says: str
+    """Its present part in the realm, in a few words."""
+    state: HouseState
+    """`well`, `catching-up`, `away` or `unfit`."""
+    version: NotRequired[str | None]
+    """Version of its binary."""
+    without: NotRequired[list[HouseEffect] | None]
+    """What would stop or be lost without it, the worst first. Absent if the node cannot tell."""
 
 
 class MailAccount(TypedDict):
@@ -6890,6 +6903,39 @@ class Forecasts(TypedDict):
     """The capsules, in the order of their paths."""
     next: NotRequired[str | None]
     """If there is another page, its `after`."""
+
+
+class House(TypedDict):
+    """The house at one moment. Times are absolute: a house in which nothing happens stays the same."""
+
+    answering: int
+    """Those of them that answer."""
+    index: int
+    """Index of the last entry applied here."""
+    last_backup: NotRequired[LastBackup | None]
+    """The last good backup, if the realm has had one."""
+    machines: list[Machine]
+    """All members, by number."""
+    may_fail: int
+    """Machines that may still fail, whichever they are, while writes, files and puts go on: 0, 1 or 2."""
+    member: int
+    """This node's number among the members."""
+    name: str
+    """Name of the realm."""
+    needs: list[Need]
+    """Things that need a person, the most urgent first."""
+    reads: NotRequired[Reads | None]
+    """If this node is no member and only reads along: how far it is."""
+    realm: str
+    """The realm's id."""
+    rest: str
+    """How it is apart from that."""
+    sentence: str
+    """Whether anything needs a person, in one sentence."""
+    spare: int
+    """Voters that may still fail before nothing can be written."""
+    voters: int
+    """Machines that vote."""
 
 
 class OcrOutput(TypedDict):
@@ -7642,6 +7688,8 @@ QueryGrantListV1Input = NothingInput
 QueryGrantListV1Output = Grants
 QueryHouseShowV1Input = NothingInput
 QueryHouseShowV1Output = House
+QueryHouseWithoutV1Input = WithoutInput
+QueryHouseWithoutV1Output = HouseOutlook
 QueryHttpRequestV1Input = HttpRequestInput
 QueryHttpRequestV1Output = HttpAnswer
 QueryImageStatusV1Input = ImageInput

@@ -892,6 +892,11 @@ export interface Operations {
     input: components["schemas"]["QueryHouseShowV1Input"];
     output: components["schemas"]["QueryHouseShowV1Output"];
   };
+  /** Says what would stop, and what would be lost, without some machines. Needs the grant sys/status. */
+  "query:house.without.v1": {
+    input: components["schemas"]["QueryHouseWithoutV1Input"];
+    output: components["schemas"]["QueryHouseWithoutV1Output"];
+  };
   /** Sends GET or HEAD to a web server. Needs the grant node/http_get at the path that the input gives (url). */
   "query:http.request.v1": {
     input: components["schemas"]["QueryHttpRequestV1Input"];
@@ -3721,6 +3726,11 @@ export interface components {
             last_backup?: components["schemas"]["LastBackup"] | null;
             /** @description All members, by number. */
             machines: components["schemas"]["Machine"][];
+            /**
+             * @description Machines that may still fail, whichever they are, while writes, files and puts go on: 0, 1 or 2.
+             * @default 0
+             */
+            may_fail: number;
             /** @description This node's number among the members. */
             member: number;
             /** @description Name of the realm. */
@@ -3739,6 +3749,31 @@ export interface components {
             spare: number;
             /** @description Machines that vote. */
             voters: number;
+        };
+        /** @description One consequence of the loss of machines. */
+        HouseEffect: {
+            /** @description The number of files that it concerns, with those in the trash. For `at-risk`, the highest possible number. */
+            files?: number | null;
+            /** @description `lost`, `at-risk` (it may be lost), `stops` or `unknown`. */
+            kind: components["schemas"]["HouseEffectKind"];
+            /** @description The part of the house: `writes`, `files`, `puts`, `owner`, `members`, or a duty like `backup` or `jobs/TYPE`. */
+            part: string;
+            /** @description A clause for people, like "12 files are lost". */
+            text: string;
+        };
+        /**
+         * @description The kind of an effect. The worst comes first.
+         * @enum {string}
+         */
+        HouseEffectKind: "lost" | "at-risk" | "stops" | "unknown";
+        /** @description The house without some machines. Machines that are away now count as away then. */
+        HouseOutlook: {
+            /** @description What would stop or be lost, the worst first. Empty if everything goes on. */
+            effects: components["schemas"]["HouseEffect"][];
+            /** @description The numbers of the machines that are left out. */
+            members: number[];
+            /** @description Their names. */
+            names: string[];
         };
         /**
          * @description How a machine is.
@@ -4887,6 +4922,8 @@ export interface components {
             state: components["schemas"]["HouseState"];
             /** @description Version of its binary. */
             version?: string | null;
+            /** @description What would stop or be lost without it, the worst first. Absent if the node cannot tell. */
+            without?: components["schemas"]["HouseEffect"][] | null;
         };
         /** @description A mailbox from which the realm gets mail. */
         MailAccount: {
@@ -5088,10 +5125,16 @@ export interface components {
             heard_ms_ago?: number | null;
             /** @description What it is in the log: `leader`, `voter`, `learner`, or `none` before it is added. */
             is: string;
+            /** @description The members that have not answered its last five polls. */
+            misses?: number[];
+            /** @description The members that answer it. Each member polls the voters. Absent if a binary is too old to say. */
+            reaches?: number[] | null;
             /** @description The highest number of the semantics that its binary runs. */
             semantics?: number | null;
             /** @description For how long it has not answered, in milliseconds; absent while it answers. */
             silent_ms?: number | null;
+            /** @description For how long it has lacked entries and applied none, in milliseconds; absent below ten seconds. */
+            stalled_ms?: number | null;
             /** @description Why it cannot lead, by its own words. */
             unfit?: string | null;
             /** @description Version of its binary. */
@@ -5885,6 +5928,8 @@ export interface components {
              * @default []
              */
             held?: components["schemas"]["JobHeldInput"][];
+            /** @description A job for which the worker asks whether another worker could take it. */
+            job?: number | null;
             /** @description The free slots of the worker. With 0, the poll only watches `held`. */
             jobs_max: number;
             /** @description The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`. */
@@ -5911,6 +5956,11 @@ export interface components {
         };
         /** @description The news for a worker. */
         Polled: {
+            /**
+             * @description Whether another worker fits `job`, is there, and is not failing.
+             * @default false
+             */
+            has_other_worker: boolean;
             /** @description Whether a claim would get a job. */
             has_work: boolean;
             /** @description Index of the last entry that this read saw. */
@@ -6294,6 +6344,8 @@ export interface components {
         QueryGrantListV1Output: components["schemas"]["Grants"];
         QueryHouseShowV1Input: components["schemas"]["NothingInput"];
         QueryHouseShowV1Output: components["schemas"]["House"];
+        QueryHouseWithoutV1Input: components["schemas"]["WithoutInput"];
+        QueryHouseWithoutV1Output: components["schemas"]["HouseOutlook"];
         QueryHttpRequestV1Input: components["schemas"]["HttpRequestInput"];
         QueryHttpRequestV1Output: components["schemas"]["HttpAnswer"];
         QueryImageStatusV1Input: components["schemas"]["ImageInput"];
@@ -8478,6 +8530,11 @@ export interface components {
             from: string;
             /** @description Like `06:00`. */
             to: string;
+        };
+        /** @description The machines to leave out. */
+        WithoutInput: {
+            /** @description Each by its name or its number. */
+            machines: string[];
         };
         /** @description A sidecar with its bytes. */
         WriteInput: {

@@ -31,10 +31,9 @@ use std::{
 };
 
 const NODE: &str = "Which node";
-const WITHOUT_TOKEN: &str = "a token can stand in for the missing grant. On a member where you have grants, run \
-    `althing token new NAME --grant '*/*' --out FILE`. Here, name that file with ALTHING_TOKEN_FILE or \
-    --token-file. If no such member is left, give the grant here with `--key founder`, or with the recovery key \
-    of `althing key import`";
+const WITHOUT_TOKEN: &str = "to let this machine do everything, run `althing own` here with the 24 recovery words, \
+    or `althing --key founder own` if you have that key. Or use a token: on a member where you have grants, run \
+    `althing token new NAME --grant '*/*' --out FILE`, and name that file here with ALTHING_TOKEN_FILE or --token-file";
 const WITH_TOKEN: &str = "the command has used the token of ALTHING_TOKEN_FILE or --token-file. On a node's machine, \
     leave both out to ask as that machine's own caller";
 
@@ -254,7 +253,16 @@ impl Context {
         let key = self.globals.key.as_deref();
         let session_file = key.map(|name| Self::keystore()?.session_file(name)).transpose()?;
         let options = Options { answer_timeout, session_file, ..Options::default() };
-        let signer = self.signer()?;
+        self.dial_as(self.signer()?, options).await
+    }
+
+    /// Connects to the node. `key` signs, whatever `--key` says.
+    pub(crate) async fn remote_signing_with(&self, key: SecretKey) -> Result<Remote> {
+        self.refuse_later("this command")?;
+        self.dial_as(Some(key), Options { answer_timeout: ANSWER_WAIT, ..Options::default() }).await
+    }
+
+    async fn dial_as(&self, signer: Option<SecretKey>, options: Options) -> Result<Remote> {
         let mut last = Error::unavailable("no node is known");
         for endpoint in self.endpoints()? {
             match Client::connect_with(&endpoint, signer.clone(), options.clone()).await {

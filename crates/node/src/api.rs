@@ -3,7 +3,7 @@
 pub use crate::{
     config::operations::{ConfigGetInput, ConfigSetInput, Setting},
     doctor::{ClockAccepted, Diagnosis},
-    house::House,
+    house::{House, Outlook, WithoutInput},
     membership::{JoinDraft, Left},
     names::Names,
     tokens::{IssueInput, List, Revoked, Shown, TokenInput},
@@ -31,6 +31,8 @@ pub const NODE_LEAVE: Op<Nothing, Left> = Op::new("action:node.leave.v1");
 pub const JOIN_DRAFT: Op<Nothing, JoinDraft> = Op::new("action:member.draft_token.v1");
 /// Says whether anything needs a person.
 pub const HOUSE_SHOW: Op<Nothing, House> = Op::new("query:house.show.v1");
+/// Says what would stop, and what would be lost, without some machines.
+pub const HOUSE_WITHOUT: Op<WithoutInput, Outlook> = Op::new("query:house.without.v1");
 /// Lists the job types.
 pub const JOBS_TYPES: Op<Nothing, JobTypes> = Op::new("query:jobs.types.v1");
 /// Lists the names of public keys.

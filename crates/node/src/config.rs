@@ -70,8 +70,19 @@ section! {
     Machine {
         /// What the node says of itself beside what it finds out.
         labels: BTreeMap<String, String> = BTreeMap::new(),
+        /// Whether this machine is a learner that is off much of the time, so that nothing waits for it.
+        often_off: bool = false,
         /// The nice value of compiling, of queries, and of the work on chunks.
         background_niceness: u8 = althing_realm::background::NICENESS_DEFAULT,
+    }
+}
+
+impl Machine {
+    /// The labels, with the one that `often_off` stands for.
+    pub(crate) fn told_labels(&self) -> BTreeMap<String, String> {
+        let mut labels = self.labels.clone();
+        labels.extend(self.often_off.then(|| (althing_capsules::OFTEN_OFF.into(), "yes".into())));
+        labels
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::config::{Config, operations::Live};
 use crate::plugins::Plugins;
+use crate::workers::Workers;
 use crate::{job_types, spokes};
 use althing_ai::Ai;
 use althing_alarms::Alarms;
@@ -54,6 +55,7 @@ impl NodeFeatures {
         all.offer(&tree, althing_vdfs::operations);
         all.add(|_| Arc::new(althing_s3::S3(Arc::clone(&capsules))));
         all.offer(&capsules, |capsules| vec![job_types::operation(capsules)]);
+        all.add(|_| Arc::new(Workers(Arc::clone(realm))));
         all.try_add(|node| Ai::new(node, &capsules, &outbound, &tree, &settings.ai))?;
         all.offer(realm, althing_readings::operations);
         let drivers = Plugins::add(&mut all, dir, settings, realm, &secret).await?;
@@ -73,7 +75,8 @@ impl NodeFeatures {
                 Backups::new(node, &capsules, &outbound, dir.clone(), reserve_bytes, webhook);
             Ok(Schedule::new(backups, settings.backup.schedule()?))
         })?;
-        let live = Arc::new(Live { schedule, config: config.clone().into() });
+        let live =
+            Arc::new(Live { realm: Arc::clone(realm), schedule, config: config.clone().into() });
         all.offer(&live, Live::operations);
         let own_pages = dir.join("pages");
         Ok(Self { all, capsules, supplier, extensions, drivers, spokes, alarms, live, own_pages })

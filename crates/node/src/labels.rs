@@ -13,6 +13,8 @@ pub(crate) const LOCAL: &str = "local";
 /// The public key of this machine's worker, for the same reason.
 pub(crate) const WORKER_KEY: &str = "worker_key";
 
+/// The worker of a node has this label, with the number of the member.
+pub(crate) const MEMBER_ID: &str = "member_id";
 /// `HOST:PORT` at which clients on other machines reach this node by HTTPS.
 pub(crate) const HTTPS: &str = "https";
 

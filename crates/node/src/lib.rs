@@ -48,6 +48,7 @@ mod tokens;
 mod visitors;
 mod watch;
 mod worker;
+mod workers;
 
 pub use althing_realm::{Elsewhere, FormerMember, Stuck, Survived};
 pub use callers::LOCAL;

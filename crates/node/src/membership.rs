@@ -52,8 +52,7 @@ pub fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
     if reached.is_empty() {
         return Err(Error::conflict(
             "members of the realm: no member says at which address other machines reach it, so \
-             nobody could join; run `althing config set peers.advertise HOST:PORT`, and start the \
-             node again",
+             nobody could join; on a member, run `althing config set peers.listen 0.0.0.0:3001`",
         ));
     }
     reached.sort_by_key(|(member, _)| member.role != v1::MemberRole::Voter.to_string());

@@ -316,7 +316,7 @@ pub(crate) fn realm_options(
         key: data_dir::node_key(dir)?,
         listen: settings.peers.listen.0,
         address: settings.peers.address()?,
-        labels: labels::all(&settings.node.labels, &keys, https, settings.capsules.keep),
+        labels: labels::all(&settings.node.told_labels(), &keys, https, settings.capsules.keep),
     };
     Ok(Options {
         identity: Some(identity),
@@ -327,6 +327,7 @@ pub(crate) fn realm_options(
         log_bytes_keep: settings.log.keep_bytes,
         state_cache_bytes: settings.data.cache_bytes,
         state_flush_idle_ms: settings.data.flush_idle_ms,
+        election_timeout: settings.timings.election(),
         handover_after: settings.timings.handover(),
         guest_instances_max: sandbox.instances_max,
         guest_backend: match sandbox.backend {

@@ -32,9 +32,9 @@ pub mod schedule {
     pub use althing_backup::schedule::{Flaw, LastBackup, Scheduled, Status};
 }
 
-/// The output of `house.show`.
+/// Outputs of `house.show` and `house.without`.
 pub mod house {
-    pub use crate::house::{House, Machine, Need, Reads, State};
+    pub use crate::house::{Effect, EffectKind, House, Machine, Need, Outlook, Reads, State};
 }
 
 /// Outputs of `device.list`, `board.fault` and `plugin.page`.

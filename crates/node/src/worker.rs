@@ -127,6 +127,6 @@ async fn labels_of(realm: &Arc<Realm>, node: &str) -> Option<Labels> {
     let mut own = member.labels.clone();
     own.retain(|name, _| ![labels::LOCAL, labels::WORKER_KEY].contains(&name.as_str()));
     own.insert("member".into(), names::of_machines(&members).remove(&member.id)?);
-    own.insert("member_id".into(), member.id.to_string());
+    own.insert(labels::MEMBER_ID.into(), member.id.to_string());
     Some(own)
 }

@@ -90,6 +90,9 @@ pub fn package_path(job_type: &str) -> String {
     if job_type.starts_with('/') { job_type.to_owned() } else { format!("{TASKS}/{job_type}") }
 }
 
+/// A worker gives itself this label while it fails each job of a type. The value is that type.
+pub const FAILING: &str = "failing";
+
 /// Whether the selector of a limit or a pause means jobs of this type with these requirements.
 pub fn selects(selector: &str, job_type: &str, requires: &[v1::JobRequirement]) -> bool {
     match selector.split_once('=') {

@@ -31,8 +31,8 @@ export function Numbers({ now, children }: { now: House; children?: ComponentChi
         <Card name="Machines answer" value={now.answering} unit={`of ${number(now.voters)}`} />
         <Card
           name="May still fail"
-          value={now.spare}
-          unit={now.spare === 1 ? "machine" : "machines"}
+          value={now.may_fail}
+          unit={now.may_fail === 1 ? "machine" : "machines"}
         />
         {children}
         {running && <Card name="Programs" value={running.length} unit="run" />}

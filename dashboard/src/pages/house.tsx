@@ -11,6 +11,7 @@ import { Problem } from "../components/problem.tsx";
 import { Samples } from "../components/samples.tsx";
 import { Ago, Time } from "../components/time.tsx";
 import { Title } from "../components/title.tsx";
+import { Without } from "../components/without.tsx";
 import { house, link } from "../live.ts";
 import { followLog, isChange, log, readAll, readBack } from "../log.ts";
 import { to } from "../route.ts";
@@ -47,6 +48,7 @@ export function HousePage() {
         <div>
           <h2>Machines</h2>
           <Machines machines={machines} />
+          <Without machines={machines} />
           {isMember && <BackupLine />}
           {isMember && <PeopleLine />}
         </div>

@@ -66,12 +66,15 @@ export function connection(world: World): void {
       const [first, second, third] = world.three;
       const page = await world.open(second);
       await page.getByText("All is well.").first().waitFor();
+      await page.getByText("If a machine dies").click();
+      await page.getByText("Everything goes on, and nothing is lost.").nth(2).waitFor();
       await first.put("/before", "1");
       await third.kill();
+      await page.getByText("Nothing can be written.", { exact: true }).nth(1).waitFor();
       const needs = page.getByRole("list", { name: "What needs you" });
       await needs.getByText("is away").first().waitFor({ timeout: 30_000 });
       await needs.getByRole("button", { name: "What to do" }).first().click();
-      await needs.getByText("althing member remove 3").waitFor();
+      await needs.getByText("althing status --without 3").waitFor();
       await page.setViewportSize(SIZES.phone);
       const lines = await page.getByRole("cell", { name: "away" }).evaluate((cell) => {
         const text = document.createRange();

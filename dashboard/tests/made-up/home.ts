@@ -75,7 +75,7 @@ export class Home {
       ...{ name: "home", realm: "00", member: 1, index: this.log.last, needs: [] },
       sentence: "All is well.",
       rest: "This machine is alone.",
-      ...{ voters: 1, answering: 1, spare: 0 },
+      ...{ voters: 1, answering: 1, may_fail: 0 },
       machines: [{ id: 1, name: "kitchen", leads: true, here: true, says: "leads", ...machine }],
     };
   }

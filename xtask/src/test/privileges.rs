@@ -42,6 +42,12 @@ const NEEDS: [Need; 5] = [
             "severed::links_that_carry_one_way_only_stop_nobody_else",
             "severed::without_a_majority_nothing_is_decided_until_there_is_one",
             "spokes::two_hosts_need_one_grant",
+            "survival::houses::the_prediction_holds_in_a_first_house",
+            "survival::houses::the_prediction_holds_in_a_second_house",
+            "survival::houses::the_prediction_holds_in_a_third_house",
+            "survival::joining::an_address_that_the_machine_has_lost_is_named_with_its_remedy",
+            "survival::joining::invited_owners_reach_each_other_follow_dhcp_and_outlive_the_first_machine",
+            "survival::joining::voters_without_a_port_are_a_need_whose_command_mends_it",
         ],
     },
     Need {

@@ -40,6 +40,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             false => file()?.set(input),
         }
     };
+    let is_change = !matches!(command, Command::Get { .. });
     let setting = match command {
         Command::Get { key } if asks_node => {
             context.remote().await?.send(CONFIG_GET, &ConfigGetInput { key }).await?
@@ -50,6 +51,11 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     };
     let Setting { key, value, needs_restart, overridden_by } = &setting;
     let origin = or_blank(overridden_by.as_ref().map(|it| format!(" ({it} overrides the file)")));
+    if let Some(other) = overridden_by.as_ref().filter(|_| is_change) {
+        context.out.note(&format!(
+            "The file is changed. That counts once the node starts without {other} for this key."
+        ));
+    }
     let restart = if *needs_restart { " (from the next start of the node)" } else { "" };
     context.out.show(&setting, || format!("{key} = {}{origin}{restart}", printable(value)))
 }

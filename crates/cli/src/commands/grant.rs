@@ -240,7 +240,9 @@ pub(super) async fn left(
         return Ok(Some([vec![format!("revoked its grants: {ids}")], notes].concat().join("\n")));
     }
     let remedy = format!("to revoke them: {}", listed("althing revoke ", " && "));
-    Ok(Some(format!("its grants stay, and count again if somebody has the key: {ids}\n{remedy}")))
+    Ok(Some(format!(
+        "its grants stay, and count again if somebody has the key. Their numbers: {ids}\n{remedy}"
+    )))
 }
 
 pub(crate) async fn grants(context: &Context) -> Outcome {

@@ -26,7 +26,7 @@ recovery key, once, as words to write down.
 
 Examples:
   althing init
-  althing init --name home --data /srv/althing --peers 192.168.1.7:3001")]
+  althing init --name home --data /srv/althing --peers 0.0.0.0:3001")]
 pub(crate) struct Args {
     /// Name of the realm, for people
     #[arg(long, default_value = "home")]

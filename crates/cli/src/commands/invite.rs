@@ -1,21 +1,31 @@
 //! `althing invite` and `uninvite`: who may join.
 
-use super::{members, token};
+use super::{
+    members,
+    rights::{self, Rights},
+    token,
+};
 use crate::{prelude::*, values};
-use althing_node::{join_contacts, outputs::members::InviteShown};
+use althing_node::{
+    api::{CONFIG_SET, ConfigSetInput},
+    join_contacts,
+    outputs::members::InviteShown,
+};
 use althing_operations::{
     api::{MEMBER_INVITE, MEMBER_UNINVITE},
     sys::{self, InviteInput, UninviteInput},
 };
-use althing_protocol::{JoinToken, v1};
+use althing_protocol::{Contact, JoinToken, sys::grant, v1};
 use std::{str::FromStr, time::Duration};
 
 /// Let one machine join the realm, and print the token that it joins with
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The token is a secret: the first machine that joins with it becomes a member. The token names the
-members to ask. At least one member therefore needs an address that other machines reach:
-peers.advertise in its configuration.
+members to ask. If no member listens for other nodes yet, this node begins to, on port 3001.
+
+With --owner, commands on the new machine may do everything, as on the first one. So you can go on
+there if the first machine dies.
 
 A voter may lead, and each write waits for more than half of the voters. A learner holds the same
 data and has no vote. `althing promote` and `althing demote` change the role later. An observer is
@@ -23,7 +33,7 @@ no member: it reads along by HTTPS, so a voter must listen for other machines (h
 `althing token` lists and revokes the tokens of observers.
 
 Examples:
-  althing invite
+  althing invite --owner
   althing invite --role learner --ttl 10m
   althing invite --role observer
   althing invite --json | jq -r .token")]
@@ -34,10 +44,16 @@ pub(crate) struct Invite {
     /// How long the token is valid: 90s, 12h, 30d [default: 1h; that of an observer has no end]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     ttl: Option<Duration>,
+    /// Make the machine an owner of the realm
+    #[arg(long)]
+    owner: bool,
 }
 
 /// Without a time of its own.
 const TTL: Duration = Duration::from_secs(3_600);
+
+/// Where a node listens for other nodes, unless somebody has said otherwise.
+pub(super) const PEERS_LISTEN: &str = "0.0.0.0:3001";
 
 /// The role of a machine that is invited.
 #[derive(Clone, Copy, Debug)]
@@ -71,28 +87,36 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     let remote = context.remote().await?;
     let role = match args.role {
         Role::Member(role) => role,
+        Role::Observer if args.owner => {
+            return Err(
+                Error::invalid("--owner: an observer only reads; leave the flag out").into()
+            );
+        }
         Role::Observer => return token::invite_observer(&remote, args.ttl).await,
     };
     let expires_us = values::from_now_us(&remote, args.ttl.unwrap_or(TTL))
         .await?
         .ok_or_else(|| Error::invalid("--ttl: too far away; give a shorter time"))?;
-    let list = members::list(&remote, false).await?;
-    let token = JoinToken {
-        realm: list.realm.parse()?,
-        secret: althing_client::generate()?,
-        contacts: join_contacts(&list.members)?,
-    };
+    let contacts = contacts(&remote).await?;
+    let realm = members::list(&remote, false).await?.realm.parse()?;
+    let token = JoinToken { realm, secret: althing_client::generate()?, contacts };
     let invite = token.invite().to_string();
     let input = InviteInput { invite: invite.clone(), role, expires_us };
     let output = remote.send(MEMBER_INVITE, &input).await?;
-    let token = token.text();
+    if args.owner {
+        // With this grant, the machine that joins makes itself an owner. Then it revokes the grant.
+        let (subject, program, method) = (format!("key:{invite}"), "*".into(), "*".into());
+        let lent = v1::Grant { subject, program, method, expires_us, ..v1::Grant::default() };
+        rights::submit(&remote, &[grant(&lent)]).await.map_err(|error| error.at("--owner"))?;
+    }
+    let (token, owner) = (token.text(), if args.owner { " and an owner" } else { "" });
     let document = json!({
         "token": *token, "invite": invite, "role": role, "expires_us": expires_us,
-        "index": output.index,
+        "index": output.index, "owner": args.owner,
     });
     context.out.show(&document, || {
         format!(
-            "althing join {}\n\nOne machine can join with it, as a {}, until {}. Until then it \
+            "althing join {}\n\nOne machine can join with it, as a {}{owner}, until {}. Until then it \
              is a secret.\nTo take it back: althing uninvite {}",
             *token,
             v1::MemberRole::from(role),
@@ -102,11 +126,32 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     })
 }
 
+/// The members that the machine can ask. If there is none, the node begins to listen.
+async fn contacts(remote: &Remote) -> Result<Vec<Contact>> {
+    let list = members::list(remote, false).await?;
+    if list.members.iter().any(|member| member.address.is_some()) {
+        return join_contacts(&list.members);
+    }
+    let input = ConfigSetInput { key: "peers.listen".into(), value: Some(PEERS_LISTEN.into()) };
+    // Only `local` may change a setting, and an older node refuses this one. The error below has the remedy.
+    let refusals = [Kind::Denied, Kind::NotFound, Kind::Invalid];
+    if none_if(&refusals, remote.send(CONFIG_SET, &input).await)?.is_some() {
+        remote.out.note(&format!(
+            "This node now listens for other nodes: peers.listen is {PEERS_LISTEN}."
+        ));
+    }
+    join_contacts(&members::list(remote, false).await?.members)
+}
+
 pub(crate) async fn uninvite(context: &Context, args: Uninvite) -> Outcome {
     let remote = context.remote().await?;
     let list = members::list(&remote, false).await?;
     let invite = find(&list.invites, &args.invite)?;
     let output = remote.send(MEMBER_UNINVITE, &UninviteInput { invite: invite.clone() }).await?;
+    let key = invite.parse()?;
+    if Rights::if_shown(&remote).await?.names(&key) {
+        rights::take(&remote, &key).await?;
+    }
     let document = json!({ "invite": invite, "index": output.index });
     context.out.show(&document, || format!("took invitation {} back", short(&invite)))
 }
@@ -158,10 +203,7 @@ mod tests {
         let many: Vec<_> = (10..90).map(|n| member(n, "voter", Some("pi:1"))).collect();
         assert_eq!(addresses(&many).len(), limits::JOIN_CONTACTS_MAX);
         let error = join_contacts(&members[..1]).unwrap_err();
-        assert!(
-            error.kind == Kind::Conflict && error.message.contains("peers.advertise"),
-            "{error}"
-        );
+        assert!(error.kind == Kind::Conflict && error.message.contains("peers.listen"), "{error}");
     }
 
     #[test]

@@ -1,11 +1,13 @@
 //! `althing join`.
 
-use super::{settings::Settings, up};
-use crate::{output::bar_style, prelude::*, values::Source};
-use althing_node::{JoinOptions, Joined, Node};
-use althing_protocol::{JoinToken, limits};
+use super::{invite::PEERS_LISTEN, own, settings::Settings, up};
+use crate::{output::bar_style, prelude::*, service::machine::is_vacant, values::Source};
+use althing_node::{JoinOptions, Joined, Node, Overrides};
+use althing_operations::Freshness;
+use althing_protocol::{JoinToken, Need, PublicKey, SYS, limits, sys};
 use std::{
     future,
+    net::{SocketAddr, TcpListener},
     path::Path,
     time::{Duration, Instant},
 };
@@ -13,8 +15,8 @@ use std::{
 /// Said of a voter without an address.
 const UNREACHED: &str = "\
 Other nodes cannot connect to this one: it connects to them. So if it loses the others, none of them can \
-find it. A machine that votes should be reachable: set peers.listen in config/host.toml of the data \
-directory, or give --peers ADDRESS:PORT to `althing up`. Or let it only follow: `althing demote`.\n\n";
+find it. A machine that votes should be reachable: run `althing config set peers.listen 0.0.0.0:3001`. Or \
+let it only follow: `althing demote`.\n\n";
 /// How often the node is asked how far it is.
 const POLL: Duration = Duration::from_millis(100);
 /// A machine that has just joined may ask one that does not know it yet.
@@ -27,12 +29,13 @@ const REFUSED_FOR: Duration = Duration::from_secs(5);
 can see the arguments of a command, so give the token as @FILE or - (stdin).
 
 The data directory gets a new key and the settings given here. Later, `althing up` starts the node.
-If this command is interrupted, run it again. Without --peers, other nodes cannot connect to this
-node; it connects to them.
+If this command is interrupted, run it again. Without --peers, the node listens for other nodes on
+all addresses of this machine: on port 3001, or on a free port if that one is taken.
 
 Examples:
-  althing join @token --peers 192.168.1.8:3001
+  althing join @token
   althing join - --peers 0.0.0.0:3001 --advertise pi.lan:3001 <token
+  althing join @token --set node.often_off=true
   althing join @token --exit && systemctl start althing")]
 pub(crate) struct Args {
     /// The token, @FILE, or - for stdin
@@ -48,12 +51,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let mut signals = up::Signals::new()?;
     let token = token(&args.token)?;
     let data = context.data()?;
-    let options = JoinOptions {
-        dir: data.clone(),
-        token,
-        settings: args.settings.pairs(),
-        overrides: up::overrides(context),
-    };
+    let (mut settings, overrides) = (args.settings.pairs(), up::overrides(context));
+    if is_vacant(&data) && !says_where_to_listen(&settings, &overrides) {
+        settings.push(("peers.listen".into(), usual_listen(&token).into()));
+    }
+    let options = JoinOptions { dir: data.clone(), token: token.clone(), settings, overrides };
     let joined = tokio::select! {
         joined = althing_node::join(options) => joined?,
         () = signals.any() => return context.out.say("stopped; run the same command again to go on"),
@@ -61,11 +63,52 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let (node, installer) = up::start(context, &mut signals, joined.config.clone()).await?;
     let life = async {
         catch_up(context, &node).await?;
+        if let Err(error) = become_owner(&node, &token, &joined.local).await {
+            context.out.note(&format!("this machine has not become an owner: {}", error.message));
+        }
         node.realm().announced().await;
         welcome(context, &data, &node, &joined, args.exit)?;
         if args.exit { Ok(()) } else { future::pending().await }
     };
     up::serve(context, &node, &installer, signals, life).await
+}
+
+fn says_where_to_listen(settings: &[(String, String)], overrides: &Overrides) -> bool {
+    overrides.file.is_some()
+        || settings.iter().any(|(key, _)| key == "peers.listen")
+        || overrides.environment.iter().any(|(name, _)| name == "ALTHING_PEERS_LISTEN")
+}
+
+/// A realm that listens only on loopback stays there.
+fn usual_listen(token: &JoinToken) -> &'static str {
+    let is_loopback =
+        |address: &str| address.parse::<SocketAddr>().is_ok_and(|it| it.ip().is_loopback());
+    if token.contacts.iter().all(|contact| is_loopback(&contact.address)) {
+        "127.0.0.1:0"
+    } else if TcpListener::bind(PEERS_LISTEN).is_ok() {
+        PEERS_LISTEN
+    } else {
+        "0.0.0.0:0"
+    }
+}
+
+/// If the key of the invitation has grants, it makes `local` an owner, and gives its own grants up.
+async fn become_owner(node: &Node, token: &JoinToken, local: &PublicKey) -> Result<()> {
+    let (realm, subject) = (node.realm(), format!("key:{}", token.invite()));
+    let present = realm.grant_list(&realm.view(Freshness::Linearizable).await?)?;
+    let lent = present.iter().filter(|(_, grant)| grant.subject == subject);
+    let revokes = Vec::from_iter(lent.map(|(id, _)| sys::revoke(*id)));
+    if revokes.is_empty() {
+        return Ok(());
+    }
+    let grants = own::lacking(local, &present);
+    let instructions = grants.iter().map(sys::grant).chain(revokes).collect();
+    for outcome in realm.submit_as(&token.secret, instructions).await? {
+        // The leader answers before this node has applied the entry.
+        realm.view(Freshness::AtLeast(outcome.index)).await?;
+        outcome.into_output()?;
+    }
+    Ok(())
 }
 
 fn token(source: &Source) -> Result<JoinToken> {
@@ -117,15 +160,16 @@ async fn catch_up(context: &Context, node: &Node) -> Result<()> {
     Ok(())
 }
 
-/// Tells who the machine is now, where its node is, and what nobody on it may do yet.
+/// Tells who the machine is now, where its node is, and what its callers may do.
 fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: bool) -> Outcome {
     let status = node.realm().status()?;
     let (address, peers) = (format!("http://{}", node.address()), node.realm().peer_address());
     let grant = format!("althing grant key:{} '*/*'", joined.local);
+    let is_owner = node.realm().allow(&joined.local, &Need::new(SYS, "grant")).is_ok();
     let document = json!({
         "realm": status.realm, "name": status.name, "member": status.member,
         "node": joined.node.to_string(), "address": address, "peers": peers, "data": data,
-        "local": joined.local.to_string(), "grant": grant, "s3": node.s3_url(),
+        "local": joined.local.to_string(), "grant": grant, "s3": node.s3_url(), "owner": is_owner,
     });
     context.out.item(&document, || {
         let mut pairs = vec![
@@ -141,12 +185,18 @@ fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: 
         }
         let stops = if exits { "" } else { "Ctrl-C stops the node. " };
         let votes = if peers.is_empty() && status.role == "voter" { UNREACHED } else { "" };
+        let althing = up::command(context, data);
+        let rights = match is_owner {
+            true => "This machine is an owner: its commands may do everything in the realm.".to_owned(),
+            false => format!(
+                "Callers on this machine have no grants in the realm yet. To make it an owner, run \
+                 `{althing} own` here, with the 24 words. Or, for all but the realm's own settings, run this on a \
+                 member where you may grant:\n  {grant}"
+            ),
+        };
         format!(
-            "{}\n\n{votes}The node is up to date. Callers on this machine have no grants in the realm yet. \
-             To give them all grants, run this on a member where you have them:\n  {grant}\n\n\
-             {stops}To start it again: {} up",
-            fields(&pairs),
-            up::command(context, data)
+            "{}\n\n{votes}The node is up to date. {rights}\n\n{stops}To start it again: {althing} up",
+            fields(&pairs)
         )
     })
 }

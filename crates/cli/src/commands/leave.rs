@@ -1,6 +1,11 @@
 //! `althing leave` and `transfer-leader`: what a node does about its own place.
 
-use super::{capsule::hand_over, confirm, members::consequence};
+use super::{
+    capsule::hand_over,
+    confirm,
+    members::{consequence, warning},
+    status::without::lasting_effects,
+};
 use crate::prelude::*;
 use althing_node::{
     api::{
@@ -55,24 +60,27 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
     let (id, role) = (status.member, &status.role);
     let voters = status.voters - u64::from(role == "voter");
     let then = consequence(usize::try_from(voters).unwrap_or(usize::MAX));
+    let effects = lasting_effects(&remote, id).await?.unwrap_or_default();
+    let warning = warning(&effects, false);
     if args.dry_run {
         let document = json!({
             "member": id, "role": role, "realm": status.realm, "voters_left": voters,
-            "dry_run": true,
+            "dry_run": true, "effects": effects,
         });
         return context.out.show(&document, || {
-            fields(&[
+            let pairs = [
                 ("would leave", status.name.clone()),
                 ("member", format!("{id}, {role}")),
                 ("then", then),
-            ])
+            ];
+            format!("{}\n{warning}", fields(&pairs)).trim_end().to_owned()
         });
     }
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
     if voters > 0 {
         let realm = &status.name;
         let question =
-            format!("Leave realm {realm} as member {id}, {role}, for good? Then {then}.");
+            format!("{warning}Leave realm {realm} as member {id}, {role}, for good? Then {then}.");
         confirm(args.yes, &question)?;
         hand_over(&remote, None).await?;
     }

@@ -203,9 +203,10 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 /// A program's id begins with a letter, so a number is a member.
 pub(crate) async fn remove(context: &Context, args: Remove) -> Outcome {
     let Remove { what, yes, dry_run, grants } = args;
-    match what.parse() {
-        Ok(member) => {
-            members::remove(context, &members::Remove { member, yes, dry_run, grants }).await
+    match what.parse::<u64>() {
+        Ok(_) => {
+            let args = members::Remove { member: what, yes, dry_run, grants, lose_files: false };
+            members::remove(context, &args).await
         }
         Err(_) => remove_program(context, RemoveProgram { program: what, yes, dry_run }).await,
     }

@@ -269,5 +269,8 @@ pub(super) async fn status_lines(remote: &Remote) -> Vec<(&'static str, String)>
         let seen = last_seen(it.last_mail_us);
         ("mail", format!("{}: {}; mail last seen: {seen}", it.name, state(&it)))
     };
-    accounts(remote).await.ok().flatten().into_iter().flatten().map(line).collect()
+    // Without a majority, a fresher read would hold the status up when it matters most.
+    let list =
+        remote.client.send(MAIL_ACCOUNTS, &Nothing {}, althing_operations::Freshness::Local).await;
+    list.into_iter().flat_map(|list| list.accounts).map(line).collect()
 }

@@ -1,9 +1,17 @@
 //! `althing members`, `promote`, `demote`, and `remove` of a member.
 
-use super::{capsule::hand_over, confirm, grant, keys::rotate_after_removal, names::Names};
+use super::{
+    capsule::hand_over,
+    confirm, grant,
+    keys::rotate_after_removal,
+    names::Names,
+    status::without::{self, lasting_effects},
+};
 use crate::prelude::*;
 use althing_node::{
+    api::HOUSE_SHOW,
     api::realm::{MEMBER_LIST, MemberListInput},
+    outputs::house::Effect,
     outputs::members::{InviteShown, MemberList, MemberNow, MemberShown},
 };
 use althing_operations::{
@@ -35,12 +43,14 @@ Its node gets no more entries, and its key can never join again. The machine can
 member: it needs a new invitation and an empty data directory. The command also rotates the realm
 keys, so that the machine lacks the key of later capsules.
 
+A machine that runs hands its files over first. If the machine is away, and may have the only copy
+of a file, the command refuses.
+
 Example:
   althing member remove 3")]
 pub(crate) struct Remove {
-    /// Number of the member, as `althing members` shows it
-    #[arg(value_parser = number)]
-    pub(super) member: u64,
+    /// Name or number of the member, as `althing members` shows it
+    pub(super) member: String,
     /// Do not ask
     #[arg(long)]
     pub(super) yes: bool,
@@ -50,6 +60,9 @@ pub(crate) struct Remove {
     /// Revoke the grants of its keys too
     #[arg(long)]
     pub(super) grants: bool,
+    /// Remove a machine that is away although it may have the only copy of some files
+    #[arg(long)]
+    pub(super) lose_files: bool,
 }
 
 /// Make a member a voter, or change its priority
@@ -62,9 +75,8 @@ Examples:
   althing promote 3
   althing promote 1 --priority 200")]
 pub(crate) struct Promote {
-    /// Number of the member, as `althing members` shows it
-    #[arg(value_parser = number)]
-    member: u64,
+    /// Name or number of the member, as `althing members` shows it
+    member: String,
     /// Its leader priority
     #[arg(long, value_name = "NUMBER")]
     priority: Option<u32>,
@@ -73,9 +85,8 @@ pub(crate) struct Promote {
 /// Make a voter a learner, which follows without a vote
 #[derive(Debug, clap::Args)]
 pub(crate) struct Demote {
-    /// Number of the member, as `althing members` shows it
-    #[arg(value_parser = number)]
-    member: u64,
+    /// Name or number of the member, as `althing members` shows it
+    member: String,
 }
 
 /// Members and open invitations, as the realm has them.
@@ -83,8 +94,19 @@ pub(super) async fn list(remote: &Remote, removed: bool) -> Result<Answer<Member
     remote.answer(MEMBER_LIST, &MemberListInput { removed }).await
 }
 
-fn number(text: &str) -> Result<u64, &'static str> {
-    text.parse().map_err(|_| "is no number; take it from the column ID of `althing members`")
+/// The number of the member that `wanted` names.
+async fn number(remote: &Remote, wanted: &str) -> Result<u64> {
+    if let Ok(id) = wanted.parse() {
+        return Ok(id);
+    }
+    let machines = remote.send(HOUSE_SHOW, &Nothing {}).await?.machines;
+    let found = machines.iter().find(|it| it.name.to_lowercase() == wanted.to_lowercase());
+    found.map(|machine| machine.id).ok_or_else(|| {
+        Error::not_found(format!(
+            "member {}: does not exist; take a name or a number from `althing members`",
+            printable(wanted)
+        ))
+    })
 }
 
 pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
@@ -168,19 +190,28 @@ fn invited(invites: &[InviteShown], names: &Names) -> String {
 }
 
 pub(crate) async fn promote(context: &Context, args: Promote) -> Outcome {
-    change(context, args.member, Role::Voter, args.priority).await
+    let remote = context.remote().await?;
+    change(&remote, number(&remote, &args.member).await?, Role::Voter, args.priority).await
 }
 
 pub(crate) async fn demote(context: &Context, args: Demote) -> Outcome {
-    change(context, args.member, Role::Learner, None).await
+    let remote = context.remote().await?;
+    let id = number(&remote, &args.member).await?;
+    // A machine is usually demoted because it will be off at times.
+    let effects = lasting_effects(&remote, id).await.ok().flatten().unwrap_or_default();
+    change(&remote, id, Role::Learner, None).await?;
+    if !effects.is_empty() {
+        context.out.note(&format!("Without member {id}:{}", without::lines(&effects)));
+    }
+    Ok(())
 }
 
-async fn change(context: &Context, id: u64, role: Role, priority: Option<u32>) -> Outcome {
+async fn change(remote: &Remote, id: u64, role: Role, priority: Option<u32>) -> Outcome {
     let input = SetInput { id, role: Some(role), priority, ..Default::default() };
-    let output = context.remote().await?.send(MEMBER_SET, &input).await?;
+    let output = remote.send(MEMBER_SET, &input).await?;
     let mut document = MEMBER_SET.encode(&input)?;
     document["index"] = output.index.into();
-    context.out.show(&document, || {
+    remote.out.show(&document, || {
         let (role, index) = (v1::MemberRole::from(role), output.index);
         let with = or_blank(priority.map(|priority| format!(" with priority {priority}")));
         format!(
@@ -190,8 +221,8 @@ async fn change(context: &Context, id: u64, role: Role, priority: Option<u32>) -
 }
 
 pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
-    let id = args.member;
     let remote = context.remote().await?;
+    let id = number(&remote, &args.member).await?;
     let list = list(&remote, false).await?;
     let members = &list.members;
     let member = members.iter().find(|member| member.id == id).ok_or_else(|| {
@@ -201,25 +232,63 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
         ))
     })?;
     let voters = voters_without(members, id);
+    let is_away = member.live.as_ref().is_some_and(|live| live.silent_ms.is_some());
+    let effects = lasting_effects(&remote, id).await?.unwrap_or_default();
+    let warning = warning(&effects, is_away);
     if args.dry_run {
         let mut document = json!(member);
         document["dry_run"] = true.into();
         document["voters_left"] = voters.into();
+        document["effects"] = json!(effects);
         return context.out.show(&document, || {
-            fields(&[
+            let pairs = [
                 ("would remove", named(member)),
                 ("key", member.key.clone()),
                 ("then", consequence(voters)),
-            ])
+            ];
+            format!("{}\n{warning}", fields(&pairs)).trim_end().to_owned()
         });
     }
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
-
     if voters > 0 {
-        confirm(args.yes, &format!("Remove {}? Then {}.", named(member), consequence(voters)))?;
-        hand_over(&remote, Some(id)).await?;
+        if is_away && !args.lose_files {
+            refuse_loss(id, effects.iter().find(|it| it.loses_files()).map(|it| it.text.clone()))?;
+        }
+        let then = consequence(voters);
+        confirm(args.yes, &format!("{warning}Remove {}? Then {then}.", named(member)))?;
+        // The member may have fallen silent since the question.
+        if let Some(health) = hand_over(&remote, Some(id)).await?.filter(|_| !args.lose_files) {
+            let loss = match lasting_effects(&remote, id).await? {
+                Some(effects) => effects.into_iter().find(Effect::loses_files).map(|it| it.text),
+                None => (health.lost.count > 0).then(|| "files cannot be read".to_owned()),
+            };
+            refuse_loss(id, loss)?;
+        }
     }
     end_membership(&remote, member, args.grants).await
+}
+
+/// The `effects` of a departure, as lines before a question. A machine that answers hands its files over.
+pub(super) fn warning(effects: &[Effect], is_away: bool) -> String {
+    let mut effects = effects.to_vec();
+    let moves_files = effects.extract_if(.., |it| !is_away && it.loses_files()).count() > 0;
+    let mut text = String::new();
+    if moves_files {
+        text += "It may have the only copy of some files. They move to other machines first, or it stays.\n";
+    }
+    if !effects.is_empty() {
+        text += &format!("Without it:{}\n", without::lines(&effects));
+    }
+    text
+}
+
+fn refuse_loss(member: u64, loss: Option<String>) -> Result<()> {
+    let Some(loss) = loss else { return Ok(()) };
+    Err(Error::conflict(format!(
+        "member {member}: stays, because it is away, and without it {loss}; start it again. If it is gone for \
+         good, keep its disk, and run `althing member remove {member} --lose-files`. docs/operate/repair.md says \
+         how the files of that disk come back"
+    )))
 }
 
 async fn end_membership(remote: &Remote, member: &MemberShown, with_grants: bool) -> Outcome {

@@ -52,6 +52,7 @@ pub(crate) mod observe;
 pub(crate) mod ocr;
 pub(crate) mod ops;
 pub(crate) mod outbox;
+pub(crate) mod own;
 pub(crate) mod packages;
 pub(crate) mod page;
 pub(crate) mod placement;

@@ -95,6 +95,9 @@ fn losses(recovery: &Recovery) -> String {
     text += &paragraph(&format!("The realm loses {members}"), &former);
     let capsules = counted(recovery.incomplete.len() as u64, "capsule");
     text += &paragraph(&format!("This machine lacks chunks of {capsules}"), &recovery.incomplete);
+    if !recovery.incomplete.is_empty() {
+        text += "\nKeep the disks of the other machines: docs/operate/repair.md says how their files come back.";
+    }
     let programs =
         "These programs lack their images, and are disabled until you deploy and enable them";
     text + &paragraph(programs, &recovered.disabled)

@@ -9,7 +9,7 @@ pub(crate) struct Settings {
     /// Address for clients; port 0 takes a free port [default: 127.0.0.1:3000]
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
-    /// Address for other nodes, like 0.0.0.0:3001 [default: no other node can connect]
+    /// Address for other nodes, like 0.0.0.0:3001 [default: none until a machine is invited, or this one joins]
     #[arg(long, value_name = "ADDRESS")]
     peers: Option<SocketAddr>,
     /// Address at which other nodes reach this node [default: the address of --peers]

@@ -1,6 +1,7 @@
 //! `althing status`.
 
 mod watch;
+pub(super) mod without;
 
 use crate::prelude::*;
 use althing_node::{
@@ -14,11 +15,19 @@ use althing_node::{
 /// Say whether anything needs you, and how the realm and its node are
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-`althing doctor` checks more, and also works while the node is stopped.")]
+`althing doctor` checks more, and also works while the node is stopped.
+
+Examples:
+  althing status
+  althing status --without nas")]
 pub(crate) struct Args {
     /// Keep the view current until Ctrl-C. Without a terminal, print each change
     #[arg(long)]
     watch: bool,
+    /// Say what would stop, and what would be lost, without this machine: a name or a number; may be
+    /// repeated
+    #[arg(long, value_name = "MACHINE", conflicts_with = "watch")]
+    without: Vec<String>,
 }
 
 /// The answers of a node at one moment.
@@ -31,6 +40,9 @@ struct Look {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if args.watch {
         return watch::run(context).await;
+    }
+    if !args.without.is_empty() {
+        return without::run(context, args.without).await;
     }
     let remote = context.remote().await?;
     let Look { status, house: told } = look(&remote).await?;

@@ -29,7 +29,7 @@ run. With the Debian package, `sudo althing up` starts the machine's node and sh
 Examples:
   althing up
   althing up --listen 127.0.0.1:0 --data /tmp/try
-  althing up --peers 192.168.1.7:3001
+  althing up --peers 0.0.0.0:3001
   althing up --packages target/guests")]
 pub(crate) struct Args {
     #[command(flatten)]
@@ -264,7 +264,8 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
 async fn tell_refusal(context: &Context, node: &Node) -> Outcome {
     let Some(why) = node.refusal().await else { return Ok(()) };
     context.out.say(format!(
-        "\nTHIS MACHINE IS NO MEMBER OF THE REALM ANY MORE. Another machine says: {why}"
+        "\nTHIS MACHINE IS NO MEMBER OF THE REALM ANY MORE. KEEP ITS DISK: it may have the only copy of \
+         some files. Another machine says: {why}"
     ))
 }
 

@@ -140,7 +140,7 @@ fn three_machines_are_one_realm() {
     let listed = three.says(&["members"]);
     let dead = listed.lines().nth(1).unwrap();
     assert!(dead.starts_with('1') && dead.contains("silent for "), "{listed}");
-    assert!(three.says(&["status"]).contains("Try: althing member remove 1"));
+    assert!(three.says(&["status"]).contains("Try: althing status --without 1"));
     let (code, _, message) = two.fails(&["demote", "3"]);
     assert_eq!((code, message.contains("do not answer: 1")), (5, true), "{message}");
 

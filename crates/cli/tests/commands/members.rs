@@ -26,9 +26,12 @@ fn ids(listed: &Value) -> Vec<u64> {
 fn from_the_invitation_to_the_end_of_a_membership() {
     let user = User::new();
     let node = user.up();
-    let (code, kind, message) = user.fails(&["invite"]);
+    // Only `local` may make the node listen.
+    let token = user.path("inviter.token").display().to_string();
+    user.says(&["token", "new", "inviter", "--grant", "*/*", "--out", &token]);
+    let (code, kind, message) = user.fails(&["--token-file", &token, "invite"]);
     assert_eq!((code, kind.as_str()), (5, "conflict"));
-    assert!(message.contains("peers.advertise"), "{message}");
+    assert!(message.contains("config set peers.listen"), "{message}");
     node.interrupt();
     let peers = ["--peers", "127.0.0.1:0", "--advertise", "desktop.lan:4100"];
     let _node = user.up_with(&peers);

@@ -28,6 +28,7 @@ mod restarted;
 mod severed;
 mod soak;
 mod stopped;
+mod survival;
 mod switch;
 mod transfers;
 mod upgrade;

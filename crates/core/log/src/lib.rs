@@ -31,7 +31,6 @@
 //! place. Bytes count as flushed if they lie before the offset in `durable`, or before the durable offset that a later
 //! record carries. Any failed write or flush stops the log for good, and so does an entry that the engine cannot read.
 
-mod acknowledged;
 mod cluster;
 mod config;
 mod copy;

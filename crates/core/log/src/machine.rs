@@ -3,7 +3,7 @@
 use crate::fault::FirstFault;
 use crate::membership;
 use crate::replica::{Committed, Halt, Position, Replica, SnapshotFile};
-use crate::store::{Id, log_id};
+use crate::store::{Id, Refill, Store, log_id};
 use crate::types::{
     Command, Entry, LogId, Membership, Payload, Snapshot, SnapshotMeta, StoredMembership, Types,
 };
@@ -19,12 +19,13 @@ const BATCH_BYTES_MAX: usize = 4 << 20;
 
 pub(crate) struct Machine<R> {
     replica: Arc<R>,
+    store: Store,
     fault: FirstFault,
 }
 
 impl<R> Clone for Machine<R> {
     fn clone(&self) -> Self {
-        Self { replica: self.replica.clone(), fault: self.fault.clone() }
+        Self { replica: self.replica.clone(), store: self.store.clone(), fault: self.fault.clone() }
     }
 }
 
@@ -41,8 +42,8 @@ struct Waiting<A: Send + Sync + 'static, T: AsyncRuntime> {
 }
 
 impl<R: Replica> Machine<R> {
-    pub(crate) fn new(replica: Arc<R>, fault: FirstFault) -> Self {
-        Self { replica, fault }
+    pub(crate) fn new(replica: Arc<R>, store: Store, fault: FirstFault) -> Self {
+        Self { replica, store, fault }
     }
 
     fn halt(&self, what: &str, halt: Halt) -> io::Error {
@@ -54,14 +55,16 @@ impl<R: Replica> Machine<R> {
     async fn next_batch<T: AsyncRuntime>(
         &self,
         entries: &mut (impl Stream<Item = io::Result<EntryResponder<Types<R::Response, T>>>> + Unpin),
+        refill: &mut Refill,
     ) -> io::Result<Pending<R::Response, T>> {
         let (mut pending, mut bytes) = (Pending { entries: Vec::new(), waiting: Vec::new() }, 0);
         while pending.entries.len() < BATCH_ENTRIES_MAX && bytes < BATCH_BYTES_MAX {
             let Some(item) = entries.next().await else { break };
-            let (entry, responder) = item.inspect_err(|error| {
+            let unread = |error: &io::Error| {
                 self.fault.set(format_args!("reading what is to be applied failed: {error}"));
-            })?;
-            let entry = committed(entry);
+            };
+            let (entry, responder) = item.inspect_err(unread)?;
+            let entry = committed(refill.whole::<T>(entry).await.inspect_err(unread)?);
             bytes += entry.bytes.as_ref().map_or(0, |bytes| bytes.len());
             pending.waiting.push(Waiting { answered: entry.bytes.is_some(), responder });
             pending.entries.push(entry);
@@ -148,12 +151,12 @@ impl<R: Replica, T: AsyncRuntime> RaftStateMachine<Types<R::Response, T>> for Ma
     where
         S: Stream<Item = io::Result<EntryResponder<Types<R::Response, T>>>> + Unpin + OptionalSend,
     {
-        let mut entries = entries.fuse();
-        let mut batch = self.next_batch(&mut entries).await?;
+        let (mut entries, mut refill) = (entries.fuse(), Refill::new(self.store.clone()));
+        let mut batch = self.next_batch(&mut entries, &mut refill).await?;
         while !batch.entries.is_empty() {
             // In a replay, the next batch comes from the disk while this one runs.
             let (applied, next) =
-                join(self.apply_batch(batch), self.next_batch(&mut entries)).await;
+                join(self.apply_batch(batch), self.next_batch(&mut entries, &mut refill)).await;
             batch = applied.and(next)?;
         }
         Ok(())

@@ -1,11 +1,10 @@
 //! Sends the engine's requests to another node.
 
 use crate::SnapshotFile;
-use crate::acknowledged::Acknowledged;
 use crate::flight::{Flight, Landing};
 use crate::replica::Replica;
 use crate::transport::Transport;
-use crate::types::{LogId, RaftVote, Snapshot, Types};
+use crate::types::{RaftVote, Snapshot, Types};
 use crate::wire::{self, Ask, Offer, Sent};
 use althing_protocol::Error;
 use bytes::Bytes;
@@ -22,7 +21,6 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{AsyncRuntime, Instant, OptionalSend};
-use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::future::Future;
 use std::io;
@@ -43,8 +41,6 @@ type Appends<R, T> = BoxStream<'static, Append<R, T>>;
 pub(crate) struct Remotes<R, X> {
     pub(crate) replica: Arc<R>,
     pub(crate) transport: X,
-    /// Shared by raft id, because the engine makes several remotes for one node.
-    pub(crate) acknowledged: BTreeMap<u64, Arc<Acknowledged>>,
 }
 
 /// One other node.
@@ -52,16 +48,14 @@ pub(crate) struct Remote<R, X> {
     replica: Arc<R>,
     transport: X,
     node: u64,
-    acknowledged: Arc<Acknowledged>,
 }
 
 impl<R: Replica, X: Transport, T: AsyncRuntime> RaftNetworkFactory<Config<R, T>> for Remotes<R, X> {
     type Network = Remote<R, X>;
 
     async fn new_client(&mut self, node: u64, _: &BasicNode) -> Remote<R, X> {
-        let acknowledged = self.acknowledged.entry(node).or_default().clone();
         let (replica, transport) = (self.replica.clone(), self.transport.clone());
-        Remote { replica, transport, node, acknowledged }
+        Remote { replica, transport, node }
     }
 }
 
@@ -83,8 +77,6 @@ struct Exchange<R: Replica, T: AsyncRuntime> {
 /// An append on its way.
 struct Flying<T: AsyncRuntime> {
     sent: Sent,
-    /// The last acknowledged entry at the time of sending.
-    known: Option<LogId>,
     at: T::Instant,
 }
 
@@ -109,12 +101,8 @@ impl<R: Replica, X: Transport> Remote<R, X> {
 
     async fn append<T: AsyncRuntime>(&self, request: Append<R, T>) -> Appended<R, T> {
         let sent = Sent::of(&request);
-        let known = self.acknowledged.upto(&sent.vote);
         let read = |bytes| wire::decode_append_answer(bytes, &sent);
-        let answer = self.ask(Ask::Append(request), ANSWER_WAIT, read).await?;
-        let heard = self.acknowledged.hear(self.node, &sent, known, &answer);
-        heard.map_err(|why| self.unreachable(why))?;
-        Ok(answer)
+        self.ask(Ask::Append(request), ANSWER_WAIT, read).await
     }
 
     /// Yields the next answer of a stream of appends. Requests without entries, such as heartbeats, go as calls until
@@ -155,13 +143,11 @@ impl<R: Replica, X: Transport> Remote<R, X> {
     async fn open<T: AsyncRuntime>(&self, requests: Appends<R, T>) -> Asked<Exchange<R, T>, R, T> {
         let flight = Flight::new(requests);
         let sent = Landing(flight.clone());
-        let acknowledged = self.acknowledged.clone();
         let frames = stream::poll_fn(move |cx| {
             flight.poll_next(cx, |request| {
                 let sent = Sent::of(&request);
-                let known = acknowledged.upto(&sent.vote);
                 let frame = wire::encode_append(request);
-                let flying = Flying { sent, known, at: T::Instant::now() };
+                let flying = Flying { sent, at: T::Instant::now() };
                 Some((frame.clone(), frame.len(), flying))
             })
         });
@@ -169,17 +155,6 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         let answers = T::timeout(ANSWER_WAIT, opening).await;
         let answers = answers.map_err(|_| self.unreachable("no exchange in time"))?;
         Ok(Exchange { sent, answers: answers.map_err(|error| self.unreachable(error))? })
-    }
-
-    fn read<T: AsyncRuntime>(
-        &self,
-        bytes: Bytes,
-        done: &Flying<T>,
-    ) -> Result<AppendResult<Config<R, T>>, String> {
-        let answer = wire::decode_append_answer(bytes, &done.sent);
-        let answer = answer.map_err(|error| error.to_string())?;
-        self.acknowledged.hear(self.node, &done.sent, done.known, &answer)?;
-        Ok(answer)
     }
 
     /// The engine notes the time at which it yields a request. It credits an answer to every request that ends with the
@@ -201,7 +176,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
             let wait = sent.oldest(left).unwrap_or(ANSWER_WAIT);
             let why = match T::timeout(wait, answers.next()).await {
                 Ok(Some(Ok(bytes))) => match sent.land_and_hold() {
-                    Some(done) => match self.read(bytes, &done) {
+                    Some(done) => match wire::decode_append_answer(bytes, &done.sent) {
                         Ok(Ok(_))
                             if sent.oldest(|next| next.sent.last == done.sent.last)
                                 == Some(true) =>
@@ -209,7 +184,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
                             continue;
                         }
                         Ok(answer) => return Some(Ok(answer)),
-                        Err(why) => why,
+                        Err(error) => error.to_string(),
                     },
                     None => "an answer to nothing".into(),
                 },

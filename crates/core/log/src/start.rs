@@ -113,14 +113,13 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         if state.vote.is_some_and(|vote| vote.node != config.node) {
             T::sleep(config.lease()).await;
         }
-        let machine = Machine::new(replica.clone(), fault.clone());
+        let machine = Machine::new(replica.clone(), store.clone(), fault.clone());
         let caller = transport.clone();
         let call: Call = Arc::new(move |to, message, deadline| {
             let caller = caller.clone();
             async move { caller.call(to, message, deadline).await }.boxed()
         });
-        let remotes =
-            Remotes { replica: replica.clone(), transport, acknowledged: BTreeMap::new() };
+        let remotes = Remotes { replica: replica.clone(), transport };
         let engine = Raft::new(config.node, engine_config, remotes, store.clone(), machine)
             .await
             .map_err(|fatal| fault.error(fatal))?;

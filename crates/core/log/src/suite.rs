@@ -29,8 +29,8 @@ fn segments(dir: &Path) -> Box<dyn Storage> {
 
 fn parts(storage: Box<dyn Storage>) -> (Store, Machine<toy::Toy>) {
     let fault = FirstFault::default();
-    let machine = Machine::new(Arc::new(toy::Toy::lenient()), fault.clone());
-    (Store::new(storage, fault, Arc::new(|_, _| ())), machine)
+    let store = Store::new(storage, fault.clone(), Arc::new(|_, _| ()));
+    (store.clone(), Machine::new(Arc::new(toy::Toy::lenient()), store, fault))
 }
 
 struct OnDisk;
@@ -219,5 +219,34 @@ fn a_purge_beyond_an_undecided_end_takes_it_along() {
         let state = store.state().unwrap();
         assert_eq!((state.purged, state.last), (Some(upto), Some(upto)));
         append(&store, vec![blank(4, 5)]);
+    }
+}
+
+#[tokio::test]
+async fn a_backlog_waits_without_its_commands_and_apply_gets_them_whole() {
+    use crate::store::{Refill, entry};
+    use crate::types::{Command, Entry, Payload};
+    use futures::TryStreamExt as _;
+    use openraft::{RaftLogReader, storage::RaftLogStorageExt};
+
+    let command = |entry: &Entry| match &entry.payload {
+        Payload::Normal(Command(bytes)) => bytes.clone(),
+        _ => panic!("entry {} has no command", entry.log_id),
+    };
+    for (count, size, waiting_bytes) in [(40, 1 << 20, 0), (2_000, 100, 0), (40, 100, 4_000)] {
+        let (mut store, _) = parts(Disk::default().open(None));
+        let written = Vec::from_iter((0..count).map(|index| {
+            let body = Body::Command(vec![index as u8; size].into());
+            entry(Record { id: Id { term: 1, node: 1, index }, body }).unwrap()
+        }));
+        let commands = Vec::from_iter(written.iter().map(command));
+        RaftLogStorageExt::<C>::blocking_append(&mut store, written).await.unwrap();
+        let stream = RaftLogReader::<C>::entries_stream(&mut store, 0..count).await;
+        let backlog: Vec<Entry> = stream.try_collect().await.unwrap();
+        assert_eq!(backlog.iter().map(|entry| command(entry).len()).sum::<usize>(), waiting_bytes);
+        let mut refill = Refill::new(store);
+        for (entry, expected) in backlog.into_iter().zip(commands) {
+            assert!(command(&refill.whole::<TokioRuntime>(entry).await.unwrap()) == expected);
+        }
     }
 }

@@ -14,8 +14,9 @@ use crate::{
 use althing_protocol::{Error, PublicKey, RealmId, Result, SecretKey};
 use bytes::Bytes;
 use std::{
+    io,
     net::SocketAddr,
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
 use tokio::{net::TcpListener, time::timeout_at};
@@ -34,7 +35,7 @@ pub struct Peer {
 #[derive(Clone)]
 pub struct Peers {
     shared: Arc<Shared>,
-    local_addr: Option<SocketAddr>,
+    local_addr: Arc<OnceLock<SocketAddr>>,
     _stop: Arc<DropGuard>,
 }
 
@@ -49,18 +50,38 @@ impl Peers {
         key: &SecretKey,
         handler: Arc<dyn Handler>,
     ) -> Result<Self> {
-        let identity = Identity::new(key)?;
-        let acceptor = identity.acceptor()?;
-        let shared = Arc::new(Shared::new(identity, handler));
-        let mut local_addr = None;
-        if let Some(address) = listen {
-            let busy = |e| Error::unavailable(format!("listening for nodes on {address}: {e}"));
-            let listener = TcpListener::bind(address).await.map_err(busy)?;
-            local_addr = Some(listener.local_addr().map_err(busy)?);
-            shared.spawn(accept::listen(shared.clone(), listener, acceptor));
-        }
+        let shared = Arc::new(Shared::new(Identity::new(key)?, handler));
         let _stop = Arc::new(shared.stop.clone().drop_guard());
-        Ok(Self { shared, local_addr, _stop })
+        let peers = Self { shared, local_addr: Arc::default(), _stop };
+        if let Some(address) = listen {
+            peers.listen(address).await?;
+        }
+        Ok(peers)
+    }
+
+    /// Begins to listen at `address`, unless this node listens already. Gives the address in force.
+    ///
+    /// # Errors
+    /// The address cannot be listened on.
+    pub async fn listen(&self, address: SocketAddr) -> Result<SocketAddr> {
+        let failed = |error: io::Error| {
+            let remedy = match error.kind() {
+                io::ErrorKind::AddrNotAvailable => format!(
+                    "this machine does not have that address; to listen on whichever address it has, run \
+                     `althing config set peers.listen 0.0.0.0:{}`",
+                    address.port()
+                ),
+                _ => "stop what listens there, or set peers.listen".to_owned(),
+            };
+            Error::unavailable(format!("listening for nodes on {address}: {error}; {remedy}"))
+        };
+        let acceptor = self.shared.identity.acceptor()?;
+        let listener = TcpListener::bind(address).await.map_err(failed)?;
+        let bound = listener.local_addr().map_err(failed)?;
+        Ok(*self.local_addr.get_or_init(|| {
+            self.shared.spawn(accept::listen(self.shared.clone(), listener, acceptor));
+            bound
+        }))
     }
 
     /// A handle for a machine that only calls. It does not listen, and refuses every message.
@@ -73,7 +94,7 @@ impl Peers {
 
     /// The address that this node listens on.
     pub fn local_addr(&self) -> Option<SocketAddr> {
-        self.local_addr
+        self.local_addr.get().copied()
     }
 
     /// Calls `to`, and waits for the answer until `deadline` has passed, an hour at most. After any failure other than

@@ -65,6 +65,7 @@ mod tasks;
 #[cfg(test)]
 mod testing;
 pub mod transfer;
+mod trusted_clock;
 mod unswitched;
 mod uploads;
 mod verified;
@@ -76,7 +77,7 @@ pub use althing_protocol::Need;
 pub use althing_sandbox::{Backend, Reservation};
 pub use althing_state::View;
 pub use backup::{Moment, Rebuild};
-pub use cluster::{Bulk, CatchUp, Identity, OtherHistory, PeerService};
+pub use cluster::{Bulk, CatchUp, Elections, Identity, OtherHistory, PeerService};
 pub use divergence::{Beginning, ChainsShown, Divergence, ValuesShown};
 pub use examine::{AtRest, Examined};
 pub use intake::now_us;

@@ -5,7 +5,7 @@
 //! If it stood still instead, timers would not fire, and grants would not end, until the machine's clock
 //! had caught up.
 
-use crate::{Realm, halt::internal, intake::now_us};
+use crate::{Realm, halt::internal, intake::now_us, trusted_clock};
 use althing_protocol::{Error, Result};
 use althing_state::Store;
 use parking_lot::Mutex;
@@ -45,10 +45,12 @@ impl Realm {
         Ok(Lead { us: self.core.clock.ahead_us(), accepted_us: accepted_us(&self.core.store)? })
     }
 
-    /// A time that has surely come: the earlier of this machine's clock and the log's. Work that destroys data by age
-    /// uses it, because one machine's clock may jump ahead. After a start, it lags until the next entry.
+    /// A time that has surely come: the earlier of the log's clock and the trusted part of this machine's. Work that
+    /// destroys data by age uses it, because one machine's clock may jump ahead. After a start, it lags until the
+    /// next entry.
     pub fn earliest_now_us(&self) -> u64 {
-        self.core.clock.0.lock().now_us().min(now_us())
+        let trusted_us = self.core.trusted_clock.now_us(&self.core.cluster.other_clocks_us());
+        self.core.clock.0.lock().now_us().min(trusted_us)
     }
 
     /// Notes that this machine's clock is right, whatever the log's clock shows. Gives the lead. Blocks.
@@ -56,7 +58,9 @@ impl Realm {
     /// # Errors
     /// `conflict` when the machine's clock is not set.
     pub fn accept_clock(&self) -> Result<u64> {
-        accept(&self.core.store, self.clock_lead()?)
+        let lead_us = accept(&self.core.store, self.clock_lead()?)?;
+        self.core.trusted_clock.accept();
+        Ok(lead_us)
     }
 }
 
@@ -72,6 +76,7 @@ pub(crate) fn accept(store: &Store, lead: Lead) -> Result<u64> {
             "clock of this machine: shows a year before 2026, which cannot be right; set the clock",
         ));
     }
+    trusted_clock::accept_at_rest(store)?;
     store.meta_put(ACCEPTED, &lead.us.to_le_bytes()).map_err(internal)?;
     Ok(lead.us)
 }
@@ -82,17 +87,18 @@ fn accepted_us(store: &Store) -> Result<u64> {
 }
 
 #[derive(Debug)]
-pub(crate) struct LogClock(Mutex<Anchor>);
+pub(crate) struct LogClock(Mutex<Reading>);
 
-/// A reading of the log's clock, and the instant at which it was taken.
+/// A reading of a clock, and the instant at which it was taken.
 #[derive(Clone, Copy, Debug)]
-struct Anchor {
-    us: u64,
-    at: Instant,
+pub(crate) struct Reading {
+    pub(crate) us: u64,
+    pub(crate) at: Instant,
 }
 
-impl Anchor {
-    fn now_us(&self) -> u64 {
+impl Reading {
+    /// The reading, and the time that has passed since.
+    pub(crate) fn now_us(&self) -> u64 {
         let passed = u64::try_from(self.at.elapsed().as_micros()).unwrap_or(u64::MAX);
         self.us.saturating_add(passed)
     }
@@ -101,20 +107,24 @@ impl Anchor {
 impl LogClock {
     /// Starts the clock at `last_us`, the time of the log's last entry.
     pub(crate) fn new(last_us: u64) -> Self {
-        Self(Mutex::new(Anchor { us: last_us, at: Instant::now() }))
+        Self(Mutex::new(Reading { us: last_us, at: Instant::now() }))
     }
 
     /// The time now: the later of the machine's clock and the log's.
     pub(crate) fn now_us(&self) -> u64 {
-        let log_us = self.0.lock().now_us();
-        log_us.max(now_us())
+        self.at_least(now_us())
+    }
+
+    /// The later of `us` and the log's clock.
+    pub(crate) fn at_least(&self, us: u64) -> u64 {
+        self.0.lock().now_us().max(us)
     }
 
     /// An entry of this time was applied.
     pub(crate) fn saw(&self, entry_us: u64) {
-        let mut anchor = self.0.lock();
-        if entry_us > anchor.now_us() {
-            *anchor = Anchor { us: entry_us, at: Instant::now() };
+        let mut last = self.0.lock();
+        if entry_us > last.now_us() {
+            *last = Reading { us: entry_us, at: Instant::now() };
         }
     }
 

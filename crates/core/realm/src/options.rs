@@ -47,6 +47,8 @@ pub struct Options {
     /// How long a voter of higher priority must be healthy before it gets the leadership. This keeps a flapping node
     /// from taking the leadership each time.
     pub handover_after: Duration,
+    /// The election timeout. A lost leader has a successor after about 2.75 times this long.
+    pub election_timeout: Duration,
     /// For an observer that runs no entry: the keys that it keeps, by their prefixes.
     pub light: Option<Vec<Vec<u8>>>,
 }
@@ -73,6 +75,7 @@ impl Options {
             guest_reservation: Reservation::Auto,
             query_deadline_ms: 5_000,
             handover_after: Duration::from_secs(10),
+            election_timeout: Duration::from_millis(250),
             light: None,
         }
     }

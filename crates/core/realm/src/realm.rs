@@ -15,6 +15,7 @@ use crate::{
     log_clock::LogClock,
     progress::ApplyProgress,
     replica::{LogReplica, RealmLog},
+    trusted_clock::TrustedClock,
     uploads::Uploads,
     verified::Verified,
 };
@@ -54,6 +55,7 @@ pub(crate) struct Core {
     pub(crate) flusher: FlusherHandle,
     pub(crate) disk: Disk,
     pub(crate) clock: LogClock,
+    pub(crate) trusted_clock: TrustedClock,
     pub(crate) progress: ApplyProgress,
     /// The other nodes.
     pub(crate) cluster: Cluster,

@@ -22,6 +22,7 @@ use crate::{
     supply::NodeContents,
     tasks::spawn_thread,
     transfer::Outbox,
+    trusted_clock::TrustedClock,
     verified::Verified,
 };
 use althing_blobs::Blobs;
@@ -86,7 +87,10 @@ impl Opening {
         cluster::meet_elsewhere(&store, &machine, &options.meet)?;
         let cluster = Cluster::open(id, &store, &machine, options.identity.clone(), outbox)?;
         let light = Light::open(&store, options.light.clone().filter(|_| cluster.observes()))?;
+        let election_ms = u64::try_from(options.election_timeout.as_millis()).unwrap_or(u64::MAX);
         let log = LogConfig {
+            election_ms,
+            heartbeat_ms: election_ms / 5 * 2,
             flush_wait_us: options.log_flush_wait_us,
             withheld_upto: Recovery::of(&view).map_err(internal)?.map(|recovery| recovery.index),
             ..LogConfig::new(dir.join("log"), cluster.me)
@@ -110,6 +114,7 @@ impl Opening {
             flusher: FlusherHandle::default(),
             disk: Disk::new(options.dir.clone(), options.disk_low_water_bytes),
             clock: LogClock::new(applied.timestamp_us),
+            trusted_clock: TrustedClock::open(&store, applied.timestamp_us)?,
             progress: ApplyProgress::new(applied.index),
             cluster,
             intake,

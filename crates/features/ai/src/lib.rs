@@ -28,13 +28,14 @@ pub use prompts::PromptProvider;
 pub use settings::Settings;
 
 use althing_capsules::Capsules;
-use althing_context::{Feature, NodeContext, RunningNode};
+use althing_context::{Duty, Feature, NodeContext, RunningNode};
 use althing_ocr::{Ocr, Program, Runner};
 use althing_operations::Operation;
 use althing_outbound::Outbound;
 use althing_protocol::{Error, Result};
 use althing_vdfs::Tree;
 use embeddings::Embeddings;
+use futures::future::BoxFuture;
 use prompts::Prompts;
 use std::{
     sync::{Arc, Weak},
@@ -47,6 +48,7 @@ pub struct Ai {
     node: NodeContext,
     capsules: Arc<Capsules>,
     tree: Arc<Tree>,
+    runner: Arc<Runner>,
     ocr: Arc<Ocr>,
     embeddings: Arc<Embeddings>,
     prompts: Arc<Prompts>,
@@ -74,6 +76,7 @@ impl Ai {
             ocr: Ocr::start(&runner),
             embeddings: Embeddings::start(&runner),
             prompts: Prompts::start(capsules.realm(), outbound, settings.to_endpoint()?),
+            runner,
         }))
     }
 }
@@ -91,6 +94,17 @@ impl Feature for Ai {
         self.node.clone().spawn("indexing new files", async move {
             self.node.while_leader(|| index::follow::run(&self)).await;
         });
+    }
+
+    fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
+        Box::pin(async move {
+            let models = self.runner.can_run().await.then(|| {
+                Duty::new("models", "no machine runs the models for OCR and for the search")
+            });
+            let prompts = self.prompts.has_endpoint();
+            let prompts = prompts.then(|| Duty::new("prompts", "no machine answers prompts"));
+            Ok(models.into_iter().chain(prompts).collect())
+        })
     }
 }
 

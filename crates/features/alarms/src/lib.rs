@@ -44,7 +44,7 @@ pub use shown::{
 
 use actors::Actors;
 use althing_capsules::Capsules;
-use althing_context::{Feature, Need, NeedKinds, Needs, NodeContext, RunningNode, Urgency};
+use althing_context::{Duty, Feature, Need, NeedKinds, Needs, NodeContext, RunningNode, Urgency};
 use althing_mqtt::Mqtt;
 use althing_operations::{Operation, text::on_one_line};
 use althing_outbound::Outbound;
@@ -171,6 +171,24 @@ impl Feature for Alarms {
             present.extend(automations.values().filter_map(|record| record.need()));
             present.extend(self.unreadable_records().await?);
             Ok(Needs { present, pending: Vec::new() })
+        })
+    }
+
+    fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
+        Box::pin(async move {
+            let mut automations = self.automations.all(Freshness::Local).await?;
+            if automations.is_empty() {
+                return Ok(Vec::new());
+            }
+            let (realm, key) = (&self.node.realm, self.node.key.public());
+            let node = althing_readings::node_name(realm, &key, "").await?;
+            automations.retain(|_, record| record.reads_from(&node));
+            // No other machine can stand in for a sensor, so the id names this one.
+            let duty = |name: String| {
+                let loss = format!("the automation {name} gets no readings");
+                Duty::new(format!("automation/{name}/{node}"), loss)
+            };
+            Ok(automations.into_keys().map(duty).collect())
         })
     }
 }

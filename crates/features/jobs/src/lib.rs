@@ -13,6 +13,7 @@
 mod attempt;
 mod command;
 pub mod descendants;
+mod failures;
 mod link;
 mod polls;
 mod settings;

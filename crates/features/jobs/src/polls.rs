@@ -60,6 +60,13 @@ pub(crate) async fn watch(worker: Arc<Worker>, mut running: watch::Receiver<Runn
     }
 }
 
+/// Whether another worker could take the job that this one holds. An older or silent node counts as a no.
+pub(crate) async fn has_other_worker(worker: &Worker, held: v1::JobHeld) -> bool {
+    let input = PollInput { job: Some(held.id), seen: held.fence, wait_ms: 0, ..question(worker) };
+    let asked = within(worker.link.patience, poll(worker, &input)).await;
+    asked.is_ok_and(|polled| polled.has_other_worker)
+}
+
 fn question(worker: &Worker) -> PollInput {
     let key = Some(worker.link.key.public().to_string());
     PollInput { worker: worker.settings.name.clone(), key, ..PollInput::default() }

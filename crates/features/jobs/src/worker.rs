@@ -52,6 +52,7 @@ pub struct Worker {
     pub(crate) workspace: Workspace,
     pub(crate) commands: Commands,
     pub(crate) tasks: Tasks,
+    pub(crate) failures: parking_lot::Mutex<crate::failures::Failures>,
     standing: watch::Sender<WorkerState>,
 }
 
@@ -78,6 +79,7 @@ impl Worker {
             workspace: Workspace::open(dir, settings.reserve_bytes)?,
             commands: Commands::find(&settings)?,
             tasks: Tasks::default(),
+            failures: Default::default(),
             standing: watch::Sender::new(WorkerState::Starts),
             settings,
         })

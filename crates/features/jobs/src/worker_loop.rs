@@ -38,6 +38,8 @@ struct WorkerLoop {
     machine: watch::Receiver<Labels>,
     next_offer: Instant,
     is_accepted: bool,
+    /// The value of the label `failing` in the last offer.
+    failing_type: Option<String>,
     /// Whether the next turn claims without a poll.
     expects_work: bool,
     poll: Option<(v1::JobClaim, AbortOnDropHandle<Result<Polled>>)>,
@@ -63,6 +65,7 @@ pub(crate) async fn run(worker: Worker, machine: watch::Receiver<Labels>, stop: 
         running,
         next_offer: Instant::now(),
         is_accepted: false,
+        failing_type: None,
         expects_work: false,
         poll: None,
         misses: 0,
@@ -82,6 +85,16 @@ impl WorkerLoop {
     async fn work(mut self) {
         while !(self.stop.is_cancelled() && self.attempts.is_empty()) {
             let first = self.wait().await;
+            let failing_type = self.worker.failures.lock().failing_type();
+            if failing_type != self.failing_type {
+                if let Some(job_type) = &failing_type {
+                    tracing::warn!(
+                        job_type,
+                        "each job of this type fails here, so the worker takes few of them"
+                    );
+                }
+                (self.failing_type, self.next_offer) = (failing_type, Instant::now());
+            }
             if self.next_offer <= Instant::now() && !self.stop.is_cancelled() {
                 match self.offer().await {
                     Ok(()) => self.next_offer = Instant::now() + OFFER_EVERY,
@@ -104,6 +117,11 @@ impl WorkerLoop {
         let Worker { settings, commands, link, .. } = &*self.worker;
         let mut labels = self.machine.borrow().clone();
         labels.extend(settings.labels.clone());
+        let failing = self
+            .failing_type
+            .clone()
+            .filter(|job_type| job_type.len() <= limits::LABEL_VALUE_BYTES_MAX);
+        labels.extend(failing.map(|job_type| (jobs::FAILING.to_owned(), job_type)));
         let offer = v1::JobOffer {
             name: settings.name.clone(),
             labels: v1::Label::list(labels),
@@ -124,6 +142,7 @@ impl WorkerLoop {
             None if is_stopping && self.attempts.is_empty() => return None,
             None => self.poll = None,
         }
+        let rest = OptionFuture::from(self.worker.failures.lock().next_change().map(sleep_until));
         let poll = OptionFuture::from(self.poll.as_mut().map(|(_, poll)| poll));
         tokio::select! {
             biased;
@@ -138,6 +157,7 @@ impl WorkerLoop {
             report = self.inbox.recv() => return report,
             Ok(()) = self.machine.changed() => self.next_offer = Instant::now(),
             () = sleep_until(self.next_offer), if !is_stopping => {}
+            Some(()) = rest => {}
             () = self.stop.cancelled(), if !is_stopping => {}
             _ = self.attempts.join_next(), if is_stopping => {}
         }
@@ -201,11 +221,18 @@ impl WorkerLoop {
                 specs.filter(|spec| jobs::selects(&selector, &spec.job_type, &spec.requires));
             v1::JobLimit { jobs_max: limit.saturating_sub(used.count() as u32), selector }
         };
+        let mut all_limits = settings.all_limits();
+        for (job_type, jobs_max) in self.worker.failures.lock().limits() {
+            if all_limits.len() < limits::JOB_LIMITS_MAX {
+                let limit = all_limits.entry(format!("type={job_type}")).or_insert(jobs_max);
+                *limit = jobs_max.min(*limit);
+            }
+        }
         (free > 0 && self.is_accepted && !self.stop.is_cancelled()).then(|| v1::JobClaim {
             worker: settings.name.clone(),
             jobs_max: free.min(limits::CLAIM_JOBS_MAX),
             ttl_us: settings.lease_seconds * 1_000_000,
-            room: settings.all_limits().into_iter().map(room).collect(),
+            room: all_limits.into_iter().map(room).collect(),
             has_suspect: running.values().any(|attempt| attempt.job.is_suspect()),
         })
     }

@@ -1,16 +1,25 @@
 //! The handle of MQTT on one node.
 
 use crate::{
-    connection::Message, holder, needs, operations, settings::Settings, topic::check_topic,
+    State, Status, connection::Message, holder, needs, operations, parse_broker,
+    settings::Settings, topic::check_topic,
 };
 use althing_capsules::Capsules;
-use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode};
+use althing_context::{Duty, Feature, NeedKinds, Needs, NodeContext, RunningNode};
 use althing_operations::Operation;
 use althing_protocol::Result;
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
 use serde_json::Value;
-use std::sync::{Arc, Weak};
+use std::{
+    net::UdpSocket,
+    sync::{Arc, Weak},
+    time::Duration,
+};
+use tokio::{net::lookup_host, time::timeout};
+
+/// For the addresses of the broker's name.
+const LOOKUP_WAIT: Duration = Duration::from_millis(500);
 
 /// Talks to the broker. While a broker is set, each member competes for the lease on it. No method checks a grant.
 pub struct Mqtt {
@@ -43,6 +52,21 @@ impl Mqtt {
     pub async fn check_broker(&self) -> Result<()> {
         Settings::now(self).await.map(drop)
     }
+
+    /// Whether the broker runs on this machine. A name that has no address now counts as another machine's.
+    async fn has_broker(&self) -> Result<bool> {
+        let Status { broker, state, member, .. } = self.status(Freshness::Local).await?;
+        let Some(broker) = broker else { return Ok(false) };
+        let address = parse_broker(&broker.address)?;
+        let found = timeout(LOOKUP_WAIT, lookup_host((address.host, 0))).await;
+        let is_connected_here = state == State::Connected && member == Some(self.node.realm.me());
+        let mut found = found.ok().and_then(Result::ok).into_iter().flatten();
+        // Each machine has a loopback address. Any other address can be bound only by its machine.
+        Ok(found.any(|at| match at.ip().is_loopback() {
+            true => is_connected_here,
+            false => UdpSocket::bind(at).is_ok(),
+        }))
+    }
 }
 
 impl Feature for Mqtt {
@@ -66,5 +90,10 @@ impl Feature for Mqtt {
 
     fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
         Box::pin(async move { Ok(needs::all(&self.status(Freshness::Local).await?, now_us)) })
+    }
+
+    fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
+        let duty = || Duty::new("broker", "the MQTT broker is gone, and its devices with it");
+        Box::pin(async move { Ok(Vec::from_iter(self.has_broker().await?.then(duty))) })
     }
 }

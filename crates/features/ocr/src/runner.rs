@@ -40,6 +40,11 @@ impl Runner {
         found.map(|(member, _)| member).map_err(|error| lack.unwrap_or(error))
     }
 
+    /// Whether this node should run models, and has the file of the program. Starts nothing.
+    pub async fn can_run(&self) -> bool {
+        self.runs_models && self.program.exists().await
+    }
+
     /// The answer to a member that asks for an offer of `model`.
     pub async fn offer(&self, model: &Model) -> Result<Bytes> {
         if self.runs_models {

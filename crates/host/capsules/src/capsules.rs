@@ -39,6 +39,8 @@ pub struct Options {
     pub background_bytes_per_second: Option<u64>,
     /// After this time of silence, other members take the place of a member.
     pub gone_after: Duration,
+    /// Whether the other members collect without this one while it is silent.
+    pub is_often_off: bool,
     /// For this time a placement program must give the same answer before data moves.
     pub steady_for: Duration,
     /// The time between two collections. None for never.

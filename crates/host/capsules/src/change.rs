@@ -2,6 +2,7 @@
 
 use crate::{
     Capsules, VersionId, attached,
+    care::passed_over,
     limits::{IDLE_MAX, UNSIGNED_MAX},
     mount,
     put::Target,
@@ -71,6 +72,17 @@ impl Change {
         self
     }
 
+    /// On a node that is often off, the entry after which a collection may have missed a hold of this change.
+    fn unwitnessed_since(&self) -> Option<u64> {
+        self.holds.iter().filter_map(|hold| hold.unwitnessed_since).min()
+    }
+
+    /// Checks that the chunks of the change are still there. The check before a write keeps a broken record out of
+    /// the log. Only the check after the write proves that the record is whole.
+    async fn check_holds(&self, realm: &Realm) -> Result<()> {
+        passed_over::check(realm, self.unwitnessed_since()).await
+    }
+
     /// Whether the change writes nothing.
     pub fn is_empty(&self) -> bool {
         self.writes.is_empty()
@@ -128,7 +140,9 @@ impl Change {
         if self.is_empty() {
             return Ok(());
         }
-        self.entry(realm.submit_as(node, self.instructions(false)).await?).map(drop)
+        self.check_holds(realm).await?;
+        self.entry(realm.submit_as(node, self.instructions(false)).await?)?;
+        self.check_holds(realm).await
     }
 }
 
@@ -173,10 +187,11 @@ impl Pending {
     }
 
     /// Ends the hold of a change. Success proves that no collection took the chunks before the record was written.
-    pub(crate) fn confirm(&self, ticket: &str) -> Result<()> {
-        self.0.lock().remove(ticket).map(drop).ok_or_else(|| {
+    pub(crate) async fn confirm(&self, realm: &Realm, ticket: &str) -> Result<()> {
+        let (_, change) = self.0.lock().remove(ticket).ok_or_else(|| {
             Error::not_found("ticket: has expired, or the node started anew, so chunks may be gone; repeat the command")
-        })
+        })?;
+        change.check_holds(realm).await
     }
 
     pub(crate) fn expire(&self) {
@@ -191,6 +206,7 @@ impl Capsules {
     /// `conflict` when a path does not have the expected revision, and the refusals of the realm.
     pub async fn commit(self: &Arc<Self>, context: &Context, change: Change) -> Result<u64> {
         let instructions = change.instructions(self.is_for_mount(&change).await?);
+        change.check_holds(&self.realm).await?;
         let (this, context) = (Arc::clone(self), context.clone());
         // A task, because the holds must outlast a client that hangs up.
         let commit = async move {
@@ -200,7 +216,10 @@ impl Capsules {
                     drop(this.pending.add(change));
                     Err(error)
                 }
-                outcomes => change.entry(outcomes?),
+                outcomes => {
+                    let index = change.entry(outcomes?)?;
+                    change.check_holds(&this.realm).await.map(|()| index)
+                }
             }
         };
         self.tasks.spawn(commit).await
@@ -225,6 +244,7 @@ impl Capsules {
             let index = Some(self.commit(context, change).await?);
             return Ok(Concluded { index, unsigned: None });
         }
+        change.check_holds(&self.realm).await?;
         let action = self.is_for_mount(&change).await?.then(|| "action:capsule.write.v1".into());
         let unsigned = Unsigned { txn: change.input(), action, ticket: self.pending.add(change)? };
         Ok(Concluded { index: None, unsigned: Some(unsigned) })

@@ -67,8 +67,8 @@ pub use althing_transforms::Body;
 pub use archived::Archived;
 pub use capsules::{Capsules, Options};
 pub use care::{
-    Affected, Checked, Collected, Drained, Health, Inventory, MemberHealth, Presence, Report,
-    State, Warning, incomplete, inventory,
+    Affected, Checked, Collected, Drained, Exposure, Health, Holding, Inventory, MemberHealth,
+    Presence, Redundancy, Report, State, Warning, incomplete, inventory,
 };
 pub use change::{Change, Concluded, Unsigned};
 pub use contents::{GET_KEYS, Outside, Supplier};
@@ -84,8 +84,8 @@ pub use put::{Attributes, Received};
 pub use record::claimed_size;
 pub use rule::Rule;
 pub use store::{
-    BucketOptions, Content, KEEPS, LABEL, PASSES, accept_disk, is_other_disk, is_top_of_disk,
-    lacks_disk,
+    BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, accept_disk, is_other_disk,
+    is_top_of_disk, lacks_disk,
 };
 pub use trash::{PathVersion, VersionId, VersionListing, Versioning};
 pub use uploads::UploadId;

@@ -1,6 +1,6 @@
 //! The trait of a feature, and the list that starts and stops all features of a node.
 
-use crate::{NeedKinds, NeedReport, Needs, NodeContext, TaskStatus};
+use crate::{Duty, NeedKinds, NeedReport, Needs, NodeContext, TaskStatus};
 use althing_operations::{Context, Operation, Registry};
 use althing_protocol::{Result, SecretKey};
 use althing_realm::Realm;
@@ -27,6 +27,12 @@ pub trait Feature: Send + Sync + 'static {
     /// Its needs in this node's state, for the page and `althing status`.
     fn needs(&self, _now_us: u64) -> BoxFuture<'_, Result<Needs>> {
         Box::pin(ok(Needs::default()))
+    }
+
+    /// The work that this machine does for the realm, and that not every machine can do. `althing status --without`
+    /// names the work that would stop.
+    fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
+        Box::pin(ok(Vec::new()))
     }
 
     /// Ends the work that is no task of its context. These tasks have been told to end already.

@@ -1,7 +1,7 @@
 //! The seam between a node and its features.
 //!
 //! ```text
-//!   Features ── add ──> Feature          operations, tasks, needs
+//!   Features ── add ──> Feature          operations, tasks, needs, duties
 //!                          │
 //!                          └─> NodeContext    the realm, the node's key, tasks, leases, the leader's work
 //!
@@ -11,6 +11,7 @@
 //! Does not know: any feature, capsules, HTTP, tokens.
 
 mod context;
+mod duty;
 mod feature;
 mod follower;
 pub mod lease;
@@ -20,6 +21,7 @@ pub mod words;
 pub mod zone;
 
 pub use context::NodeContext;
+pub use duty::Duty;
 pub use feature::{Feature, Features, RunningNode};
 pub use follower::{Followed, Follower};
 pub use need::{Need, NeedKinds, NeedReport, Needs, ReportedNeed, Urgency};

@@ -105,6 +105,7 @@ impl TestNode {
             chains_max: 1,
             background_bytes_per_second: None,
             gone_after: Duration::MAX,
+            is_often_off: false,
             steady_for: Duration::MAX,
             collect_every: None,
             scrub_every: None,

@@ -7,11 +7,14 @@ use crate::{LOCAL, api, data_dir};
 use althing_backup::schedule::Schedule;
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
 use althing_protocol::{Error, Result};
-use althing_realm::blocking;
+use althing_realm::{Realm, blocking};
 use parking_lot::{Mutex, MutexGuard};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{path::Path, sync::Arc};
+use std::{net::SocketAddr, path::Path, sync::Arc};
+
+/// Each try to tell the realm a new address waits a second.
+const ANNOUNCE_TRIES: usize = 10;
 
 /// Names a setting.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -94,8 +97,10 @@ fn is_inside(to: &str, dir: &Path) -> bool {
     existing.zip(dir.canonicalize().ok()).is_some_and(|(to, dir)| to.starts_with(dir))
 }
 
-/// The configuration of a running node. Only its schedule follows a change without a restart.
+/// The configuration of a running node. Only two changes need no restart: the schedule, and a first
+/// `peers.listen` on all addresses.
 pub(crate) struct Live {
+    pub(crate) realm: Arc<Realm>,
     pub(crate) schedule: Arc<Schedule>,
     /// The lock also keeps two changes of the file apart.
     pub(crate) config: Mutex<Config>,
@@ -122,7 +127,7 @@ impl Live {
                 "Checks a setting, and writes it into this node's file. Only for the caller local.",
                 GrantNeeded::none(),
                 |_| Ok(None::<Need>),
-                with(self, |it, context, input| blocking(move || it.set(&context, input))),
+                with(self, Self::change),
             ),
         ]
     }
@@ -132,6 +137,21 @@ impl Live {
         let refusal = "settings: only the caller local may see or change them; on the node's machine, run \
                        `althing config` without a token file, or open the address that `althing page` prints";
         (context.caller.name == LOCAL).then(|| self.config.lock()).ok_or(Error::denied(refusal))
+    }
+
+    async fn change(self: Arc<Self>, context: Context, input: ConfigSetInput) -> Result<Setting> {
+        let listens = self.open(&context)?.settings.peers.listen.0.is_some();
+        let address = input.value.as_deref().and_then(|value| value.parse::<SocketAddr>().ok());
+        let is_first = input.key == "peers.listen" && !listens && !self.realm.observes();
+        // The port comes first: with a port that is taken, the file would keep the node from starting.
+        if let Some(address) = address.filter(|address| is_first && address.ip().is_unspecified()) {
+            self.realm.listen_for_members(address).await?;
+            self.config.lock().settings.peers.listen.0 = Some(address);
+            for _ in 0..ANNOUNCE_TRIES {
+                self.realm.announced().await;
+            }
+        }
+        blocking(move || self.set(&context, input)).await
     }
 
     fn set(&self, context: &Context, input: ConfigSetInput) -> Result<Setting> {

@@ -41,7 +41,7 @@ impl From<Listen> for String {
 
 impl Peers {
     /// `HOST:PORT` at which other nodes reach this one; empty when they cannot. Port 0 stands for the
-    /// one that it gets.
+    /// one that it gets, and `0.0.0.0` for the present address of the machine.
     ///
     /// # Errors
     /// `invalid` when that is no address, or nobody listens there.
@@ -51,11 +51,6 @@ impl Peers {
             (None, advertise) => Err(Error::invalid(format!(
                 "peers.advertise {advertise:?}: this node listens to no other node, so they would \
                  dial in vain; set peers.listen too, like 0.0.0.0:3001"
-            ))),
-            (Some(listen), "") if listen.ip().is_unspecified() => Err(Error::invalid(format!(
-                "peers.listen {listen}: is every address of this machine, so other machines must be \
-                 told one; set peers.advertise to HOST:PORT as they reach it, like desktop.lan:{}",
-                listen.port()
             ))),
             (Some(listen), "") => Ok(listen.to_string()),
             (Some(_), advertise) => {

@@ -85,8 +85,8 @@ fn where_other_nodes_reach_this_one() {
         ("127.0.0.1:0", "", Ok("127.0.0.1:0")),
         ("0.0.0.0:3001", "pi.lan:3001", Ok("pi.lan:3001")),
         ("[::]:3001", "[fd00::1]:3001", Ok("[fd00::1]:3001")),
-        ("0.0.0.0:3001", "", Err("set peers.advertise to HOST:PORT")),
-        ("[::]:3001", "", Err("like desktop.lan:3001")),
+        ("0.0.0.0:3001", "", Ok("0.0.0.0:3001")),
+        ("[::]:3001", "", Ok("[::]:3001")),
         ("", "pi.lan:3001", Err("set peers.listen too")),
         (
             "0.0.0.0:3001",
@@ -141,7 +141,7 @@ fn what_was_given_when_it_was_made_stays_in_the_file() {
     assert_eq!((read.http.listen.port(), read.limits.burst), (1, 512));
     assert_eq!(String::from(read.peers.listen), "127.0.0.1:3");
     assert_eq!(set(&[("peers.lisen", "x")]).unwrap_err().kind, Kind::Invalid);
-    assert_eq!(set(&[("peers.listen", "0.0.0.0:1")]).unwrap_err().kind, Kind::Invalid);
+    assert_eq!(set(&[("peers.advertise", "pi.lan:1")]).unwrap_err().kind, Kind::Invalid);
 }
 
 #[test]

@@ -7,10 +7,13 @@ use std::time::Duration;
 const SECONDS_MAX: u32 = 3_600;
 /// The holder renews a lease three times within its time, and each renewal is a write.
 const LEASE_SECONDS_MIN: u32 = 3;
+const ELECTION_MS: std::ops::RangeInclusive<u32> = 100..=5_000;
 
 section! {
     /// `[timings]`: how long this node waits before it acts.
     Timings {
+        /// The election timeout. Slow machines need a longer one.
+        election_ms: u32 = 250,
         /// How long a voter of higher priority must be healthy before this node hands it the leadership.
         handover_seconds: u32 = 10,
         /// If this node dies, another one takes over its single instances of extensions after at most this long.
@@ -20,9 +23,14 @@ section! {
 
 impl Timings {
     pub(super) fn check(&self) -> Result<()> {
+        within("timings.election_ms", self.election_ms, ELECTION_MS)?;
         within("timings.handover_seconds", self.handover_seconds, 1..=SECONDS_MAX)?;
         let lease = LEASE_SECONDS_MIN..=SECONDS_MAX;
         within("timings.extension_lease_seconds", self.extension_lease_seconds, lease).map(drop)
+    }
+
+    pub(crate) fn election(&self) -> Duration {
+        Duration::from_millis(self.election_ms.into())
     }
 
     pub(crate) fn handover(&self) -> Duration {

@@ -33,7 +33,7 @@ impl Members {
 pub(super) fn quorum(house: &House) -> Notes {
     let House { voters, answering, spare, .. } = *house;
     let mut notes = Notes::new(format!(
-        "Voters that answer: {answering} of {voters}. Voters that may fail: {spare}."
+        "Voters that answer: {answering} of {voters}. Voters that may fail before writes stop: {spare}."
     ));
     two_voters(&mut notes, voters);
     notes

@@ -4,7 +4,7 @@ use super::{DAY_US, SECOND_US, date, diagnosis::Notes, members::Members, span, t
 use crate::{config::Settings, reach::Validity};
 use althing_protocol::Result;
 use futures::future::join_all;
-use std::{net::TcpListener, time::Duration};
+use std::{io::ErrorKind, net::TcpListener, time::Duration};
 use tokio::{net::TcpStream, time::timeout};
 
 /// How long a member's port may take to accept a connection.
@@ -29,14 +29,20 @@ pub(super) fn at_rest(settings: &Settings) -> Notes {
                 bound.push(listener);
                 notes.see(format!("{address} ({setting}) is free."));
             }
-            Err(error) => notes.find(
-                format!("port-{setting}"),
-                format!("The node cannot listen on {address}: {error}."),
-                format!(
-                    "Stop the program that listens there, or run `althing config set {setting} ADDRESS`."
-                ),
-                None,
-            ),
+            Err(error) => {
+                let remedy = match error.kind() {
+                    ErrorKind::AddrNotAvailable => format!(
+                        "This machine does not have that address. To listen on whichever address it has, run \
+                         `althing config set {setting} 0.0.0.0:{}`.",
+                        address.port()
+                    ),
+                    _ => format!(
+                        "Stop the program that listens there, or run `althing config set {setting} ADDRESS`."
+                    ),
+                };
+                let finding = format!("The node cannot listen on {address}: {error}.");
+                notes.find(format!("port-{setting}"), finding, remedy, None);
+            }
         }
     }
     notes
@@ -57,7 +63,8 @@ pub(super) async fn running(port: u16, members: &Members) -> Notes {
             Err(why) => notes.find(
                 format!("member-{id}-port"),
                 format!("This machine cannot reach {name} at {address}: {why}."),
-                "Open the port in the firewall. If the address has changed, set peers.advertise on that machine.",
+                "Open the port in the firewall. If the address has changed, set peers.listen to 0.0.0.0:PORT on that \
+                 machine, and unset peers.advertise.",
                 None,
             ),
         }

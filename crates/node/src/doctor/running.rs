@@ -129,6 +129,9 @@ impl Doctor {
             });
             let (status, to) =
                 (status.await, self.features.live.config.lock().settings.backup.to.clone());
+            let is_orphaned = house.needs.iter().any(|need| need.id == "backup-orphaned");
+            let status =
+                status.map(|it| Status { schedule: it.schedule.filter(|_| !is_orphaned), ..it });
             let backup = blocking(move || Ok(backup::check(status, &to, true, now_us)));
             of_member = vec![
                 ("images", contents::images(&examined)),
@@ -185,10 +188,10 @@ pub(super) fn with_needs(mut checks: Vec<(&'static str, Notes)>, house: &House) 
 /// The check to which a need belongs.
 fn check_of(id: &str) -> &'static str {
     match Vec::from_iter(id.split('-'))[..] {
-        ["stopped"] => "node",
+        ["stopped" | "refused"] => "node",
         ["member", _, "disk"] => "disk",
-        ["member", _, "clock"] => "clocks",
-        ["member", ..] | ["no", "leader"] => "quorum",
+        ["member", _, "clock"] | ["clocks", ..] => "clocks",
+        ["member" | "members" | "elections", ..] | ["no", "leader"] => "quorum",
         ["capsules" | "keys" | "trash", ..] => "capsules",
         ["backup", ..] => "backup",
         _ => "house",

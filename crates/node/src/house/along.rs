@@ -40,13 +40,13 @@ impl House {
 
     /// The last words of a machine may no longer hold.
     fn without_news(mut self, along: &ReadAlong) -> Self {
-        (self.answering, self.spare) = (0, 0);
+        (self.answering, self.spare, self.may_fail) = (0, 0, 0);
         for machine in &mut self.machines {
-            (machine.leads, machine.state) = (false, State::Away);
+            (machine.leads, machine.state, machine.without) = (false, State::Away, None);
             machine.says = "not heard from here".into();
         }
         self.needs = vec![along.need()];
-        self.sentence = super::summary::sentence(1, &[]);
+        self.sentence = "One thing needs you.".into();
         self.rest = format!("This machine shows what it read last, up to entry {}.", along.index);
         self
     }

@@ -14,11 +14,15 @@ const ANSWERS_SHARED: Duration = Duration::from_secs(2);
 /// A member may wait a second for its checks before it answers.
 const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
 
+const PROGRESS: &str = "Nothing needs you. `althing capsule health` shows the progress.";
+
 /// The work on capsules that goes on without a person.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Work {
     /// Capsules that lack copies or shards until a member has fetched them.
     pub(super) repairing: u64,
+    /// Capsules whose last repair has failed. It is tried again.
+    pub(super) stuck: u64,
     pub(super) moving: u64,
     /// Capsules in which any member has found a chunk that no member has.
     pub(super) damaged: u64,
@@ -26,9 +30,9 @@ pub(super) struct Work {
 
 /// The last answers of the members. Only the member that fetches a part knows that the part is missing.
 #[derive(Default)]
-pub(super) struct Survey(Option<(Instant, Work)>);
+pub(super) struct Repairs(Option<(Instant, Work)>);
 
-impl Survey {
+impl Repairs {
     /// Adds the damage that other members have found to `facts`.
     pub(super) async fn work(&mut self, capsules: &Arc<Capsules>, facts: &mut Facts) -> Work {
         let here = Work { moving: facts.capsules.moving, ..Work::default() };
@@ -52,8 +56,9 @@ async fn ask(capsules: &Arc<Capsules>) -> Option<Work> {
     let health = timeout(ANSWER_WAIT, capsules.health(Freshness::Local)).await.ok()?.ok()?;
     let answers = |state| matches!(state, Presence::Answers | Presence::Leaving);
     health.members.iter().all(|member| answers(member.state)).then_some(Work {
-        // While all members answer, a degraded capsule is one whose repair is tried again.
-        repairing: health.being_repaired.count + health.degraded.count,
+        repairing: health.being_repaired.count,
+        // All members answer, so only a failed repair leaves a capsule degraded.
+        stuck: health.degraded.count,
         moving: health.moving,
         damaged: health.lost.count,
     })
@@ -62,15 +67,16 @@ async fn ask(capsules: &Arc<Capsules>) -> Option<Work> {
 impl Work {
     /// A house whose capsules lack copies needs nobody, but it is not well.
     pub(super) fn tell(self, mut house: House) -> House {
-        let (count, doing) = match self.repairing {
-            0 => (self.moving, "moved"),
-            repairing => (repairing, "repaired"),
+        let (count, how, then) = match (self.stuck, self.repairing) {
+            (0, 0) => (self.moving, "being moved", PROGRESS),
+            (0, repairing) => (repairing, "being repaired", PROGRESS),
+            (stuck, _) => (stuck, "short of a copy", "`althing capsule health` says why."),
         };
         let Some(some) = counted(count, "capsule is", "capsules are") else { return house };
-        let work = format!("{some} being {doing}.");
+        let work = format!("{some} {how}.");
         if house.needs.is_empty() {
             house.sentence = work;
-            house.rest = "Nothing needs you. `althing capsule health` shows the progress.".into();
+            house.rest = format!("{then} {}", house.rest);
         } else {
             house.rest = format!("{} {work}", house.rest);
         }
@@ -103,7 +109,8 @@ pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
             "capsules-damaged",
             "Capsules are damaged",
             "No machine has a whole copy of them.",
-            "If the disk of a machine's capsules is missing, mount it. Otherwise see which they are, and get them \
+            "If the disk of a machine's capsules is missing, mount it. If a former member had them, keep its disk: \
+             docs/operate/repair.md says how its files come back. Otherwise see which they are, and get them \
              from a backup with `althing restore --path`, or put these files again.",
         )
         .command("althing capsule verify")
@@ -112,8 +119,9 @@ pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
         Need::new(
             "capsules-lost",
             "Capsules cannot be read",
-            "Too many of the machines that keep them are gone.",
-            "See which they are. Start these machines, or put the files again.",
+            "Too many of the machines that keep them are away or gone.",
+            "See which they are. Start these machines. If one is gone for good, keep its disk: \
+             docs/operate/repair.md says how its files come back.",
         )
         .command("althing capsule health")
     });

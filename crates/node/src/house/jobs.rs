@@ -6,7 +6,7 @@ use super::{Need, counted, words};
 use althing_realm::JobTroubles;
 
 pub(super) fn needs(troubles: JobTroubles, now_us: u64) -> impl Iterator<Item = Need> {
-    let JobTroubles { dead, stuck, refused_schedules } = troubles;
+    let JobTroubles { dead, stuck, refused_schedules, failing_workers } = troubles;
     let stuck = stuck.map(|(id, since_us)| {
         let reason = format!("The job has waited since {}.", words::time(since_us, now_us));
         let remedy = "See which worker, label or grant is missing.";
@@ -24,5 +24,13 @@ pub(super) fn needs(troubles: JobTroubles, now_us: u64) -> impl Iterator<Item = 
         let need = Need::new("jobs-dead", format!("{some} failed"), reason, remedy);
         need.command("althing job list --state dead")
     });
-    [stuck, refused, dead].into_iter().flatten()
+    let failing = counted(failing_workers, "worker fails", "workers fail").map(|some| {
+        let reason =
+            "Such a worker takes few jobs of that type, and leaves their next attempts to others.";
+        let remedy =
+            "Its label `failing` names the type. See the log of such a job, and mend the worker.";
+        let need = Need::new("jobs-failing", format!("{some} each job of a type"), reason, remedy);
+        need.command("althing job workers")
+    });
+    [stuck, refused, failing, dead].into_iter().flatten()
 }

@@ -1,10 +1,10 @@
 //! The condition of each machine, and its part in the realm.
 
-use super::{Facts, Machine, MemberFacts, State};
+use super::{Facts, Machine, MemberFacts, State, outlook};
 
 /// Entries that a follower may lack without anybody calling that catching up: under load there are
 /// always some on their way.
-const BEHIND_MAX: u64 = 1_000;
+pub(super) const BEHIND_MAX: u64 = 1_000;
 
 impl Machine {
     pub(super) fn of(facts: &Facts, member: &MemberFacts) -> Self {
@@ -27,6 +27,7 @@ impl Machine {
             behind: live.and_then(|live| live.behind),
             address: shown.address.clone(),
             version: live.and_then(|live| live.version.clone()),
+            without: facts.is_in_touch().then(|| outlook::without(facts, &[shown.id].into())),
         }
     }
 }
@@ -35,15 +36,17 @@ fn condition<'a>(facts: &Facts, member: &'a MemberFacts, leads: bool) -> (State,
     let live = member.shown.live.as_ref();
     let is = live.map_or("", |live| live.is.as_str());
     let is_behind = live.and_then(|live| live.behind).is_some_and(|behind| behind > BEHIND_MAX);
+    let is_stalled = live.is_some_and(|live| live.stalled_ms.is_some());
     let is_new = is == "none" || (is == "learner" && member.is_voter());
     match member.unfit() {
         // For how long, the time says: words about that would be old a second later.
+        _ if member.silent_since_us.is_some() && member.is_often_off() => (State::Away, "off"),
         _ if member.silent_since_us.is_some() => (State::Away, "away"),
         _ if facts.me == member.shown.id && facts.stopped.is_some() => {
             (State::Unfit, "has stopped")
         }
         Some(why) => (State::Unfit, why),
-        None if is_new || is_behind => (State::CatchingUp, "catches up"),
+        None if is_new || is_behind || is_stalled => (State::CatchingUp, "catches up"),
         None if leads => (State::Well, "leads"),
         None if member.is_voter() => (State::Well, "votes"),
         None => (State::Well, "follows"),

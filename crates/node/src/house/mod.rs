@@ -1,7 +1,7 @@
 //! The house in words: is anything wrong, what needs a person, how are the machines.
 //!
 //! `House::of` makes the words of facts, and knows nothing else. So the page, `althing status` and
-//! every other client say the same. [`read`] collects the facts.
+//! every other client say the same. [`read`] collects the facts, and [`outlook`] says what a failure would cost.
 
 mod along;
 pub(crate) mod board;
@@ -9,25 +9,33 @@ pub(crate) mod capsules;
 mod jobs;
 mod machines;
 mod needs;
+mod outlook;
 mod private;
 mod read;
 mod recover;
 mod report;
+mod safety;
 mod stars;
 mod summary;
+mod survey;
 #[cfg(test)]
 mod tests;
 mod unknown;
+mod votes;
+mod without;
 
 pub(crate) use along::ReadAlong;
 pub use althing_context::Need;
+pub use outlook::{Effect, EffectKind};
 pub(crate) use read::{Reader, need, operations};
+pub use without::{Outlook, WithoutInput};
 
 use althing_context::{Needs, Urgency, words};
 use althing_readings::Silence;
 use althing_realm::MemberShown;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// The house at one moment. Times are absolute: a house in which nothing happens stays the same.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -52,6 +60,9 @@ pub struct House {
     pub answering: u64,
     /// Voters that may still fail before nothing can be written.
     pub spare: u64,
+    /// Machines that may still fail, whichever they are, while writes, files and puts go on: 0, 1 or 2.
+    #[serde(default)]
+    pub may_fail: u64,
     /// All members, by number.
     pub machines: Vec<Machine>,
     /// If this node is no member and only reads along: how far it is.
@@ -105,6 +116,9 @@ pub struct Machine {
     /// Version of its binary.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
+    /// What would stop or be lost without it, the worst first. Absent if the node cannot tell.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub without: Option<Vec<Effect>>,
 }
 
 /// How a machine is.
@@ -130,6 +144,9 @@ pub(crate) struct Facts {
     pub(crate) stopped: Option<String>,
     /// Whether it did because this node differs from the others.
     pub(crate) has_diverged: bool,
+    /// The words with which the other members refuse this node.
+    pub(crate) refusal: Option<String>,
+    pub(crate) elections: althing_realm::Elections,
     /// The thing that this node waits for.
     pub(crate) waits_for: Option<String>,
     pub(crate) disk_free_bytes: Option<u64>,
@@ -142,16 +159,32 @@ pub(crate) struct Facts {
     /// The beginnings of the same for private plugins.
     pub(crate) private_silences: Vec<u64>,
     pub(crate) capsules: althing_capsules::Report,
+    pub(crate) redundancy: althing_capsules::Redundancy,
     pub(crate) jobs: althing_realm::JobTroubles,
     /// The spokes of this realm, if a sensor is silent.
     pub(crate) spokes: Vec<althing_spokes::SpokeShown>,
     pub(crate) last_backup: Option<althing_backup::schedule::LastBackup>,
+    pub(crate) schedule: Option<althing_backup::schedule::Scheduled>,
+    pub(crate) has_recovery_key: bool,
     pub(crate) of_features: Vec<(Urgency, Needs)>,
     pub(crate) histories: Vec<althing_realm::OtherHistory>,
     pub(crate) unknown: unknown::Unknown,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,
+    /// By member, as far as the members have answered.
+    pub(crate) reports: BTreeMap<u64, survey::MemberReport>,
+}
+
+impl Facts {
+    /// Otherwise the facts are old, and say nothing about the house.
+    fn is_in_touch(&self) -> bool {
+        self.stopped.is_none() && self.refusal.is_none()
+    }
+
+    fn answering(&self) -> impl Iterator<Item = &MemberFacts> {
+        self.members.iter().filter(|member| member.silent_since_us.is_none())
+    }
 }
 
 /// The facts of one member.
@@ -163,6 +196,8 @@ pub(crate) struct MemberFacts {
     pub(crate) silent_since_us: Option<u64>,
     /// Since when it says that it cannot lead.
     pub(crate) unfit_since_us: Option<u64>,
+    /// Whether its caller `local` may grant.
+    pub(crate) is_owner: bool,
 }
 
 /// The beginning of a sentence, like "Two jobs have". None for a count of 0.
@@ -171,7 +206,7 @@ fn counted(count: u64, one: &str, many: &str) -> Option<String> {
     (count > 0).then(|| format!("{number} {}", if count == 1 { one } else { many }))
 }
 
-/// How many may fail.
+/// How many voters answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Quorum {
     voters: u64,
@@ -188,10 +223,6 @@ impl Quorum {
         Self { voters, answering, needed: voters / 2 + 1 }
     }
 
-    fn spare(self) -> u64 {
-        self.answering.saturating_sub(self.needed)
-    }
-
     fn is_there(self) -> bool {
         self.answering >= self.needed
     }
@@ -200,6 +231,15 @@ impl Quorum {
 impl MemberFacts {
     fn is_voter(&self) -> bool {
         self.shown.role == "voter"
+    }
+
+    fn is_often_off(&self) -> bool {
+        !self.is_voter() && self.shown.labels.contains_key(althing_capsules::OFTEN_OFF)
+    }
+
+    /// A member says so in words only.
+    fn has_stopped(&self) -> bool {
+        self.unfit().is_some_and(|why| why.contains("stopped"))
     }
 
     fn unfit(&self) -> Option<&str> {
@@ -211,18 +251,22 @@ impl House {
     pub(crate) fn of(facts: &Facts) -> Self {
         let quorum = Quorum::of(facts);
         let needs = needs::all(facts, quorum);
+        let machines =
+            Vec::from_iter(facts.members.iter().map(|member| Machine::of(facts, member)));
+        let may_fail = if facts.is_in_touch() { outlook::may_fail(facts) } else { 0 };
         Self {
             name: facts.name.clone(),
             realm: facts.realm.clone(),
             member: facts.me,
             index: facts.index,
-            sentence: summary::sentence(needs.len(), &facts.silences),
-            rest: summary::rest(quorum, facts),
+            sentence: summary::sentence(needs.len(), facts, &machines),
+            rest: summary::rest(quorum, facts, &machines, may_fail),
             needs,
             voters: quorum.voters,
             answering: quorum.answering,
-            spare: quorum.spare(),
-            machines: facts.members.iter().map(|member| Machine::of(facts, member)).collect(),
+            spare: votes::Votes::of(facts).spare(),
+            may_fail,
+            machines,
             reads: None,
             last_backup: facts.last_backup.clone(),
         }

@@ -1,8 +1,10 @@
 //! Things that need a person. A fault that ends by itself is not on this list.
 
-use super::{Facts, MemberFacts, Need, Quorum, capsules, counted, jobs, words};
+use super::{Facts, MemberFacts, Need, Quorum, capsules, counted, jobs, outlook, safety, words};
+use althing_capsules::Report;
 use althing_context::Urgency;
 use althing_readings::Silence;
+use std::collections::BTreeSet;
 
 /// An election takes a second or two, and nobody has to do anything about it.
 const ELECTION_US_MAX: u64 = 5_000_000;
@@ -21,6 +23,10 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
         // All else that this node could say is a consequence, or old.
         return vec![stopped(facts, reason)];
     }
+    if let Some(words) = &facts.refusal {
+        // The others only seem to be away.
+        return vec![refused(words)];
+    }
     let of_features = |wanted| {
         let features = facts.of_features.iter().filter(move |(urgency, _)| *urgency == wanted);
         features.flat_map(|(_, needs)| needs.present.iter().cloned())
@@ -31,7 +37,12 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
     needs.extend(of_features(Urgency::Requested));
     needs.extend(facts.members.iter().filter_map(|member| away(facts, quorum, member)));
     needs.extend(facts.members.iter().filter_map(|member| unfit(facts, member)));
-    needs.extend(capsules::needs(&facts.capsules));
+    // The roster gives up on a silent member only after minutes, but its files cannot be read now.
+    let now = outlook::exposure(facts, &BTreeSet::new());
+    let lost = facts.capsules.lost.max(now.unreadable - now.damaged);
+    needs.extend(capsules::needs(&Report { lost, ..facts.capsules.clone() }));
+    needs.extend(of_other_machines(facts));
+    needs.extend(safety::needs(facts));
     needs.extend(of_features(Urgency::Data));
     needs.extend(letters(facts));
     needs.extend(jobs::needs(facts.jobs, facts.now_us));
@@ -56,6 +67,26 @@ fn stopped(facts: &Facts, reason: &str) -> Need {
     need(format!("{here} has stopped"), "Fix the cause, then start its node as before.")
 }
 
+fn refused(words: &str) -> Need {
+    let reason = format!("One of them says: {}.", words.trim_end_matches('.'));
+    let remedy = "Stop this node, and keep this disk: it may have the only copy of some files. \
+                  docs/operate/repair.md says how to bring them back.";
+    Need::new("refused", "The other machines refuse this one", reason, remedy)
+}
+
+/// The needs that only another machine can see, with the name of that machine.
+fn of_other_machines(facts: &Facts) -> impl Iterator<Item = Need> {
+    let others = facts.reports.iter().filter(|(id, _)| **id != facts.me);
+    others.flat_map(move |(member, report)| {
+        let name = name(facts, *member);
+        report.needs.iter().map(move |need| Need {
+            id: format!("{}@{member}", need.id),
+            title: format!("At {name}: {}", need.title),
+            ..need.clone()
+        })
+    })
+}
+
 fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Need> {
     let since_us = facts.leaderless_since_us;
     let lasts = since_us.is_some_and(|us| facts.now_us.saturating_sub(us) >= ELECTION_US_MAX);
@@ -67,8 +98,9 @@ fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Need> {
             "Of {voters} machines that vote, {} {answer}. Writes need {needed}.",
             words::count(answering)
         );
-        let remedy = "Start the machines that are away. If they are gone for good, stop this node and run \
-                      `althing recover --alone`.";
+        let remedy = "Start the machines that are away. If they run, all addresses may have changed: start this \
+                      node with `--meet`, as `althing up --help` shows. If they are gone for good, stop this \
+                      node, and see what `althing recover --alone --dry-run` would lose.";
         (reason, remedy)
     } else if lasts {
         let since = since.map(|since| format!(" since {since}")).unwrap_or_default();
@@ -82,21 +114,24 @@ fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Need> {
     Some(need.since(since_us).command("althing members"))
 }
 
+/// Nobody can tell a dead machine from one that is off, so the need offers no removal.
 fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Need> {
-    let since_us = member.silent_since_us?;
+    let since_us = member.silent_since_us.filter(|_| !member.is_often_off())?;
     let mut reason = format!("It has not answered since {}.", words::time(since_us, facts.now_us));
-    if member.is_voter() && quorum.is_there() && quorum.spare() == 0 {
+    if member.is_voter() && quorum.answering == quorum.needed {
         reason.push_str(" If one more machine fails, nothing can be written.");
     }
-    let (remedy, command) = match quorum.is_there() {
-        true => ("end its membership.", Some(format!("althing member remove {}", member.shown.id))),
-        // A removal is a write.
-        false => ("first make writes possible again.", None),
-    };
-    let (id, title) =
-        (format!("member-{}-away", member.shown.id), format!("{} is away", member.name));
-    let remedy = format!("Start the machine. If it is gone for good, {remedy}");
-    Some(Need { command, ..Need::new(id, title, reason, remedy).since(since_us) })
+    let mut remedy =
+        "Start the machine. If it is gone for good, see first what depends on it.".to_owned();
+    if !member.is_voter() {
+        remedy.push_str(" If it is often off, set node.often_off there.");
+    }
+    if member.is_owner && !facts.answering().any(|other| other.is_owner) {
+        remedy.push_str(" No other machine is an owner: `althing own` makes this one an owner, with the 24 words.");
+    }
+    let (id, title) = (member.shown.id, format!("{} is away", member.name));
+    let need = Need::new(format!("member-{id}-away"), title, reason, remedy).since(since_us);
+    Some(need.command(format!("althing status --without {id}")))
 }
 
 fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Need> {
@@ -111,7 +146,7 @@ fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Need> {
     let image_us_max = if why.contains("compiles") { COMPILING_US_MAX } else { IMAGE_WAIT_US_MAX };
     let (mut reason, mut command) = (words::said(why), None);
     // A member says why in words only, and an older one may use others: the last case takes them all.
-    let (kind, title, remedy) = if why.contains("stopped") {
+    let (kind, title, remedy) = if member.has_stopped() {
         ("stopped", format!("{name} has stopped"), "Look at the machine.")
     } else if why.contains("disk") {
         let free = facts.disk_free_bytes.filter(|_| is_here).map(words::size);

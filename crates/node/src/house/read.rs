@@ -1,10 +1,13 @@
 //! Collects the facts of the house, once for all readers.
 
-use super::{Facts, House, MemberFacts, private, report, stars, unknown::Unknown};
+use super::survey::{self, Reporter, Survey};
+use super::{
+    Facts, House, MemberFacts, Outlook, WithoutInput, private, report, stars, unknown::Unknown,
+};
 use crate::api;
 use crate::features::NodeFeatures;
-use crate::names;
 use crate::observer::Observer;
+use crate::{labels, names};
 use althing_context::{NeedReport, Urgency};
 use althing_operations::{Freshness, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS};
@@ -13,7 +16,7 @@ use althing_realm::{MemberList, Realm, Status, blocking, now_us};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::sync::Mutex;
+use tokio::{sync::Mutex, time::timeout};
 
 /// All streams share a house that is no older.
 const SHARED: Duration = Duration::from_millis(900);
@@ -24,18 +27,32 @@ const UNSEEN_US_MAX: u64 = 4_000_000;
 /// Within this time after its start, a node has tried its connections and its extensions.
 const START: Duration = Duration::from_secs(30);
 
+/// For the latest entry of the realm.
+const LATEST_WAIT: Duration = Duration::from_secs(2);
+
 /// The grant that seeing the house takes: the one for the realm's status.
 pub(crate) fn need() -> Need {
     Need::new(SYS, names::METHOD)
 }
 
 pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
-    vec![Operation::needing(
-        api::HOUSE_SHOW,
-        "Says in words whether anything needs a person, and how the machines are.",
-        need(),
-        with(reader, |reader: Arc<Reader>, _, _: Nothing| async move { reader.now().await }),
-    )]
+    vec![
+        Operation::needing(
+            api::HOUSE_SHOW,
+            "Says in words whether anything needs a person, and how the machines are.",
+            need(),
+            with(reader, |reader: Arc<Reader>, _, _: Nothing| async move { reader.now().await }),
+        ),
+        Operation::needing(
+            api::HOUSE_WITHOUT,
+            "Says what would stop, and what would be lost, without some machines.",
+            need(),
+            with(reader, |reader: Arc<Reader>, _, input: WithoutInput| async move {
+                reader.without(&input).await
+            }),
+        )
+        .example(serde_json::json!({"machines": ["1"]})),
+    ]
 }
 
 /// Reads the house.
@@ -46,6 +63,8 @@ pub(crate) struct Reader {
     observer: Option<Arc<Observer>>,
     last: Mutex<Last>,
     started: Instant,
+    /// The realm holds it only weakly.
+    _reporter: Arc<Reporter>,
 }
 
 /// The last reading.
@@ -55,7 +74,8 @@ struct Last {
     silences: Beginnings,
     faults: Beginnings,
     sensors: Silences,
-    survey: super::capsules::Survey,
+    repairs: super::capsules::Repairs,
+    survey: Survey,
     /// When each plugin began to say that it has no value: each of its readings has a new time.
     failures: BTreeMap<(String, String), u64>,
 }
@@ -75,7 +95,8 @@ impl Reader {
         observer: Option<Arc<Observer>>,
     ) -> Arc<Self> {
         let (last, started) = (Mutex::default(), Instant::now());
-        Arc::new(Self { realm, features, observer, last, started })
+        let _reporter = Reporter::start(&realm, features.clone());
+        Arc::new(Self { realm, features, observer, last, started, _reporter })
     }
 
     pub(crate) async fn now(&self) -> Result<House> {
@@ -93,13 +114,32 @@ impl Reader {
         }
     }
 
+    /// Goes by no earlier answer of a member, because a person may be about to remove one.
+    async fn without(&self, input: &WithoutInput) -> Result<Outlook> {
+        if self.realm.observes() {
+            return Err(Error::conflict(
+                "node: only reads along, and asks no member; ask a member",
+            ));
+        }
+        // Without a majority, this node's own state is the best there is.
+        let _ = timeout(LATEST_WAIT, self.realm.view(Freshness::Linearizable)).await;
+        let index = *self.realm.applied().borrow();
+        // The layouts must be those of this entry. If that fails, so does this node's report, and the outlook says so.
+        let _ = self.features.capsules.holding(index).await;
+        let members = self.realm.members_now().await?;
+        let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
+        facts.reports = survey::now(&self.realm, &facts).await;
+        Outlook::of(&facts, input)
+    }
+
     async fn read(&self, last: &mut Last) -> Result<Seen> {
         let told = self.observer.as_ref().filter(|_| self.realm.stopped().is_none());
         let house = match told.and_then(|told| told.house(*self.realm.applied().borrow())) {
             Some(house) => house,
             None => {
                 let mut facts = self.facts(last, self.realm.members_now().await?).await?;
-                let work = last.survey.work(&self.features.capsules, &mut facts).await;
+                let work = last.repairs.work(&self.features.capsules, &mut facts).await;
+                facts.reports = last.survey.lately(&self.realm, &facts).await;
                 work.tell(House::of(&facts))
             }
         };
@@ -125,11 +165,9 @@ impl Reader {
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
         let NodeFeatures { all, capsules, spokes, live, .. } = &self.features;
-        let capsules = unknown.unless(
-            "capsules",
-            capsules.report().await,
-            &["capsules-*", "keys-*", "trash-*"],
-        );
+        let of_capsules = async { Ok((capsules.report().await?, capsules.redundancy().await?)) };
+        let (capsules, redundancy) =
+            unknown.unless("capsules", of_capsules.await, &["capsules-*", "keys-*", "trash-*"]);
         let jobs = unknown.unless("jobs", self.realm.job_troubles().await, &["jobs-*"]);
         let spokes = match silences.is_empty() {
             true => Ok(Vec::new()),
@@ -142,20 +180,35 @@ impl Reader {
             let (kinds, needs) = (feature.need_kinds(), feature.needs(now_us()).await);
             of_features.push((kinds.urgency, unknown.unless(feature.name(), needs, kinds.ids)));
         }
+        // If the status cannot be read, the needs of the backups are unknown too, and say so.
+        let backups = live.schedule.status(local).await.unwrap_or_default();
+        let histories = self.realm.other_histories();
+        // After a recovery, a refusal has a need of its own. Beside a leader, it is the other node that is wrong.
+        let refusal = self.realm.refusal().or_else(|| self.realm.refusal_as_copy());
+        let refusal = refusal.filter(|_| histories.is_empty() && members.leader.is_none());
         let mut facts = Facts {
             newest_letter_us,
             has_diverged,
+            refusal,
+            elections: self.realm.elections(),
             silences,
             capsules,
+            redundancy,
             jobs,
-            histories: self.realm.other_histories(),
+            histories,
             spokes,
-            // If the status cannot be read, the needs of the backups are unknown too, and say so.
-            last_backup: live.schedule.status(local).await.ok().and_then(|it| it.last),
+            last_backup: backups.last,
+            schedule: backups.schedule,
+            has_recovery_key: backups.recovery_key.is_some(),
             of_features,
             unknown,
             ..last.facts(status, members)
         };
+        for member in &mut facts.members {
+            let local = member.shown.labels.get(labels::LOCAL).and_then(|key| key.parse().ok());
+            member.is_owner =
+                local.is_some_and(|key| self.realm.allow(&key, &Need::new(SYS, "grant")).is_ok());
+        }
         private::hide(&mut facts, &self.realm)?;
         Ok(facts)
     }
@@ -205,6 +258,7 @@ impl Last {
                 name: names.get(&shown.id).cloned().unwrap_or_default(),
                 silent_since_us: self.silences.settle(shown.id, silent_us, now_us),
                 unfit_since_us: self.faults.settle(shown.id, unfit_us, now_us),
+                is_owner: false,
                 shown,
             }
         };

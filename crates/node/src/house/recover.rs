@@ -13,6 +13,6 @@ pub(super) fn need(other: &OtherHistory) -> Need {
     let reason =
         format!("Since a recovery or a restore, the two machines share no writes.{refusal}");
     let remedy = "Choose the history that you keep. Stop the machines of the other history, and let them \
-                  join with empty data directories.";
+                  join with empty data directories. Keep their old ones: they may have the only copy of some files.";
     Need::new(format!("history-{member}"), title, reason, remedy).command("althing recover --help")
 }

@@ -4,7 +4,7 @@ use super::{Facts, Need, Quorum, needs};
 use althing_context::{NeedReport, ReportedNeed};
 
 /// Each machine may have these needs for itself, and their words name no machine.
-const OF_ONE_MACHINE: [&str; 4] = ["board", "capsules-disk", "capsules-full", "hub"];
+pub(super) const OF_ONE_MACHINE: [&str; 4] = ["board", "capsules-disk", "capsules-full", "hub"];
 /// A node keeps these needs in its memory, and finds them again a while after its start.
 pub(super) const FOUND_AFTER_START: [&str; 2] = ["capsules-*", "history-*"];
 
@@ -37,6 +37,8 @@ fn unknown(facts: &Facts) -> Vec<String> {
                 format!("member-{id}-*"),
                 "capsules-lost".into(),
                 "capsules-degraded".into(),
+                "members-apart".into(),
+                "clocks-differ".into(),
             ]);
         } else if member.unfit().is_some() {
             // A member names only one of its faults.

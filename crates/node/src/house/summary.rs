@@ -1,44 +1,86 @@
 //! The two sentences at the top of the house.
 
-use super::{Facts, Quorum, counted};
+use super::{EffectKind, Facts, Machine, Quorum, counted, outlook};
 use althing_context::words::{capital, count};
-use althing_readings::Silence;
+use std::collections::BTreeSet;
 
-/// Whether anything needs a person. A plugin that fails is no need at first, but the house is not well.
-pub(super) fn sentence(needs: usize, silences: &[Silence]) -> String {
-    let failing = silences.iter().find(|silence| silence.reason.is_some());
-    match (counted(needs as u64, "thing needs", "things need"), failing) {
-        (Some(some), _) => format!("{some} you."),
-        (None, Some(it)) => format!("The sensor {} at {} has no values.", it.plugin, it.node),
-        (None, None) => "All is well.".to_owned(),
+/// Whether anything needs a person. Some things are no need, and yet the house is not well with them.
+pub(super) fn sentence(needs: usize, facts: &Facts, machines: &[Machine]) -> String {
+    if let Some(some) = counted(needs as u64, "thing needs", "things need") {
+        return format!("{some} you.");
+    }
+    let mut effects = machines.iter().flat_map(|machine| machine.without.iter().flatten());
+    if let Some(it) = facts.silences.iter().find(|silence| silence.reason.is_some()) {
+        format!("The sensor {} at {} has no values.", it.plugin, it.node)
+    } else if facts.capsules.paths > 0 && facts.last_backup.as_ref().is_none_or(|it| !it.capsules) {
+        "Nothing is broken, but the files have no backup.".to_owned()
+    } else if effects.any(|effect| effect.kind == EffectKind::Unknown) {
+        "Nothing needs you, as far as this machine can tell.".to_owned()
+    } else {
+        "All is well.".to_owned()
     }
 }
 
-/// How many machines agree, and how many may fail.
-pub(super) fn rest(quorum: Quorum, facts: &Facts) -> String {
+/// How many machines agree, and what the next failure would cost.
+pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail: u64) -> String {
     let Quorum { voters, answering, needed } = quorum;
-    if facts.stopped.is_some() {
+    if !facts.is_in_touch() {
         return "This machine tells what it knew last.".to_owned();
     }
     if !quorum.is_there() {
         let answer = if answering == 1 { "answers" } else { "answer" };
         return format!("{answering} of {voters} machines {answer}, and writes need {needed}.");
     }
+    if machines.len() == 1 {
+        return "One machine has everything. With three, one may fail, and nothing is lost."
+            .to_owned();
+    }
     let agree = match (voters, answering) {
-        (1, _) => {
-            return "One machine has everything. With three, one may fail, and nothing is lost."
-                .to_owned();
-        }
+        (1, _) => "One machine votes.".to_owned(),
         (all, some) if all == some => format!("{all} machines agree."),
         (all, some) => format!("{some} of {all} machines agree."),
     };
-    let then = match quorum.spare() {
-        0 if voters == 2 => "Both are needed. With a third one, one may fail.".to_owned(),
-        0 => "If one more fails, nothing can be written.".to_owned(),
-        spare if voters == answering => {
-            format!("{} of them may fail, and nothing is lost.", capital(&count(spare)))
+    let now = outlook::exposure(facts, &BTreeSet::new());
+    if let Some(some) = counted(now.unreadable, "file", "files") {
+        return format!("{agree} {some} cannot be read now.");
+    }
+    if now.refuses_puts {
+        return format!("{agree} No file can be stored now.");
+    }
+    let worst = worst(facts, machines);
+    let then = match (may_fail, voters == answering) {
+        (0, true) if voters == 2 => "Both are needed.".to_owned(),
+        (0, false) if answering == needed => {
+            "If one more fails, nothing can be written.".to_owned()
         }
-        spare => format!("{} more may fail, and nothing is lost.", capital(&count(spare))),
+        (0, _) => return format!("{agree} {}", worst.map(|it| it.sentence).unwrap_or_default()),
+        (some, true) => format!("{} of them may fail, and nothing is lost.", capital(&count(some))),
+        (some, false) => format!("{} more may fail, and nothing is lost.", capital(&count(some))),
     };
-    format!("{agree} {then}")
+    match worst.filter(|worst| !worst.is_only_of_writes) {
+        Some(worst) => format!("{agree} {then} {}", worst.sentence),
+        None => format!("{agree} {then}"),
+    }
+}
+
+struct Worst {
+    sentence: String,
+    is_only_of_writes: bool,
+}
+
+/// The worst that the failure of one more machine would do.
+fn worst(facts: &Facts, machines: &[Machine]) -> Option<Worst> {
+    let answers = |machine: &&Machine| facts.answering().any(|it| it.shown.id == machine.id);
+    let firsts = machines
+        .iter()
+        .filter(answers)
+        .filter_map(|machine| Some((&machine.name, machine.without.as_ref()?.first()?)));
+    let (name, effect) = firsts.min_by_key(|(_, effect)| (!effect.is_vital(), effect.kind))?;
+    let sentence = match effect.kind {
+        EffectKind::Unknown => format!("Whether one may fail is unknown: {}.", effect.text),
+        _ => format!("Without {name}, {}.", effect.text),
+    };
+    let is_only_of_writes =
+        effect.part == super::Effect::WRITES && effect.kind == EffectKind::Stops;
+    Some(Worst { sentence, is_only_of_writes })
 }

@@ -26,6 +26,10 @@ impl Unknown {
         })
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.parts.is_empty()
+    }
+
     /// One need for all parts, because they usually fail for one reason.
     pub(super) fn need(&self) -> Option<Need> {
         let (_, reason) = self.parts.first()?;

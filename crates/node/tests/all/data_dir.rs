@@ -44,7 +44,7 @@ fn an_init_that_fails_leaves_nothing() {
     let name = "x".repeat(1 << 20);
     let made = InitOptions { dir, name, founder: founder().public(), settings: Vec::new() };
     init(&made).unwrap_err();
-    let settings = vec![("peers.listen".to_owned(), "0.0.0.0:3001".to_owned())];
+    let settings = vec![("peers.advertise".to_owned(), "pi.lan:3001".to_owned())];
     let refused = init(&InitOptions { name: "home".into(), settings, ..made }).unwrap_err();
     assert!(refused.message.contains("peers.advertise"), "{refused}");
     assert_eq!(fs::read_dir(home.path()).unwrap().count(), 0);

@@ -215,6 +215,9 @@ pub struct PollInput {
     /// The longest wait in milliseconds, up to 20,000. Default: no wait.
     #[serde(default)]
     pub wait_ms: u64,
+    /// A job for which the worker asks whether another worker could take it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub job: Option<u64>,
 }
 
 /// One attempt of a job.

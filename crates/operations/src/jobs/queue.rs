@@ -263,6 +263,9 @@ pub struct Polled {
     pub over: Vec<u64>,
     /// Whether the realm has no offer of the worker.
     pub needs_offer: bool,
+    /// Whether another worker fits `job`, is there, and is not failing.
+    #[serde(default)]
+    pub has_other_worker: bool,
     /// Index of the last entry that this read saw.
     pub index: u64,
 }

@@ -46,8 +46,8 @@ pub struct Machine {
     pub address: Ipv4Addr,
     /// Of the configuration, beside where it listens.
     settings: Vec<String>,
-    /// Where other machines reach it.
-    peers: SocketAddr,
+    /// Where other machines reach it. None leaves that to the node.
+    peers: Option<SocketAddr>,
     /// What runs the node's program, when that is not done at once.
     launcher: Vec<String>,
     environment: Vec<(String, String)>,
@@ -65,7 +65,7 @@ impl Machine {
             user: User::new(),
             address,
             settings: settings.iter().map(|setting| (*setting).to_owned()).collect(),
-            peers: (address, PEERS_PORT).into(),
+            peers: Some((address, PEERS_PORT).into()),
             launcher: Vec::new(),
             environment: Vec::new(),
             child: None,
@@ -78,7 +78,13 @@ impl Machine {
     /// Has its node run by `launcher`, where other machines reach it at `peers`.
     pub fn elsewhere(mut self, launcher: Vec<String>, peers: Ipv4Addr) -> Self {
         self.launcher = launcher;
-        self.peers = (peers, PEERS_PORT).into();
+        self.peers = Some((peers, PEERS_PORT).into());
+        self
+    }
+
+    /// Starts its node without `--peers`. The node then takes a port on all addresses, so it needs a network of its own.
+    pub(crate) fn without_peers_flag(mut self) -> Self {
+        self.peers = None;
         self
     }
 
@@ -161,7 +167,9 @@ impl Machine {
         assert_eq!(self.process, Process::None, "it runs");
         let mut node = self.user.command(args);
         node.args(["--listen", &format!("{}:{HTTP_PORT}", self.address)]);
-        node.args(["--peers", &self.peers.to_string()]);
+        if let Some(peers) = self.peers {
+            node.args(["--peers", &peers.to_string()]);
+        }
         for setting in &self.settings {
             node.args(["--set", setting]);
         }

@@ -73,6 +73,18 @@ impl Network {
         machines.collect()
     }
 
+    /// The machines, as a person starts them who types only the commands that are printed.
+    pub fn plain_machines(&self) -> Vec<Machine> {
+        self.machines().into_iter().map(Machine::without_peers_flag).collect()
+    }
+
+    /// Gives a machine another address, as DHCP does.
+    pub fn readdress(&self, place: usize, address: Ipv4Addr) {
+        let space = self.space(place);
+        ip(&format!("-n {space} -4 address flush dev {CABLE}")).unwrap();
+        ip(&format!("-n {space} address add {address}/24 dev {CABLE}")).unwrap();
+    }
+
     /// The same command, in the namespace of a machine.
     pub fn inside(&self, place: usize, command: Command) -> Command {
         launched(&["ip", "netns", "exec", &self.space(place)].map(str::to_owned), command)

@@ -1,6 +1,8 @@
 import { useAsked } from "../../answer.ts";
 import { call } from "../../api.ts";
 import type { Diagnosis, Finding } from "../../care.ts";
+import { useCell } from "../../cell.ts";
+import { house } from "../../live.ts";
 import { capital, plain } from "../../words.ts";
 import { Command } from "../command.tsx";
 import { Problem } from "../problem.tsx";
@@ -32,12 +34,14 @@ export function Checks() {
 }
 
 function Check({ check, seen, findings }: { check: string; seen: string; findings: Finding[] }) {
-  const isFine = findings.length === 0;
+  const hasBackup = useCell(house)?.last_backup !== undefined;
+  const lack = check === "backup" && !hasBackup ? "none yet" : null;
+  const fault = findings.length > 0 ? "needs you" : lack;
   return (
     <li>
       <div class="apart wraps">
         <b>{capital(plain(check))}</b>
-        <span class={isFine ? "dot well" : "dot unfit"}>{isFine ? "fine" : "needs you"}</span>
+        <span class={fault === null ? "dot well" : "dot unfit"}>{fault ?? "fine"}</span>
       </div>
       <small>{plain(seen)}</small>
       {findings.map(({ id, finding, remedy, command }) => (

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { call } from "../../api.ts";
+import type { JsonObject } from "../../json.ts";
 import { asError } from "../../live.ts";
 import { isLoopback, useMembers } from "../../members.ts";
 import { useSender } from "../../send.ts";
@@ -10,7 +11,8 @@ import { useNow } from "../time.tsx";
 import { End } from "./holders.tsx";
 import { TakeBack } from "./take-back.tsx";
 
-const PORT = 3001;
+/** On all addresses of the machine, so that a new one from the router changes nothing. */
+const LISTEN = { key: "peers.listen", value: "0.0.0.0:3001" };
 const LIFETIME_US = 3_600_000_000;
 
 /** `action:member.draft_token.v1` */
@@ -22,9 +24,11 @@ interface Draft {
 /** The open invitations, and the button for a new one. */
 export function Invitations() {
   const { value, error } = useMembers();
-  const { drafts, invite, isWaiting, outcome } = useInviting();
+  const addresses = value?.members.flatMap(({ address }) => address ?? []);
+  const { drafts, invite, isWaiting, outcome } = useInviting(addresses?.length === 0);
   const nowMs = useNow();
-  const isUnreached = value?.members.every(({ address }) => !address || isLoopback(address));
+  const isUnreached =
+    addresses !== undefined && addresses.length > 0 && addresses.every(isLoopback);
   return (
     <>
       <Problem error={error} />
@@ -33,7 +37,12 @@ export function Invitations() {
         {value?.invites.map(({ invite, expires_us }) => {
           const token = drafts.find((draft) => draft.invite === invite)?.token;
           return (
-            <TakeBack key={invite} operation="action:member.uninvite.v1" input={{ invite }}>
+            <TakeBack
+              key={invite}
+              operation="action:member.uninvite.v1"
+              input={{ invite }}
+              before={() => revocations(invite)}
+            >
               <b>Invitation for one machine</b>
               <small>
                 <End us={expires_us} isOver={expires_us < nowMs * 1_000} />
@@ -50,7 +59,8 @@ export function Invitations() {
         </button>
       </div>
       <p class="more">
-        It gets all data, and a vote. Of three machines, any one may fail. Of two, both must run.
+        It gets all data and a vote, and its commands may do everything. With three machines, the
+        first page says whether one may fail.
       </p>
     </>
   );
@@ -65,37 +75,35 @@ function Join({ token }: { token: string }) {
   );
 }
 
-/** Says that no other machine reaches a member, and offers to change that. */
+/** Says that the members listen only on their own machine, and offers to change that. */
 function Unreached() {
-  const [address, setAddress] = useState("");
   const { sending, send } = useSender();
-  const save = (event: SubmitEvent) => {
-    event.preventDefault();
-    void send("action:config.set.v1", { key: "peers.listen", value: `${address.trim()}:${PORT}` });
-  };
   return (
-    <form class="card asking" onSubmit={save}>
+    <div class="card asking">
       <b>No other machine reaches this node.</b>
-      <label class="field">
-        <span>Its address in your network, like 192.168.1.7</span>
-        <input
-          required
-          value={address}
-          onInput={(event) => setAddress(event.currentTarget.value)}
-        />
-      </label>
       <div aria-live="polite">
         <Failure sending={sending} />
         {sending.state === "done" && <p>Saved. Start the node again. Then add the machine.</p>}
       </div>
-      <button type="submit" disabled={sending.state === "waiting"}>
-        Listen there
+      <button
+        type="button"
+        disabled={sending.state === "waiting"}
+        onClick={() => send("action:config.set.v1", LISTEN)}
+      >
+        Listen for other machines
       </button>
-    </form>
+    </div>
   );
 }
 
-function useInviting() {
+/** The changes that take its grants from the key of an invitation. */
+async function revocations(invite: string): Promise<[string, JsonObject][]> {
+  const listed = await call<{ grants: { id: number; subject: string }[] }>("query:grant.list.v1");
+  const own = listed.grants.filter(({ subject }) => subject === `key:${invite}`);
+  return own.map(({ id }) => ["action:grant.revoke.v1", { id }]);
+}
+
+function useInviting(mustListen: boolean) {
   const [drafts, setDrafts] = useState<Draft[]>([]);
   const [isWaiting, setWaiting] = useState(false);
   const [error, setError] = useState<Error | null>(null);
@@ -104,12 +112,16 @@ function useInviting() {
     setWaiting(true);
     setError(null);
     try {
+      if (mustListen) await call("action:config.set.v1", LISTEN);
       const draft = await call<Draft>("action:member.draft_token.v1");
       // The realm judges the end by its own clock, which may differ from this device's.
       const { clock_us } = await call<{ clock_us: number }>("query:realm.status.v1");
       setDrafts([...drafts, draft]);
-      const input = { invite: draft.invite, role: "voter", expires_us: clock_us + LIFETIME_US };
-      await send("action:member.invite.v1", input);
+      const expires_us = clock_us + LIFETIME_US;
+      // With this grant, the machine that joins makes itself an owner. Then it revokes the grant.
+      const subject = `key:${draft.invite}`;
+      await call("action:grant.add.v1", { subject, program: "*", method: "*", expires_us });
+      await send("action:member.invite.v1", { invite: draft.invite, role: "voter", expires_us });
     } catch (failure) {
       setError(asError(failure));
     }

@@ -205,6 +205,10 @@ class Queries:
         """Says in words whether anything needs a person, and how the machines are. Needs the grant sys/status."""
         return self._call("query:house.show.v1", input)
 
+    def house_without(self, input: types.QueryHouseWithoutV1Input) -> types.QueryHouseWithoutV1Output:
+        """Says what would stop, and what would be lost, without some machines. Needs the grant sys/status."""
+        return self._call("query:house.without.v1", input)
+
     def http_request(self, input: types.QueryHttpRequestV1Input) -> types.QueryHttpRequestV1Output:
         """Sends GET or HEAD to a web server. Needs the grant node/http_get at the path that the input gives (url)."""
         return self._call("query:http.request.v1", input)

@@ -15,19 +15,18 @@ const OBSTACLE_WAIT: Duration = Duration::from_secs(5);
 const STANDSTILL_WAIT: Duration = Duration::from_secs(60);
 
 /// Waits until the data of `member`, or of the node itself, has moved. If the move cannot end, refuses only if a
-/// capsule would be lost. A member that does not answer hands nothing over.
-pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<()> {
+/// capsule would be lost. A member that does not answer hands nothing over: then the result is the health without it.
+pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<Option<Health>> {
     let meter = Meter::new(remote.out);
     let (mut last, mut since) = (None, Instant::now());
     loop {
         let drained = remote.send(CAPSULE_DRAIN, &DrainInput { member }).await;
         // An older node and an observer cannot drain. The caller learns of a missing grant in the next step.
         let drained = none_if(&[Kind::NotFound, Kind::Conflict, Kind::Denied], drained)?;
-        let Some(Drained { dependent, health }) = drained else { return Ok(()) };
+        let Some(Drained { dependent, health }) = drained else { return Ok(None) };
         let leaving = health.members.iter().find(|it| Some(it.member) == member);
         if leaving.is_some_and(|it| matches!(it.state, Presence::Silent | Presence::Gone)) {
-            warn_of_loss(remote.out, &health);
-            return Ok(());
+            return Ok(Some(health));
         }
         let work = [health.moving, health.to_check, health.to_decide, health.left_bytes];
         if last.replace(work) != Some(work) {
@@ -39,23 +38,13 @@ pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<()
         let patience = if obstacle.is_some() { OBSTACLE_WAIT } else { STANDSTILL_WAIT };
         let is_done = work == [0; 4];
         match dependent {
-            0 if is_done || since.elapsed() > patience => return Ok(()),
+            0 if is_done || since.elapsed() > patience => return Ok(None),
             _ if since.elapsed() > if is_done { OBSTACLE_WAIT } else { patience } => {
                 return Err(refusal(member, dependent, obstacle));
             }
             _ => meter.show(&health),
         }
         sleep(ASK_AGAIN).await;
-    }
-}
-
-fn warn_of_loss(out: Output, health: &Health) {
-    if health.lost.count > 0 {
-        out.note(&format!(
-            "the members that answer cannot give {}; `althing capsule health` names them. Keep the disk of the \
-             removed member: docs/operate/repair.md says how its files bring them back",
-            counted(health.lost.count, "capsule")
-        ));
     }
 }
 

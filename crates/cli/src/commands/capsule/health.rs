@@ -131,7 +131,7 @@ fn text(health: &Health, machines: &Machines) -> String {
         vec![fields(&facts), table(&["MACHINE", "STATE", "TO DO", "OBSTACLE"], rows, "")];
     blocks.extend(named(State::Lost, &health.lost));
     if health.lost.count > 0 {
-        blocks.push("Start the machines that do not answer. If their disks are gone, put these files again.".into());
+        blocks.push("Start the machines that do not answer. If one is dead or removed, keep its disk: docs/operate/repair.md says how its files come back. Otherwise put these files again.".into());
     }
     blocks.extend(named(State::Degraded, &health.degraded));
     blocks.extend(named(State::BeingRepaired, &health.being_repaired));

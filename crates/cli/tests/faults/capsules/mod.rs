@@ -6,6 +6,7 @@ mod contents;
 mod copies;
 mod derived;
 pub(crate) mod placement;
+mod power;
 mod repair;
 mod secrecy;
 mod shards;
@@ -64,6 +65,11 @@ pub(crate) struct Reply {
 }
 
 impl Reply {
+    /// The body, if the request has succeeded.
+    pub(crate) fn success(self) -> Option<Vec<u8>> {
+        (self.is_whole && self.status / 100 == 2).then_some(self.body)
+    }
+
     #[track_caller]
     pub(crate) fn ok(self) -> Vec<u8> {
         assert!(self.is_whole && self.status / 100 == 2, "{}: {:.500}", self.status, self.text());

@@ -207,7 +207,7 @@ async fn the_faults_of_other_members_are_named() {
     cluster.machines[0].user.says(&["capsule", "health", "--wait", "--within", "2m"]);
     let mut watch = cluster.machines[0].user.start(&["status", "--watch"]);
     let mut until_said = |words: &str| while !watch.line().to_string().contains(words) {};
-    until_said("All is well.");
+    until_said("Nothing is broken, but the files have no backup.");
     cluster.machines[2].kill();
     until_found(&cluster.machines[0], &["member-3-away"]).await;
     until_said("One thing needs you.");

@@ -1,5 +1,6 @@
 //! Jobs and leases under faults. A job may run several times, but it takes effect once.
 
+mod broken;
 pub(crate) mod clocks;
 mod disks;
 mod killed;

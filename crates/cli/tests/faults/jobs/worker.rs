@@ -26,7 +26,7 @@ impl Worker {
     }
 
     /// The same, with `more` tables in its configuration.
-    pub(super) fn with(machine: &Machine, name: &str, flags: &[&str], more: &str) -> Self {
+    pub(crate) fn with(machine: &Machine, name: &str, flags: &[&str], more: &str) -> Self {
         let user = User::new();
         let [token, gate, config] =
             ["token", "gate", "worker.toml"].map(|file| user.path(file).display().to_string());

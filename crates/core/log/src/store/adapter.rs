@@ -1,6 +1,6 @@
 //! Adapts a [`Storage`] to the engine's log storage traits.
 
-use super::{Body, FlushStats, Id, Record, State, Storage, Vote};
+use super::{Body, FlushStats, Id, Record, State, Storage, Vote, hollow};
 use crate::fault::FirstFault;
 use crate::membership;
 use crate::types::{Command, Entry, LeaderId, LogId, Payload, RaftVote, Types};
@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 /// The size limit of a read that may stop early.
-const READ_BYTES_MAX: usize = 1 << 20;
+pub(super) const READ_BYTES_MAX: usize = 1 << 20;
 /// Beyond this, an append waits for the disk. A leader decides with its followers alone, so its own disk can fall
 /// behind without end. The limit is high, because a leader that waits sends no heartbeats.
 const UNFLUSHED_BYTES_MAX: usize = 128 << 20;
@@ -91,7 +91,7 @@ impl Store {
 
     /// Reads entries for the engine. Entries on disk are read in slices, on a blocking thread. A failed read stops the
     /// log for good.
-    async fn fetch<T: AsyncRuntime>(
+    pub(super) async fn fetch<T: AsyncRuntime>(
         &self,
         range: Range<u64>,
         bytes_max: usize,
@@ -248,7 +248,7 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogReader<Types<A, T>> for S
         self.fetch::<T>(start..end, READ_BYTES_MAX).await
     }
 
-    /// Reads a piece at a time: a replay may be longer than memory.
+    /// The engine keeps all of this stream in memory until it is applied. So the entries may come [`hollow`].
     async fn entries_stream<B>(
         &mut self,
         range: B,
@@ -256,16 +256,18 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogReader<Types<A, T>> for S
     where
         B: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        let start = (self.clone(), half_open(range), VecDeque::new());
+        let range = half_open(range);
+        let count = range.end.saturating_sub(range.start);
+        let start = (self.clone(), range, VecDeque::new());
         stream::try_unfold(
             start,
-            |(store, mut left, mut piece): (Self, Range<u64>, VecDeque<Entry>)| async move {
+            move |(store, mut left, mut piece): (Self, Range<u64>, VecDeque<Entry>)| async move {
                 if piece.is_empty() {
                     piece = store.fetch::<T>(left.clone(), READ_BYTES_MAX).await?.into();
                 }
                 let Some(entry) = piece.pop_front() else { return Ok(None) };
                 left.start = entry.log_id.index + 1;
-                Ok(Some((entry, (store, left, piece))))
+                Ok(Some((hollow::for_backlog(entry, count), (store, left, piece))))
             },
         )
     }

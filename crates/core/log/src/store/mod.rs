@@ -6,6 +6,7 @@ mod codec;
 mod dir;
 mod files;
 mod guard;
+mod hollow;
 mod index;
 mod mark;
 mod page;
@@ -20,6 +21,7 @@ pub(crate) use adapter::{Store, entry, id_of, log_id, vote_of};
 pub(crate) use behind::go_on_behind;
 pub(crate) use codec::{INDEX_MAX, TERM_MAX};
 pub(crate) use dir::Dir;
+pub(crate) use hollow::Refill;
 pub(crate) use segments::Segments;
 
 use bytes::Bytes;

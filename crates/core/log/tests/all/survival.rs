@@ -210,10 +210,9 @@ async fn what_a_snapshot_contradicts_is_cut_at_the_start() {
     }
 }
 
-/// A node returns under its old id without its acknowledged entries. The leader replicates nothing more to it, and goes
-/// on with the others.
+/// A node returns under its old id without its acknowledged entries. The same leader sends them again.
 #[tokio::test(start_paused = true)]
-async fn who_lost_what_it_acknowledged_is_left_out() {
+async fn who_lost_what_it_acknowledged_catches_up_and_votes_again() {
     let mut cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let reverted = leader % 3 + 1;
@@ -222,19 +221,13 @@ async fn who_lost_what_it_acknowledged_is_left_out() {
     let term = cluster.node(leader).standing().term;
     cluster.crash(reverted, 0).await;
     let machine = cluster.machines.get_mut(&reverted).unwrap();
-    let kept = std::mem::take(&mut machine.disk);
+    machine.disk = Disk::default();
     machine.toy = Toy::new();
     cluster.start(reverted, Begin::Join).await;
-    propose(&cluster.node(leader), 20..40).await;
-    tokio::time::sleep(Duration::from_secs(10)).await;
-    let progress = cluster.node(leader).progress()[&reverted];
-    assert!(progress.heard_ms_ago.unwrap() > 9_000, "{progress:?}");
-    assert_eq!(cluster.node(reverted).last().unwrap(), None);
+    assert_eq!(cluster.agreed().await.len(), 20, "no write is needed");
     assert_eq!((cluster.node(leader).fault(), cluster.node(leader).standing().term), (None, term));
 
-    // With its original disk, the node follows again.
-    cluster.crash(reverted, 0).await;
-    cluster.machines.get_mut(&reverted).unwrap().disk = kept;
-    cluster.start(reverted, Begin::Join).await;
+    cluster.crash(reverted % 3 + 1, 0).await;
+    propose(&cluster.node(leader), 20..40).await;
     assert_eq!(cluster.agreed().await.len(), 40);
 }

@@ -1,10 +1,14 @@
 //! Compares this node's clock with the other voters' clocks. Entries get the leader's time, so a node with a wrong
-//! clock must not lead.
+//! clock must not lead. If no majority can tell which clock is wrong, entries get no later time than another voter shows.
 
 use super::{Cluster, health::hear};
-use crate::checkpoint::quorum;
+use crate::{
+    checkpoint::quorum,
+    log_clock::{LogClock, Reading},
+};
 use althing_protocol::{Error, Result};
 use futures::{StreamExt, stream::FuturesUnordered};
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -17,6 +21,37 @@ const HAND_OVER_RETRY_MS: u64 = 500;
 /// How often a silent voter is asked for its clock, and the pause between two questions.
 const ASKS_MAX: usize = 4;
 const ASK_PAUSE: Duration = Duration::from_millis(250);
+
+/// The word of the other voters on the time.
+#[derive(Debug, Default)]
+pub(super) struct Witness(Mutex<Word>);
+
+#[derive(Clone, Copy, Debug, Default)]
+enum Word {
+    /// This node is the only voter.
+    #[default]
+    Nobody,
+    /// No other voter has answered yet.
+    Unheard,
+    /// The latest of their clocks.
+    Latest(Reading),
+}
+
+impl Word {
+    /// As much of `own_us` as this word confirms.
+    fn confirms(self, own_us: u64) -> u64 {
+        match self {
+            Self::Nobody => own_us,
+            Self::Unheard => 0,
+            Self::Latest(clock) => match clock.now_us() {
+                theirs if own_us.saturating_sub(theirs) > DIFFERENCE_US_MAX.unsigned_abs() => {
+                    theirs
+                }
+                _ => own_us,
+            },
+        }
+    }
+}
 
 /// Whether a majority of the voters shares a clock that is not this node's.
 pub(super) fn judge(cluster: &Cluster, voters: &BTreeSet<u64>) -> Option<String> {
@@ -62,15 +97,39 @@ pub(super) fn is_off(id: u64, clocks_us: &BTreeMap<u64, i64>, quorum: usize) -> 
 /// the log, whose time never goes back.
 async fn hear_patiently(cluster: &Cluster, id: u64) -> Result<i64> {
     for _ in 1..ASKS_MAX {
-        if let Ok(offset_us) = hear(cluster, id).await {
-            return Ok(offset_us);
+        if let Ok(heard) = hear(cluster, id).await {
+            return Ok(heard.offset_us);
         }
         tokio::time::sleep(ASK_PAUSE).await;
     }
-    hear(cluster, id).await
+    Ok(hear(cluster, id).await?.offset_us)
 }
 
 impl Cluster {
+    /// The time by which this node leads: that of the log, without a leap that no other voter shares.
+    pub(crate) fn leading_time_us(&self, clock: &LogClock) -> u64 {
+        let word = *self.witness.0.lock();
+        clock.at_least(word.confirms(crate::now_us()))
+    }
+
+    /// Notes the latest clock of the other `voters`. While none of them answers, the last one runs on.
+    pub(super) fn note_witness(&self, voters: &BTreeSet<u64>) {
+        let fresh = self.pulse.fresh();
+        let clocks = voters.iter().filter_map(|id| Some(fresh.get(id)?.clock()));
+        let mut word = self.witness.0.lock();
+        *word = match (clocks.max_by_key(Reading::now_us), *word) {
+            _ if voters.iter().all(|id| *id == self.me) => Word::Nobody,
+            (Some(latest), _) => Word::Latest(latest),
+            (None, Word::Nobody) => Word::Unheard,
+            (None, last) => last,
+        };
+    }
+
+    /// The times that the clocks of the other members show now, as far as these have answered lately.
+    pub(crate) fn other_clocks_us(&self) -> Vec<u64> {
+        self.pulse.fresh().values().map(|heard| heard.clock().now_us()).collect()
+    }
+
     /// # Errors
     /// `unavailable` when this node's clock was found to be off: it is about to hand over.
     pub(super) fn check_clock_verdict(&self) -> Result<()> {
@@ -89,11 +148,14 @@ impl Cluster {
         let others = voters.iter().filter(|id| **id != self.me);
         let mut asked: FuturesUnordered<_> = others.map(|id| hear_patiently(self, *id)).collect();
         let (mut offsets_us, quorum) = (Vec::new(), quorum(voters));
-        while may_be_off(&offsets_us, asked.len(), quorum)
+        let is_confirmed =
+            |offsets_us: &[i64]| offsets_us.iter().any(|us| *us >= -DIFFERENCE_US_MAX);
+        while (may_be_off(&offsets_us, asked.len(), quorum) || !is_confirmed(&offsets_us))
             && let Some(heard) = asked.next().await
         {
             offsets_us.extend(heard.ok());
         }
+        self.note_witness(voters);
         self.pulse.clock_is(off_by(offsets_us, quorum).map(words));
         self.check_clock_verdict()
     }
@@ -145,6 +207,17 @@ mod tests {
             let found = off_by(offsets, voters / 2 + 1).map(|us| us / S);
             assert_eq!(found, off_s, "{others_s:?} of {voters}");
         }
+    }
+
+    #[test]
+    fn only_a_lone_voter_enters_a_leap_that_no_other_voter_shares() {
+        const HOUR_US: u64 = 3_600_000_000;
+        let other = Word::Latest(Reading { us: 100 * HOUR_US, at: Instant::now() });
+        assert_eq!(other.confirms(140 * HOUR_US) / HOUR_US, 100);
+        assert_eq!(other.confirms(100 * HOUR_US + 7), 100 * HOUR_US + 7);
+        assert_eq!(other.confirms(60 * HOUR_US), 60 * HOUR_US);
+        assert_eq!(Word::Unheard.confirms(140 * HOUR_US), 0);
+        assert_eq!(Word::Nobody.confirms(140 * HOUR_US), 140 * HOUR_US);
     }
 
     #[test]

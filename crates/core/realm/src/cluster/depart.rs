@@ -99,8 +99,9 @@ pub(crate) fn check(store: &Store, me: u64) -> Result<()> {
 fn words(id: u64, index: u64) -> String {
     let entry = if index > 0 { format!(" until entry {index}") } else { String::new() };
     format!(
-        "this node is no longer a member (it was member {id}{entry}); to come back, join with an empty \
-         data directory: the machine becomes a new member"
+        "this node is no longer a member (it was member {id}{entry}); keep this data directory, because it may \
+         have the only copy of some files; to come back as a new member, join with an empty data directory in \
+         another place"
     )
 }
 

@@ -85,7 +85,7 @@ impl MemberDirectory {
             Some(member) if self.is_here(member) => Ok(PeerRole::Member),
             Some(member) => Err(Error::denied(format!(
                 "key {key}: was member {} until entry {}, and a removed key can never join again; \
-                 join with an empty data directory, which gets a new key",
+                 keep its data directory, and join with an empty data directory in another place",
                 member.id, member.removed
             ))),
         }

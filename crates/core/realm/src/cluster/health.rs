@@ -1,4 +1,5 @@
-//! Health checks. The leader polls the members every second, and so does a node that is unfit or hears no leader.
+//! Health checks. Each member polls the voters every second. The leader polls all members, and so does a node that is
+//! unfit or hears no leader.
 //!
 //! Polling also makes a node without an address reachable: the others use the connection that it opened.
 //!
@@ -6,8 +7,8 @@
 //! its realm stopped, its disk is low, or its apply waits for an image or a capsule. It is also unfit if the majority
 //! has another clock, because entries get the leader's time.
 
-use super::{Cluster, clock, kind};
-use crate::{intake::now_us, realm::Core, tasks::every};
+use super::{Cluster, clock, kind, reach::Reach};
+use crate::{intake::now_us, log_clock::Reading, realm::Core, tasks::every};
 use althing_protocol::{Build, Error, Kind, Result, SEMANTICS, decode, v1};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -45,6 +46,9 @@ pub(crate) struct Health {
     /// Its binary, as [`Build::to_semver`] gives it.
     #[prost(string, tag = "5")]
     pub(crate) version: String,
+    /// The members that it reaches. An older node does not say.
+    #[prost(message, optional, tag = "6")]
+    pub(crate) reach: Option<Reach>,
 }
 
 /// A health report, and the time of its arrival.
@@ -57,6 +61,11 @@ pub(crate) struct Heard {
 }
 
 impl Heard {
+    /// The time that its clock shows now, if nobody has set it since. A jump of this node's clock changes nothing.
+    pub(super) fn clock(&self) -> Reading {
+        Reading { us: self.health.now_us, at: self.at }
+    }
+
     pub(crate) fn ms_ago(&self) -> u64 {
         u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
@@ -76,6 +85,8 @@ pub(crate) struct Pulse {
     clock: Mutex<Option<String>>,
     /// The message with which another member refuses this node.
     refusal: Mutex<Option<String>>,
+    /// The same, if the reason is that another running node has the key of this one.
+    refusal_as_copy: Mutex<Option<String>>,
 }
 
 impl Pulse {
@@ -115,6 +126,17 @@ impl Pulse {
     /// Why others do not let this node in, if they do not.
     pub(crate) fn refusal(&self) -> Option<String> {
         self.refusal.lock().clone()
+    }
+
+    pub(super) fn refusal_as_copy(&self) -> Option<String> {
+        self.refusal_as_copy.lock().clone()
+    }
+
+    /// Notes the refusals among the `errors` of one round.
+    fn refused_with(&self, errors: &[Error]) {
+        let of_kind = |kind| errors.iter().rfind(|error| error.kind == kind);
+        *self.refusal.lock() = of_kind(Kind::Denied).map(|error| error.message.clone());
+        *self.refusal_as_copy.lock() = of_kind(Kind::Conflict).map(|error| error.message.clone());
     }
 
     pub(super) fn clock(&self) -> Option<String> {
@@ -157,6 +179,7 @@ impl Core {
             unfit: self.why_cannot_lead().unwrap_or_default(),
             semantics: SEMANTICS,
             version: Build::current().to_semver(),
+            reach: Some(self.cluster.polls.reach()),
         }
     }
 }
@@ -174,13 +197,18 @@ pub(crate) async fn run(core: Arc<Core>) {
         let asks = standing.leads || is_leaderless || !campaigns;
         note_since(&core.cluster.pulse.asks_since, asks);
         note_since(&core.cluster.pulse.leaderless_since, is_leaderless);
+        core.cluster.elections.term_is(standing.term);
+        let voters = &standing.members.voters;
+        let mut polled = core.cluster.others();
+        polled.retain(|id| asks || voters.contains(id));
+        let errors = poll(&core, polled).await;
+        core.cluster.note_witness(voters);
         if asks {
-            ask_all(&core.cluster).await;
-            let verdict = clock::judge(&core.cluster, &standing.members.voters);
-            core.cluster.pulse.clock_is(verdict);
+            core.cluster.pulse.refused_with(&errors);
+            core.cluster.pulse.clock_is(clock::judge(&core.cluster, voters));
         } else {
             // A node that hears a leader is not refused.
-            *core.cluster.pulse.refusal.lock() = None;
+            core.cluster.pulse.refused_with(&[]);
         }
         let unfit = core.why_cannot_lead();
         // Alone there is nobody to hand over to.
@@ -202,36 +230,38 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-async fn ask_all(cluster: &Cluster) {
-    let asked = cluster.others().into_iter().map(|id| ask(cluster, id));
-    let refusals = join_all(asked).await.into_iter().flatten();
-    *cluster.pulse.refusal.lock() = refusals.last();
+/// Polls `members` at once. Gives the errors of those that did not answer.
+async fn poll(core: &Core, members: Vec<u64>) -> Vec<Error> {
+    let (cluster, own) = (&core.cluster, core.progress.applied());
+    let answers = join_all(members.iter().map(|id| ask(cluster, *id))).await;
+    let applied = answers.iter().map(|answer| Some(answer.as_ref().ok()?.health.applied));
+    cluster.polls.note(members.into_iter().zip(applied), own);
+    answers.into_iter().filter_map(Result::err).collect()
 }
 
-/// Polls member `id`. Returns its message if it refuses this node.
-async fn ask(cluster: &Cluster, id: u64) -> Option<String> {
-    let refused = |error: Error| (error.kind == Kind::Denied).then_some(error.message);
-    let error = hear(cluster, id).await.err();
+async fn ask(cluster: &Cluster, id: u64) -> Result<Heard> {
+    let heard = hear(cluster, id).await;
     if let Some(member) = cluster.links.directory().current().find(|member| member.id == id) {
-        cluster.lines.answered(member, error.as_ref());
+        cluster.lines.answered(member, heard.as_ref().err());
     }
-    error.and_then(refused)
+    heard
 }
 
 pub(super) async fn of(cluster: &Cluster, id: u64, wait: Duration) -> Result<Health> {
     decode("health", &cluster.links.ask(id, kind::HEALTH, Bytes::new(), wait).await?)
 }
 
-/// Polls member `id` and records its health. Returns its clock minus this node's.
-pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<i64> {
+/// Polls member `id` and records its health.
+pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<Heard> {
     let (begun, before_us) = (Instant::now(), now_us());
     let health = of(cluster, id, ANSWER_WAIT).await?;
+    cluster.elections.answered(id, begun.elapsed());
     let half_us = u64::try_from(begun.elapsed().as_micros() / 2).unwrap_or(0);
     let (theirs, ours) = (health.now_us, before_us.saturating_add(half_us));
     let offset_us = i64::try_from(i128::from(theirs) - i128::from(ours)).unwrap_or(i64::MAX);
     let heard = Heard { health, offset_us, at: Instant::now() };
-    cluster.pulse.heard.lock().insert(id, heard);
-    Ok(offset_us)
+    cluster.pulse.heard.lock().insert(id, heard.clone());
+    Ok(heard)
 }
 
 impl Cluster {

@@ -68,9 +68,9 @@ pub(crate) fn begin(dir: &Path, genesis: &[u8], id: u64, members: Members) -> Re
 /// Asks the token's contacts in turn, until one accepts or refuses. A refusal is final only if no earlier request was
 /// lost, because that request may have admitted the machine.
 async fn ask(identity: &Identity, token: &JoinToken) -> Result<Joined> {
-    // With port 0, the node reports its address once it listens.
+    // The node reports a provisional address once it listens.
     let address = identity.address.as_str();
-    let address = if address.ends_with(":0") { "" } else { address };
+    let address = if super::address::is_provisional(address) { "" } else { address };
     let join = token.join(&identity.key.public(), address, identity.labels.clone());
     let body = Bytes::from(join.encode_to_vec());
     let mut lost: Option<Error> = None;

@@ -118,8 +118,8 @@ impl Lines {
 
 fn parted(Recovery { index, line, member, .. }: &Recovery) -> String {
     format!(
-        "member {member} went on alone at entry {index}, so this node {MARK} (line {line}); to come \
-         back, join with an empty data directory"
+        "member {member} went on alone at entry {index}, so this node {MARK} (line {line}); keep \
+         its data directory, and to come back, join with an empty data directory in another place"
     )
 }
 

@@ -43,6 +43,9 @@ pub(crate) struct LiveMember {
     /// The member's clock minus the reporting node's, in microseconds.
     #[prost(sint64, optional, tag = "5")]
     pub(crate) clock_us: Option<i64>,
+    /// For how long the member has lacked entries and applied none, once that is unusual.
+    #[prost(uint64, optional, tag = "6")]
+    pub(crate) stalled_ms: Option<u64>,
 }
 
 /// A member's current role in Raft. The state has the intended role.
@@ -137,6 +140,7 @@ impl Cluster {
                     heard_ms_ago: Some(0),
                     health: own.clone(),
                     clock_us: Some(0),
+                    stalled_ms: None,
                 };
             }
             let (said, progress) = (heard.get(&id), progress.get(&id));
@@ -147,6 +151,7 @@ impl Cluster {
                 heard_ms_ago: times.into_iter().flatten().min(),
                 health: said.map(|said| said.health.clone()),
                 clock_us: said.map(|said| said.offset_us),
+                stalled_ms: self.polls.stalled_ms(id),
             }
         };
         let directory = self.links.directory();

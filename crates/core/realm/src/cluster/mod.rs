@@ -14,14 +14,18 @@
 //!   peer_service  questions about work that only some members do
 //!   lines      the nodes that have another history since a recovery
 //!   readiness  checks before a leader proposes     clock      compares the voters' clocks
+//!   address    where the others reach this node    reach      which members this node reaches
+//!   elections  how often the leader has changed lately
 //! ```
 
+mod address;
 mod bulk;
 mod catch_up;
 mod clock;
 mod depart;
 mod directory;
 pub(crate) mod divergence;
+mod elections;
 mod forward;
 mod health;
 mod images;
@@ -35,6 +39,7 @@ mod message;
 mod peer_service;
 mod prefetch;
 mod quorum;
+mod reach;
 mod readiness;
 mod reconcile;
 pub(crate) mod repair_source;
@@ -50,6 +55,7 @@ pub use bulk::Bulk;
 pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
 pub(crate) use directory::peer;
+pub use elections::Elections;
 pub(crate) use images::{PartWanted, distribute, fetch_blob, fetch_images, quorum_has};
 pub(crate) use join::begin;
 pub use lines::OtherHistory;
@@ -103,7 +109,8 @@ pub struct Identity {
     pub key: SecretKey,
     /// Where it listens for other nodes; without, it is reached over the connections that it makes.
     pub listen: Option<SocketAddr>,
-    /// `HOST:PORT` at which others reach it; empty if they cannot.
+    /// `HOST:PORT` at which others reach it; empty if they cannot. Port 0 stands for the port that it gets, and
+    /// `0.0.0.0` for the present address of its machine.
     pub address: String,
     /// The labels that the node reports.
     pub labels: Vec<v1::Label>,
@@ -133,6 +140,11 @@ pub(crate) struct Cluster {
     readiness: readiness::LeaderReadiness,
     /// The health of the other members.
     pub(crate) pulse: health::Pulse,
+    /// The results of the last polls of each member.
+    polls: reach::Polls,
+    elections: elections::Record,
+    /// The latest clock among the other voters.
+    witness: clock::Witness,
     /// The newest valid checkpoint whose entry this node has applied.
     pub(crate) decided: watch::Sender<u64>,
     /// Set once this node finds that it differs from a signed checkpoint.
@@ -167,16 +179,6 @@ impl Cluster {
     /// Whether this node led when it was last looked at; late by half a second at most.
     pub(crate) fn leads(&self) -> bool {
         self.leads.load(Ordering::Relaxed)
-    }
-
-    /// Where others reach this node: port 0 stands for the one that it got.
-    pub(crate) fn address(&self) -> String {
-        let Some(identity) = &self.identity else { return String::new() };
-        let port = self.links.peers().and_then(|peers| peers.local_addr()).map(|at| at.port());
-        match (identity.address.strip_suffix(":0"), port) {
-            (Some(host), Some(port)) => format!("{host}:{port}"),
-            _ => identity.address.clone(),
-        }
     }
 
     fn others(&self) -> Vec<u64> {
@@ -250,6 +252,7 @@ pub(crate) fn spawn_tasks(
         spawn(prefetch::run(core(), staged)),
         spawn(lines::run(core())),
         spawn(ticks::run(core())),
+        spawn(crate::trusted_clock::keep(core())),
     ]
 }
 
@@ -265,6 +268,11 @@ impl Realm {
     /// The message with which another member refuses this node, if one does.
     pub fn refusal(&self) -> Option<String> {
         self.core.cluster.pulse.refusal()
+    }
+
+    /// The message with which another member refuses this node as a copy of a running one, if one does.
+    pub fn refusal_as_copy(&self) -> Option<String> {
+        self.core.cluster.pulse.refusal_as_copy()
     }
 
     /// The current members, as this node knows them.

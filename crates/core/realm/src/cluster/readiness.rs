@@ -71,8 +71,8 @@ impl Cluster {
     /// meanwhile. No entry gets the new time until the voters were asked about it.
     pub(crate) fn entry_time_us(&self, clock: &LogClock) -> u64 {
         // In this order, no jump falls between the check and the reading.
-        let now_us = clock.now_us();
-        self.readiness.time_before_jump_us().unwrap_or(now_us)
+        let now_us = self.leading_time_us(clock);
+        self.readiness.time_before_jump_us().map_or(now_us, |before_us| before_us.min(now_us))
     }
 
     /// Makes sure that this node may propose. Usually an earlier check still holds.

@@ -63,7 +63,8 @@ async fn do_what_is_due(core: &Arc<Core>) -> Option<Duration> {
         let failed = match due(core).await {
             Ok(Due::Now) => tick(core).await,
             Ok(Due::At(due_us)) => {
-                let ahead = Duration::from_micros(due_us.saturating_sub(core.clock.now_us()));
+                let now_us = core.cluster.leading_time_us(&core.clock);
+                let ahead = Duration::from_micros(due_us.saturating_sub(now_us));
                 return Some(ahead.min(SLEEP_MAX));
             }
             Ok(Due::Never) => return None,
@@ -78,8 +79,10 @@ async fn do_what_is_due(core: &Arc<Core>) -> Option<Duration> {
 
 /// Runs on a blocking thread, because the machine may read the disk.
 async fn due(core: &Arc<Core>) -> Result<Due> {
-    let read =
-        |core: &Core| core.machine.due(&core.store.view(), core.clock.now_us()).map_err(internal);
+    let read = |core: &Core| {
+        let now_us = core.cluster.leading_time_us(&core.clock);
+        core.machine.due(&core.store.view(), now_us).map_err(internal)
+    };
     blocking_with(core, read).await
 }
 

@@ -135,7 +135,7 @@ fn admit(core: &Core, batch: &Batch) -> Result<IntakeDecision> {
         core.disk.check(&core.cluster)?;
     }
     let view = core.store.view();
-    let now_us = core.clock.now_us().max(view.applied().timestamp_us);
+    let now_us = core.cluster.leading_time_us(&core.clock).max(view.applied().timestamp_us);
     core.machine.admit(&view, batch, now_us).map_err(internal)?
 }
 

@@ -136,6 +136,15 @@ pub struct MemberNow {
     /// Its clock less that of the member that says so, in microseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clock_us: Option<i64>,
+    /// For how long it has lacked entries and applied none, in milliseconds; absent below ten seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stalled_ms: Option<u64>,
+    /// The members that answer it. Each member polls the voters. Absent if a binary is too old to say.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reaches: Option<Vec<u64>>,
+    /// The members that have not answered its last five polls.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub misses: Vec<u64>,
 }
 
 /// An invitation that is open.
@@ -223,7 +232,8 @@ async fn transfer(realm: Arc<Realm>, _: Context, input: TransferInput) -> Result
 }
 
 fn now(live: &Live, id: u64) -> Option<MemberNow> {
-    let LiveMember { behind, heard_ms_ago, health, clock_us, .. } = live.members.get(&id)?;
+    let LiveMember { behind, heard_ms_ago, health, clock_us, stalled_ms, .. } =
+        live.members.get(&id)?;
     let is = match live.members[&id].in_log() {
         _ if live.leader == Some(id) => "leader",
         InLog::Voter => "voter",
@@ -231,6 +241,7 @@ fn now(live: &Live, id: u64) -> Option<MemberNow> {
         InLog::Not => "none",
     };
     let health = health.as_ref();
+    let reach = health.and_then(|health| health.reach.as_ref());
     let silent_ms = heard_ms_ago.filter(|ms| *ms > SILENT_MS_MAX);
     // A silent member without a health report was never heard. Its time counts from the first poll.
     let was_heard = health.is_some() || silent_ms.is_none();
@@ -243,6 +254,9 @@ fn now(live: &Live, id: u64) -> Option<MemberNow> {
         version: health.map(|health| health.version.clone()),
         semantics: health.map(|health| health.semantics),
         clock_us: *clock_us,
+        stalled_ms: *stalled_ms,
+        reaches: reach.map(|reach| reach.reached.clone()),
+        misses: reach.map(|reach| reach.missed.clone()).unwrap_or_default(),
     })
 }
 

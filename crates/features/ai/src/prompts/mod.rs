@@ -91,6 +91,10 @@ impl Prompts {
         this
     }
 
+    pub(crate) fn has_endpoint(&self) -> bool {
+        self.endpoint.is_some()
+    }
+
     /// This node's own endpoint. Else another member's, and if possible one that keeps texts on its machine.
     pub(crate) async fn provider(&self) -> Result<PromptProvider> {
         if let Some(own) = self.offer() {

@@ -82,6 +82,12 @@ impl Stored for Record {
 }
 
 impl Record {
+    /// Whether the automation is at work, and goes by a sensor of the machine `node`.
+    pub(crate) fn reads_from(&self, node: &str) -> bool {
+        let mut series = self.rule.series().into_iter().flatten();
+        !self.is_paused && series.any(|series| series.split('/').next() == Some(node))
+    }
+
     pub(super) fn runs(&self) -> bool {
         !self.is_paused && !self.state.is_stopped
     }

@@ -15,7 +15,7 @@ use crate::{
     archive::{Place, Retention},
     recovery,
 };
-use althing_context::{Feature, NeedKinds, Needs, RunningNode, Urgency};
+use althing_context::{Duty, Feature, NeedKinds, Needs, RunningNode, Urgency};
 use althing_operations::{Need, Nothing, Operation, with};
 use althing_protocol::{Result, SYS};
 use althing_realm::Freshness;
@@ -26,6 +26,9 @@ use std::{
     time::Duration,
 };
 use tokio_util::sync::CancellationToken;
+
+/// The duty of a machine that has a schedule.
+pub const DUTY: &str = "backup";
 
 /// The schedule of one node.
 #[derive(Clone, Debug)]
@@ -112,5 +115,11 @@ impl Feature for Schedule {
 
     fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
         Box::pin(async move { Ok(needs(&self.status(Freshness::Local).await?, now_us)) })
+    }
+
+    fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
+        let has_schedule = self.options.lock().0.is_some();
+        let duty = has_schedule.then(|| Duty::new(DUTY, "no backups are taken on schedule"));
+        Box::pin(async { Ok(Vec::from_iter(duty)) })
     }
 }

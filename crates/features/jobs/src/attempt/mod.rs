@@ -8,7 +8,7 @@ mod transfer;
 
 pub(crate) use news::Tail;
 
-use crate::{Worker, blocking, signer::Verdict, workspace};
+use crate::{Worker, blocking, failures::Failed, polls, signer::Verdict, workspace};
 use althing_operations::task::confined;
 use althing_protocol::{Error, Result, jobs, v1};
 use althing_tasks::Failure;
@@ -88,7 +88,11 @@ impl Attempt {
     pub(crate) async fn run(self: Arc<Self>, stop: CancellationToken) {
         // If the worker is dropped, the thread of a task must end too.
         let _halt = self.halt.clone().drop_guard();
+        if self.is_for_another_worker().boxed().await {
+            return self.hand_back().await;
+        }
         let result = self.supervise(&stop).await;
+        self.note(&result).boxed().await;
         let conclude = async {
             let verdict = ready(result).and_then(|result| self.complete(result)).await;
             let is_done = verdict.is_ok();
@@ -98,6 +102,42 @@ impl Attempt {
             self.confirm(is_done).boxed().await;
         };
         tokio::join!(conclude, self.clean());
+    }
+
+    /// Whether the job's last attempt has failed here, and another worker could do better.
+    async fn is_for_another_worker(&self) -> bool {
+        let last = Failed { job: self.held.id, attempt: self.job.attempt.saturating_sub(1) };
+        let has_failed = self.worker.failures.lock().has_failed(last);
+        let is_for_another = has_failed && polls::has_other_worker(&self.worker, self.held).await;
+        if is_for_another {
+            self.worker.failures.lock().handed_back(&self.spec.job_type, last);
+        }
+        is_for_another
+    }
+
+    /// Ends the attempt so that it does not count. The job keeps the error of its last attempt.
+    async fn hand_back(&self) {
+        let (held, error) = (Some(self.held), self.job.error.clone());
+        let fail =
+            v1::JobFail { held, error, log: String::new(), cause: Cause::WorkerStops.into() };
+        // If the realm refuses, the attempt is over, or its lease ends it.
+        let _ = self.report(jobs::fail(&fail), held).await;
+    }
+
+    /// Comes before the report, so that the claim in the same envelope respects a rest.
+    async fn note(&self, result: &Result<v1::JobComplete, Failure>) {
+        let (worker, job_type) = (&self.worker, &self.spec.job_type);
+        match result {
+            Ok(_) => worker.failures.lock().succeeded(job_type),
+            // A job that the realm has ended says nothing about this worker.
+            Err(Failure::Passing(_)) if !self.halt.is_cancelled() => {
+                if polls::has_other_worker(worker, self.held).await {
+                    let attempt = Failed { job: self.held.id, attempt: self.job.attempt };
+                    worker.failures.lock().failed(job_type, attempt);
+                }
+            }
+            Err(_) => {}
+        }
     }
 
     async fn supervise(

@@ -54,6 +54,10 @@ impl Program {
         Ok(path)
     }
 
+    pub(crate) async fn exists(&self) -> bool {
+        tokio::fs::metadata(self.path()).await.is_ok()
+    }
+
     /// Starts the program, and takes its greeting. Dropping the child kills the process.
     pub(super) async fn start(&self, argument: &str) -> Result<Child, String> {
         let mut child = spawn(&self.path(), argument, self.ocr_niceness).map_err(fault)?;

@@ -61,7 +61,9 @@ pub(crate) struct Fleet {
     /// All members that know capsules, in the order in which they become keepers.
     pub(super) members: Vec<u64>,
     /// Those of them that offer to keep chunks.
-    willing: Vec<u64>,
+    pub(super) willing: Vec<u64>,
+    /// The members that nobody misses.
+    pub(super) often_off: Vec<u64>,
     pub(super) roster: Roster,
 }
 
@@ -78,9 +80,14 @@ impl Fleet {
         })
     }
 
-    /// The copies of the default while no member is gone.
+    /// The copies of the default while no member is gone, apart from those that are often off.
     pub(super) fn default_copies(&self) -> usize {
-        self.willing.iter().filter(|member| self.stays(**member)).count().min(COPIES_MAX)
+        let sleeps = |member| self.often_off.contains(member) && self.roster.gone.contains(member);
+        self.willing
+            .iter()
+            .filter(|member| self.stays(**member) && !sleeps(member))
+            .count()
+            .min(COPIES_MAX)
     }
 
     /// False if `member` is leaving, has left, or offers no room any more.
@@ -101,7 +108,7 @@ impl Fleet {
     #[cfg(test)]
     pub(super) fn of(members: &[u64], gone: &[u64]) -> Self {
         let roster = Roster { gone: gone.iter().copied().collect(), ..Roster::default() };
-        Self { members: members.to_vec(), willing: members.to_vec(), roster }
+        Self { members: members.to_vec(), willing: members.to_vec(), often_off: Vec::new(), roster }
     }
 }
 
@@ -118,8 +125,8 @@ fn offers(member: &v1::Member) -> bool {
 impl Records {
     /// Blocks.
     pub(crate) fn fleet(&self, view: &View) -> Result<Fleet> {
-        let Placement { members, willing, .. } = Placement::of(&self.realm.members()?);
-        Ok(Fleet { members, willing, roster: Roster::get(view)?.0 })
+        let Placement { members, willing, often_off, .. } = Placement::of(&self.realm.members()?);
+        Ok(Fleet { members, willing, often_off, roster: Roster::get(view)?.0 })
     }
 
     /// The members that offer to keep chunks, as a placement program sees them. Blocks.

@@ -10,6 +10,7 @@
 //!   state        row       the layout in force; census, queue, known: all capsules, and their work
 //!   reports      judge     makes the health of the realm out of each member's repair backlog
 //!                report    says how this node's store is
+//!                redundancy  says what the capsules would be without some members
 //! ```
 
 mod census;
@@ -21,6 +22,7 @@ mod judge;
 mod known;
 mod queue;
 mod reads;
+mod redundancy;
 mod repair;
 mod repair_backlog;
 mod report;
@@ -33,9 +35,11 @@ mod surplus;
 
 pub(crate) use census::{Census, Name, Place};
 pub use collect::Collected;
+pub(crate) use collect::passed_over;
 pub use health::{Affected, Drained, Health, MemberHealth, Presence, State, Warning};
 pub use inventory::{Inventory, inventory};
 pub(crate) use known::{each_held, each_record};
+pub use redundancy::{Exposure, Holding, Redundancy};
 pub use repair::Checked;
 pub(crate) use repair::doubt;
 pub use report::Report;

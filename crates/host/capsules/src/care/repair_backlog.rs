@@ -43,6 +43,12 @@ pub(super) struct Sample {
     pub(super) more: u64,
 }
 
+impl Sample {
+    pub(super) fn count(&self) -> u64 {
+        self.ids.len() as u64 + self.more
+    }
+}
+
 impl FromIterator<Uuid> for Sample {
     fn from_iter<T: IntoIterator<Item = Uuid>>(ids: T) -> Self {
         let mut ids = ids.into_iter().fuse();

@@ -274,5 +274,5 @@ pub struct ConfirmInput {
 }
 
 async fn confirm(capsules: Arc<Capsules>, _: Context, input: ConfirmInput) -> Result<Nothing> {
-    capsules.pending.confirm(&input.ticket).map(|()| Nothing {})
+    capsules.pending.confirm(&capsules.realm, &input.ticket).await.map(|()| Nothing {})
 }

@@ -173,6 +173,13 @@ async fn verify(
 }
 
 async fn collect(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Answers<Collected>> {
-    ask_all(&capsules, Question::Collect, Duration::MAX, capsules.care.collector.collect().boxed())
-        .await
+    let own = capsules.care.collector.collect().boxed();
+    let mut answers = ask_all(&capsules, Question::Collect, Duration::MAX, own).await?;
+    // A member that is often off collects by itself when it runs.
+    let (often_off, silent) =
+        (capsules.store.placement()?.often_off, capsules.realm.silences().await?);
+    answers
+        .members
+        .retain(|it| !(often_off.contains(&it.member) && silent.contains_key(&it.member)));
+    Ok(answers)
 }

@@ -16,12 +16,15 @@ use tempfile::NamedTempFile;
 pub(crate) struct Disk {
     pub(super) dir: PathBuf,
     free_bytes_min: u64,
+    /// The folders whose names this process has flushed. That a folder exists proves nothing: its flush may have
+    /// failed, or may still be under way on another thread.
+    flushed: parking_lot::Mutex<BTreeSet<PathBuf>>,
     pub(super) queue: parking_lot::Mutex<Queue>,
 }
 
 impl Disk {
     pub(crate) fn new(dir: PathBuf, free_bytes_min: u64) -> Self {
-        Self { dir, free_bytes_min, queue: Default::default() }
+        Self { dir, free_bytes_min, flushed: Default::default(), queue: Default::default() }
     }
 
     fn root(&self, form: Form) -> PathBuf {
@@ -109,11 +112,26 @@ impl Disk {
         let files = parts.iter().map(write).collect::<io::Result<Vec<_>>>()?;
         files.iter().try_for_each(|file| file.as_file().sync_data())?;
         let folders: BTreeSet<_> = parts.iter().map(|(part, _)| self.folder(*part)).collect();
-        folders.iter().try_for_each(|folder| make_folder(folder))?;
+        folders.iter().try_for_each(|folder| self.make_lasting(folder))?;
         for (file, (part, _)) in files.into_iter().zip(parts) {
             file.persist(self.file(*part))?;
         }
         folders.iter().try_for_each(|folder| File::open(folder)?.sync_all())
+    }
+
+    /// Makes a folder of parts, and flushes its name and the names above it.
+    fn make_lasting(&self, folder: &Path) -> io::Result<()> {
+        if self.flushed.lock().contains(folder) && folder.exists() {
+            return Ok(());
+        }
+        let Some(parent) = folder.parent() else { return Ok(()) };
+        if folder != self.dir {
+            self.make_lasting(parent)?;
+        }
+        fs::create_dir_all(folder)?;
+        File::open(parent)?.sync_all()?;
+        self.flushed.lock().insert(folder.to_owned());
+        Ok(())
     }
 
     /// None if the part is missing, or if its file has other bytes.

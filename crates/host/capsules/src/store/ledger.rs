@@ -10,6 +10,7 @@ use std::{
     collections::{BTreeMap, HashMap, HashSet},
     sync::Arc,
 };
+use tokio::sync::watch;
 
 #[derive(Clone, Default)]
 pub(crate) struct Ledger(Arc<Mutex<Pages>>);
@@ -23,6 +24,8 @@ struct Pages {
     /// For each collection that runs: the links of the holds that have ended since it began.
     witnesses: HashMap<u64, HashSet<Link>>,
     next_id: u64,
+    /// On a node that is often off: the last entry that it has applied.
+    applied: Option<watch::Receiver<u64>>,
 }
 
 impl Pages {
@@ -32,16 +35,25 @@ impl Pages {
     }
 
     fn learn(&mut self, links: &[Link]) {
-        self.by_print.extend(links.iter().filter_map(|link| Some((link.print?, link.name))));
+        if self.applied.is_none() {
+            self.by_print.extend(links.iter().filter_map(|link| Some((link.print?, link.name))));
+        }
     }
 }
 
 impl Ledger {
+    /// For a node that collections may pass over. Its puts share no chunks, because it may not know which are being
+    /// deleted, and each hold notes the entry at which it began.
+    pub(crate) fn often_off(applied: watch::Receiver<u64>) -> Self {
+        Self(Arc::new(Mutex::new(Pages { applied: Some(applied), ..Pages::default() })))
+    }
+
     pub(crate) fn hold(&self, links: &[Link]) -> Arc<Hold> {
         let mut pages = self.0.lock();
         let id = pages.id();
         pages.holds.insert(id, links.to_vec());
-        Arc::new(Hold { ledger: self.clone(), id })
+        let unwitnessed_since = pages.applied.as_ref().map(|applied| *applied.borrow());
+        Arc::new(Hold { ledger: self.clone(), id, unwitnessed_since })
     }
 
     /// Lets puts share the chunks of a record in the state at entry `index`. False if that state is too old.
@@ -67,6 +79,8 @@ impl Ledger {
 pub(crate) struct Hold {
     ledger: Ledger,
     id: u64,
+    /// On a node that is often off: a collection after this entry may have missed the hold.
+    pub(crate) unwitnessed_since: Option<u64>,
 }
 
 impl Hold {

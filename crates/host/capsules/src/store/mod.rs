@@ -44,7 +44,7 @@ pub(crate) use ledger::{Hold, Ledger, Witness};
 pub(crate) use local_chunks::LocalChunks;
 pub(crate) use part::Part;
 pub(crate) use placement::Placement;
-pub use placement::{KEEPS, LABEL, PASSES};
+pub use placement::{KEEPS, LABEL, OFTEN_OFF, PASSES};
 pub(crate) use read::{lost, within};
 pub use refill::Refill;
 pub(crate) use throttle::Throttle;
@@ -119,11 +119,15 @@ impl Store {
         {
             tracing::warn!(%error, "this disk takes no chunks");
         }
+        let ledger = match options.is_often_off {
+            true => Ledger::often_off(realm.applied()),
+            false => Ledger::default(),
+        };
         Ok(Self {
             realm,
             tasks,
             local_chunks,
-            ledger: Ledger::default(),
+            ledger,
             counters: Arc::default(),
             puts: Arc::new(Semaphore::new(PUTS_MAX)),
             batches: Throttle::new(BATCHES_MAX),

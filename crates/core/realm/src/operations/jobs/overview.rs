@@ -2,6 +2,7 @@
 
 use super::{
     Queue,
+    poll::is_failing,
     survey::{Survey, Worker},
 };
 use crate::{Realm, operations::Nothing};
@@ -103,12 +104,17 @@ pub struct JobTroubles {
     pub stuck: Option<(u64, u64)>,
     /// Schedules whose last firing was refused.
     pub refused_schedules: u64,
+    /// Workers that fail each job of a type.
+    pub failing_workers: u64,
 }
 
 pub(super) fn troubles(queue: &Queue) -> Result<JobTroubles, Fault> {
     let counts = queue.tables().totals()?.counts.unwrap_or_default();
     let refused = queue.tables().schedules()?.into_iter().filter(|schedule| schedule.is_refused);
+    let mut workers = queue.tables().workers()?;
+    workers.retain(|it| !it.is_away(queue.now_us) && it.offer.as_ref().is_some_and(is_failing));
     Ok(JobTroubles {
+        failing_workers: workers.len() as u64,
         dead: counts.of(v1::JobState::Dead),
         stuck: if counts.of(v1::JobState::Queued) > 0 { oldest_stuck(queue)? } else { None },
         refused_schedules: refused.count() as u64,

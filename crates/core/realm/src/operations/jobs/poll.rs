@@ -46,6 +46,7 @@ struct Asked {
     worker: WorkerId,
     claim: v1::JobClaim,
     held: Vec<JobHeld>,
+    job: Option<u64>,
     seen: u64,
     ends: Instant,
 }
@@ -127,7 +128,8 @@ impl Polls {
 
 impl Asked {
     fn of(input: PollInput, context: &Context) -> Result<Self> {
-        let PollInput { worker, key, jobs_max, room, has_suspect, held, seen, wait_ms } = input;
+        let PollInput { worker, key, jobs_max, room, has_suspect, held, seen, wait_ms, job } =
+            input;
         for (field, size, most) in [
             ("bytes of worker", worker.len(), limits::NAME_BYTES_MAX),
             ("items of room", room.len(), limits::JOB_LIMITS_MAX),
@@ -148,7 +150,7 @@ impl Asked {
             ..Default::default()
         };
         let ends = Instant::now() + Duration::from_millis(wait_ms.min(POLL_WAIT_MS_MAX));
-        Ok(Self { worker: (key, worker), claim, held, seen, ends })
+        Ok(Self { worker: (key, worker), claim, held, job, seen, ends })
     }
 
     fn answer(&self, queue: &Queue, for_work: bool, for_held: bool) -> Result<Polled, Fault> {
@@ -168,6 +170,32 @@ impl Asked {
                 polled.over.push(held.id);
             }
         }
+        if let Some(spec) =
+            self.job.map(|id| tables.job(id)).transpose()?.flatten().and_then(|job| job.spec)
+        {
+            polled.has_other_worker = self.has_other_worker(queue, &spec)?;
+        }
         Ok(polled)
     }
+
+    fn has_other_worker(&self, queue: &Queue, spec: &v1::JobSpec) -> Result<bool, Fault> {
+        let (tables, (key, name)) = (queue.tables(), &self.worker);
+        for worker in tables.workers()? {
+            let Some(offer) = &worker.offer else { continue };
+            let is_other = worker.key != key.0 || offer.name != *name;
+            if is_other
+                && !worker.is_away(queue.now_us)
+                && !is_failing(offer)
+                && tables.misfit(&queue.grants, &worker, spec, queue.now_us)?.is_none()
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+/// Whether the worker says that it fails each job of a type.
+pub(super) fn is_failing(offer: &v1::JobOffer) -> bool {
+    offer.labels.iter().any(|label| label.name == jobs::FAILING)
 }

@@ -2,6 +2,7 @@
 //!
 //! The order of the steps makes this safe beside puts; `docs/internals/capsules.md` says why.
 
+pub(crate) mod passed_over;
 mod room;
 pub(super) mod witness;
 
@@ -117,8 +118,12 @@ impl Collector {
         let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
         for &member in placement.members.iter().filter(|member| **member != self.records.realm.me())
         {
-            let line = witness::call(&self.store, member).await;
-            others.push((member, line.map_err(silent(member))?));
+            match witness::call(&self.store, member).await {
+                Err(_) if placement.often_off.contains(&member) => {
+                    passed_over::note(&self.records, member).await?;
+                }
+                line => others.push((member, line.map_err(silent(member))?)),
+            }
         }
         let read = move |records: &Records, view: &View| recorded(records, view, &here);
         let Recorded { index, mut names, lists, owners } =
@@ -180,8 +185,8 @@ fn recorded(records: &Records, view: &View, here: &[(Part, u64)]) -> Result<Reco
 fn silent(member: u64) -> impl Fn(Error) -> Error {
     move |error| {
         Error::unavailable(format!(
-            "gc: member {member} does not say which chunks it needs ({}), so nothing was deleted; start it, or \
-             remove it from the realm",
+            "gc: member {member} does not say which chunks it needs ({}), so nothing was deleted; start it. If \
+             it is a learner that is often off, set node.often_off there",
             error.message
         ))
     }

@@ -1,6 +1,6 @@
 //! When a put may be acknowledged, and which member stands in for another one.
 
-use crate::{Layout, layout::Form};
+use crate::{Layout, layout::Form, store::Placement};
 use althing_protocol::{Error, Result};
 use std::collections::BTreeSet;
 
@@ -25,9 +25,9 @@ enum Need {
 }
 
 impl Goal {
-    pub(super) fn of_keepers(keepers: Vec<u64>) -> Self {
-        let need = Need::Copies(keepers.len() / 2 + 1);
-        let assignments = keepers.into_iter().map(|keeper| (keeper, Form::Copy)).collect();
+    pub(super) fn of_keepers(placement: &Placement, silent: &[u64]) -> Self {
+        let need = Need::Copies(placement.copies_needed(|member| silent.contains(&member)));
+        let assignments = placement.keepers.iter().map(|keeper| (*keeper, Form::Copy)).collect();
         Self { assignments, need, reserve: Vec::new() }
     }
 

@@ -2,9 +2,9 @@
 
 mod goal;
 
-use super::{Chunk, Part, Store, pulse::until, workers::compute};
+use super::{Chunk, Part, Placement, Store, pulse::until, workers::compute};
 use crate::{Layout, layout::Form};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Kind, Result};
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use goal::{Assignment, Goal};
@@ -12,7 +12,7 @@ use std::sync::Arc;
 use tokio::time::Instant;
 
 impl Store {
-    /// Returns once any one member may die without loss. Without a layout, a majority of the keepers is enough.
+    /// Returns once any one member may die without loss. Without a layout, see [`Placement::copies_needed`].
     /// A member that misses its parts fetches them later. A list of chunks is never cut into shards.
     pub(super) async fn spread(
         self: &Arc<Self>,
@@ -23,13 +23,13 @@ impl Store {
         let placement = self.placement()?;
         let goal = match layout {
             Some(layout) => Goal::of_layout(layout, is_list, &placement.willing)?,
-            None => Goal::of_keepers(placement.keepers),
+            None => self.goal_of_keepers(&placement).await,
         };
         let mut forms: Vec<_> = goal.assignments.iter().map(|(_, form)| *form).collect();
         forms.push(Form::Copy);
         forms.dedup();
         let bytes = chunks.iter().map(|chunk| chunk.bytes.len()).sum();
-        let batch = Batch {
+        let mut batch = Batch {
             store: self,
             parts: compute(bytes, move || chunks.iter().map(|it| it.parts(&forms)).collect())
                 .await?,
@@ -38,7 +38,24 @@ impl Store {
             flushed: Vec::new(),
             failed: Vec::new(),
         };
-        batch.reach(&goal).await
+        let reached = batch.reach(&goal).await;
+        if reached.is_err() && layout.is_none() {
+            // This batch may be the first to miss a keeper.
+            if self.goal_of_keepers(&placement).await.is_over(&batch.flushed, true) {
+                return Ok(());
+            }
+        }
+        reached
+    }
+
+    /// Asks the leader for the silent members only if one of them could change the goal.
+    async fn goal_of_keepers(&self, placement: &Placement) -> Goal {
+        let usual = placement.copies_needed(|_| false);
+        let mut silent = Vec::new();
+        if placement.copies_needed(|keeper| self.pulses.is_suspect(keeper)) < usual {
+            silent.extend(self.realm.silences().await.unwrap_or_default().into_keys());
+        }
+        Goal::of_keepers(placement, &silent)
     }
 }
 
@@ -54,7 +71,7 @@ struct Batch<'a> {
 }
 
 impl Batch<'_> {
-    async fn reach(mut self, goal: &Goal) -> Result<()> {
+    async fn reach(&mut self, goal: &Goal) -> Result<()> {
         goal.assignments.iter().for_each(|assignment| self.send(*assignment));
         let mut last = Error::conflict("no member keeps capsules; set capsules.keep = true on one");
         loop {
@@ -84,6 +101,9 @@ impl Batch<'_> {
                 Ok(()) => self.flushed.push(assignment),
                 Err(error) => {
                     self.failed.push(assignment.0);
+                    if error.kind == Kind::Unavailable {
+                        self.store.pulses.suspect(assignment.0);
+                    }
                     last = error;
                 }
             }

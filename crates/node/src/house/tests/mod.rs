@@ -1,6 +1,8 @@
 //! Houses and the words for them.
 #![allow(clippy::unwrap_used)]
 
+mod failures;
+
 use super::*;
 use crate::names::{of_machines, tests::member};
 use althing_realm::MemberNow;
@@ -21,10 +23,11 @@ fn well(voters: u64) -> Facts {
             is: is.into(),
             behind: Some(0),
             heard_ms_ago: Some(shown.id * 100),
+            reaches: Some((1..=voters).collect()),
             ..MemberNow::default()
         });
         let name = names[&shown.id].clone();
-        MemberFacts { shown, name, silent_since_us: None, unfit_since_us: None }
+        MemberFacts { shown, name, silent_since_us: None, unfit_since_us: None, is_owner: true }
     };
     Facts {
         name: "home".into(),
@@ -35,8 +38,14 @@ fn well(voters: u64) -> Facts {
         disk_free_bytes: Some(120 << 20),
         leader: Some(1),
         members: shown.into_iter().map(facts).collect(),
+        reports: (1..=voters).map(|id| (id, complete())).collect(),
         ..Facts::default()
     }
+}
+
+fn complete() -> survey::MemberReport {
+    let holding = althing_capsules::Holding { has_room: true, ..Default::default() };
+    survey::MemberReport { holding, duties: Vec::new(), needs: Vec::new() }
 }
 
 fn silence(facts: &mut Facts, id: usize, us: u64) {
@@ -71,7 +80,7 @@ fn told(change: impl FnOnce(&mut Facts), voters: u64) -> Vec<String> {
 fn a_house_that_is_well_needs_nobody() {
     for (voters, rest) in [
         (1, "One machine has everything. With three, one may fail, and nothing is lost."),
-        (2, "2 machines agree. Both are needed. With a third one, one may fail."),
+        (2, "2 machines agree. Both are needed."),
         (3, "3 machines agree. One of them may fail, and nothing is lost."),
         (5, "5 machines agree. Two of them may fail, and nothing is lost."),
     ] {
@@ -81,8 +90,7 @@ fn a_house_that_is_well_needs_nobody() {
 
 #[test]
 fn a_machine_that_is_away_has_a_time_and_a_consequence() {
-    let remedy =
-        "Start the machine. If it is gone for good, end its membership. [althing member remove 3]";
+    let remedy = "Start the machine. If it is gone for good, see first what depends on it. [althing status --without 3]";
     assert_eq!(
         told(|facts| silence(facts, 3, 2 * MINUTE_US), 3),
         [
@@ -117,13 +125,14 @@ fn without_a_quorum_that_comes_first() {
     assert_eq!(
         told[2],
         "no-leader: Nothing can be written. Of 3 machines that vote, one answers. Writes need 2. \
-         Start the machines that are away. If they are gone for good, stop this node and run \
-         `althing recover --alone`. [althing members]"
+         Start the machines that are away. If they run, all addresses may have changed: start this node \
+         with `--meet`, as `althing up --help` shows. If they are gone for good, stop this node, and see \
+         what `althing recover --alone --dry-run` would lose. [althing members]"
     );
     assert!(
         told[3].starts_with("member-2-away: desktop is away. ") && !told[3].contains("one more")
     );
-    assert!(told[3].ends_with("first make writes possible again. [-]"), "no removal is decided");
+    assert!(!told[3].contains("remove"), "no removal is decided");
 }
 
 #[test]
@@ -223,6 +232,7 @@ fn machines_say_what_they_do() {
     unfit(&mut facts, 3, "its clock is wrong", 0);
     facts.members[3].shown.live.as_mut().unwrap().behind = Some(48_000);
     facts.members[4].shown.role = "learner".into();
+    facts.members[4].shown.live.as_mut().unwrap().is = "learner".into();
     let house = House::of(&facts);
     let says = house.machines.iter().map(|machine| (machine.state, machine.says.as_str()));
     let expected = [

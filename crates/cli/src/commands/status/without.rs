@@ -1,0 +1,86 @@
+//! `althing status --without`, and the same answer for the commands that take a machine out.
+
+use crate::prelude::*;
+use althing_node::{
+    api::{HOUSE_SHOW, HOUSE_WITHOUT, WithoutInput},
+    outputs::house::{Effect, EffectKind, Outlook, State},
+};
+
+pub(super) async fn run(context: &Context, machines: Vec<String>) -> Outcome {
+    let remote = context.remote().await?;
+    let outlook = remote.answer(HOUSE_WITHOUT, &WithoutInput { machines }).await?;
+    let house = remote.send(HOUSE_SHOW, &Nothing {}).await?;
+    let away = house.machines.iter().filter(|machine| machine.state == State::Away);
+    let away = Vec::from_iter(away.map(|machine| machine.id));
+    context.out.show(&outlook, || shown(&outlook, &away))
+}
+
+/// Offers a removal only for one machine that is `away`, and only if that loses nothing.
+fn shown(outlook: &Outlook, away: &[u64]) -> String {
+    let Outlook { members, names, effects } = outlook;
+    let names = printable(&names.join(" and ")).into_owned();
+    let mut text = match effects[..] {
+        [] => format!("Without {names}, everything goes on, and nothing is lost."),
+        _ => format!("Without {names}:{}", lines(effects)),
+    };
+    let is_harmless = |it: &Effect| it.kind == EffectKind::Stops && it.part != Effect::WRITES;
+    match members[..] {
+        [id] if away.contains(&id) && effects.iter().any(Effect::loses_files) => {
+            text += "\n\nKeep its disk, and do not remove it. Start it again if you can.";
+        }
+        [id] if away.contains(&id) && effects.iter().all(is_harmless) => {
+            text += &format!("\n\nIf it is gone for good: althing member remove {id}");
+        }
+        _ => {}
+    }
+    text
+}
+
+/// A line for each effect. Each begins with a line break.
+pub(crate) fn lines(effects: &[Effect]) -> String {
+    let line = |effect: &Effect| {
+        let unknown = if effect.kind == EffectKind::Unknown { "unknown: " } else { "" };
+        format!("\n- {unknown}{}", printable(&effect.text))
+    };
+    effects.iter().map(line).collect()
+}
+
+/// The effects of the loss of `member` that a change of the voters does not mend. None if the node is too old to tell,
+/// or if the caller may not see the house.
+pub(crate) async fn lasting_effects(remote: &Remote, member: u64) -> Result<Option<Vec<Effect>>> {
+    let input = WithoutInput { machines: vec![member.to_string()] };
+    let unanswered = [Kind::NotFound, Kind::Denied, Kind::Conflict];
+    let outlook = none_if(&unanswered, remote.send(HOUSE_WITHOUT, &input).await)?;
+    let lasts = |effect: &Effect| ![Effect::WRITES, Effect::PUTS].contains(&effect.part.as_str());
+    Ok(outlook.map(|outlook| outlook.effects.into_iter().filter(lasts).collect()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_removal_is_offered_only_for_a_machine_that_is_away_and_takes_nothing_with_it() {
+        let offers = |effect: Option<(EffectKind, &str)>, away: &[u64]| {
+            let effect = effect.map(|(kind, part)| Effect {
+                kind,
+                part: part.into(),
+                text: "".into(),
+                files: None,
+            });
+            let (members, names) = (vec![3], vec!["nas".into()]);
+            let outlook = Outlook { members, names, effects: Vec::from_iter(effect) };
+            shown(&outlook, away).contains("althing member remove 3")
+        };
+        assert!(offers(None, &[3]) && offers(Some((EffectKind::Stops, "backup")), &[3]));
+        assert!(!offers(None, &[2]));
+        for effect in [
+            (EffectKind::Lost, Effect::FILES),
+            (EffectKind::AtRisk, Effect::FILES),
+            (EffectKind::Stops, Effect::WRITES),
+            (EffectKind::Unknown, "members"),
+        ] {
+            assert!(!offers(Some(effect), &[3]), "{effect:?}");
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! A machine with the only copy of the files goes away.
+
+use super::{MAY_FAIL, NO_COPIES, copy, needs, until_status_says};
+use crate::capsules::{HttpClients as _, noise};
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_only_keeper_is_named_is_not_removed_by_mistake_and_its_disk_brings_the_files_back() {
+    let pi = || Machine::new(&[NO_COPIES]);
+    let mut cluster = Cluster::on(vec![Machine::new(&["node.labels.name=nas"]), pi(), pi()]).await;
+    let photo = noise(1, 300_000);
+    cluster.machines[1].http().put("/photo", &photo).ok();
+    let said = until_status_says(&cluster.machines[1], "Without nas, one file is lost.").await;
+    assert!(said.contains("Only nas keeps files") && !said.contains(MAY_FAIL), "{said}");
+    let user = &cluster.machines[1].user;
+    assert!(user.run(&["doctor"]).out.contains("capsules-single"));
+    assert!(user.says(&["status", "--without", "NAS"]).contains("- one file is lost"));
+    assert_eq!(user.fails(&["status", "--without", "attic"]).1, "not-found");
+
+    cluster.machines[0].kill();
+    let said = until_status_says(&cluster.machines[1], "Capsules cannot be read").await;
+    assert!(said.contains("nas is away") && !said.contains("member remove"), "{said}");
+    cluster.agree_on_leader().await;
+    let user = &cluster.machines[1].user;
+    assert!(
+        user.says(&["status", "--without", "1"]).contains("Keep its disk, and do not remove it.")
+    );
+    assert!(user.says(&["member", "remove", "nas", "--dry-run"]).contains("one file is lost"));
+    let (_, kind, refusal) = user.fails(&["member", "remove", "1", "--yes"]);
+    assert!(kind == "conflict" && refusal.contains("--lose-files"), "{refusal}");
+
+    // A new keeper has none of the files, and the house must go on saying so.
+    cluster.machines[2].terminate();
+    cluster.machines[2].set("capsules.keep=true");
+    cluster.machines[2].start().await;
+    let user = &cluster.machines[1].user;
+    until("the new keeper has tried", async || {
+        user.run(&["status", "--without", "nas"]).out.contains("one file may be lost")
+    })
+    .await;
+    until_status_says(&cluster.machines[1], "One file cannot be read now.").await;
+    assert_eq!(user.fails(&["member", "remove", "1", "--yes"]).1, "conflict");
+    user.says(&["member", "remove", "1", "--yes", "--lose-files"]);
+    let said =
+        until_status_says(&cluster.machines[1], "If a former member had them, keep its disk").await;
+    assert!(!said.contains("nothing is lost"), "{said}");
+
+    cluster.machines[0].start().await;
+    let said = until_status_says(&cluster.machines[0], "The other machines refuse this one").await;
+    assert!(said.contains("keep this disk") && !said.contains("recover --alone"), "{said}");
+    cluster.machines[0].terminate();
+
+    let new = cluster.add(Machine::new(&[])).await;
+    let [old, new] = [0, new].map(|place| cluster.machines[place].data().join("capsules"));
+    std::fs::create_dir_all(&new).unwrap();
+    copy(&old.join("chunks"), &new.join("chunks"));
+    let http = cluster.machines[1].http();
+    until("the photo is back", async || http.get("/photo").success().as_ref() == Some(&photo))
+        .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cloned_card_is_told_that_it_is_a_copy() {
+    let mut cluster = Cluster::of(3).await;
+    let mut clone = Machine::new(&[]);
+    cluster.machines[2].terminate();
+    copy(&cluster.machines[2].data(), &clone.data());
+    cluster.machines[2].start().await;
+    until_status_says(&cluster.machines[2], MAY_FAIL).await;
+    clone.start().await;
+    let said = until_status_says(&clone, "was a data directory copied?").await;
+    assert!(needs(&clone).len() == 1 && !said.contains("recover --alone"), "{said}");
+}

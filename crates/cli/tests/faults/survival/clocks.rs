@@ -1,0 +1,61 @@
+//! One clock leaps ahead, and no majority can tell that it is wrong.
+
+use super::until_status_says;
+use crate::{
+    capsules::{HttpClients as _, noise},
+    jobs::clocks::Clock,
+};
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
+
+const FORTY_DAYS: i64 = 40 * 86_400;
+
+fn is_in_trash(machine: &Machine) -> bool {
+    machine.user.says(&["capsule", "list", "--deleted"]).contains("/photo")
+}
+
+async fn delete_a_photo(machine: &Machine) {
+    machine.http().put("/photo", &noise(1, 100_000)).ok();
+    machine.user.says(&["capsule", "rm", "/photo"]);
+    until("the trash has the photo", async || is_in_trash(machine)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leap_that_no_other_voter_shares_stays_out_of_the_log() {
+    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
+    let clock = Clock::of(&mut machines[0]);
+    let mut cluster = Cluster::on(machines).await;
+    cluster.hand_over(0).await;
+    delete_a_photo(&cluster.machines[0]).await;
+    cluster.machines[2].terminate();
+
+    clock.shift(FORTY_DAYS);
+    let leader = &cluster.machines[0];
+    leader.user.says(&["kv", "put", "/during", "the leap"]);
+    // A collection first ends the time in the trash. Then it fails, because a member is off.
+    leader.user.run(&["capsule", "gc"]);
+    until_status_says(&cluster.machines[1], "the realm cannot tell which one is right").await;
+    assert_eq!(cluster.machines[1].number("clock_ahead_us").await, 0);
+    clock.shift(0);
+    assert!(is_in_trash(&cluster.machines[1]));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lone_machine_keeps_its_trash_until_a_person_accepts_the_leap() {
+    let mut machine = Machine::new(&[]);
+    let clock = Clock::of(&mut machine);
+    machine.start().await;
+    delete_a_photo(&machine).await;
+    let freed_bytes = |machine: &Machine| {
+        machine.user.says(&["kv", "put", "/after", "the leap"]);
+        machine.http().sum("action:capsule.gc.v1", "freed_bytes")
+    };
+    clock.shift(FORTY_DAYS);
+    assert!(freed_bytes(&machine) == 0 && is_in_trash(&machine));
+    machine.kill();
+    machine.start().await;
+    assert!(freed_bytes(&machine) == 0 && is_in_trash(&machine), "a restart confirms nothing");
+
+    machine.user.says(&["doctor", "--accept-clock"]);
+    assert!(freed_bytes(&machine) > 0 && !is_in_trash(&machine));
+}

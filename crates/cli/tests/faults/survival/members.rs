@@ -1,0 +1,91 @@
+//! Members as they are: a pair, a laptop, an old card, a full disk.
+
+use super::{FULL, MAY_FAIL, NO_COPIES, OFTEN_OFF, needs, roll_back, until_status_says};
+use crate::capsules::{HttpClients as _, noise};
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
+use std::{fs::File, io::Write as _, process::Command, thread};
+
+const MIB: usize = 1 << 20;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_voter_on_an_old_card_catches_up_under_the_same_leader_and_votes() {
+    let mut cluster = Cluster::of(3).await;
+    cluster.hand_over(0).await;
+    roll_back(&mut cluster.machines[2], |machine| {
+        machine.user.says(&["kv", "put", "/lost", "with the card"]);
+        machine.user.says(&["kv", "get", "/lost"]);
+    })
+    .await;
+    cluster.agree().await;
+    cluster.machines[1].kill();
+    cluster.machines[2].user.says(&["kv", "put", "/after", "1"]);
+    assert_eq!(cluster.machines[2].user.says(&["kv", "get", "/lost"]), "with the card");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn of_two_keepers_one_takes_a_put_alone_and_the_other_copies_it_later() {
+    let mut cluster = Cluster::of(1).await;
+    cluster.add_as("learner", Machine::new(&[])).await;
+    let (http, photo) = (cluster.machines[0].http(), noise(2, 100_000));
+    http.put("/before", &noise(1, 100_000)).ok();
+    cluster.machines[1].terminate();
+    until_status_says(&cluster.machines[0], "is away").await;
+    http.put("/meanwhile", &photo).ok();
+    let outlook = cluster.machines[0].user.says(&["status", "--without", "1"]);
+    assert!(outlook.contains("files may be lost"), "{outlook}");
+
+    cluster.machines[1].start().await;
+    http.settle().await;
+    cluster.machines[0].kill();
+    assert!(cluster.machines[1].http().get("/meanwhile?read=local").ok() == photo);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_machine_names_a_full_keeper_and_what_the_next_failure_stops() {
+    let full = Machine::new(&[FULL, "node.labels.name=attic"]);
+    let cluster = Cluster::on(vec![Machine::new(&[]), Machine::new(&[]), full]).await;
+    cluster.machines[0].http().put("/photo", &noise(1, 100_000)).ok();
+    until_status_says(&cluster.machines[1], "no file can be stored").await;
+    let said =
+        until_status_says(&cluster.machines[1], "At attic: This machine takes no more").await;
+    assert!(!said.contains("Nothing needs you") && !said.contains(MAY_FAIL), "{said}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_sleeping_laptop_blocks_no_collection_and_acknowledges_no_put_that_one_has_broken() {
+    let mut cluster = Cluster::of(1).await;
+    cluster.add_as("learner", Machine::new(&[NO_COPIES, OFTEN_OFF])).await;
+    let [home, laptop] = [0, 1].map(|place| cluster.machines[place].http());
+    laptop.put("/old", &noise(1, MIB)).ok();
+    home.remove("/old");
+
+    // The lid closes in the middle of an upload.
+    let (pipe, film) = (cluster.machines[1].user.path("pipe"), noise(2, 10 * MIB));
+    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    let upload = {
+        let (laptop, pipe) = (laptop.clone(), pipe.clone());
+        thread::spawn(move || laptop.capsule("/film", &["--upload-file", pipe.to_str().unwrap()]))
+    };
+    let mut sender = File::create(pipe).unwrap();
+    sender.write_all(&film[..9 * MIB]).unwrap();
+    let home_machine = &cluster.machines[0];
+    until("a part of the film is stored", async || home_machine.stored() > 3 * MIB).await;
+    cluster.machines[1].pause();
+    until("the laptop is off", async || {
+        cluster.machines[0].user.json(&["status"])["house"]["machines"][1]["says"] == "off"
+    })
+    .await;
+    assert_eq!(needs(&cluster.machines[0]), Vec::<serde_json::Value>::new());
+    assert!(home.gc() > 3 * MIB as u64);
+
+    cluster.machines[1].resume();
+    // The node may give up before it has read the rest.
+    let _ = sender.write_all(&film[9 * MIB..]);
+    drop(sender);
+    upload.join().unwrap().refused(503, "");
+    home.get("/film").refused(404, "does not exist");
+    until("the laptop stores the film", async || laptop.put("/film", &film).success().is_some())
+        .await;
+    assert!(home.get("/film").ok() == film);
+}

@@ -1,0 +1,53 @@
+//! Keeps the commands that wait for apply out of memory.
+//!
+//! The engine reads all committed entries ahead of apply, whatever their size. A node that catches up would hold its
+//! whole backlog. So the engine gets such entries without their commands, and apply reads each again in its turn.
+
+use super::{Store, adapter::READ_BYTES_MAX};
+use crate::types::{Command, Entry, Payload};
+use bytes::Bytes;
+use openraft::AsyncRuntime;
+use std::{collections::VecDeque, io};
+
+/// The engine reads so many entries ahead. It takes a longer range only as a whole.
+const AHEAD_ENTRIES_MAX: u64 = 1_024;
+/// A smaller command stays in its entry, so that a usual write is read once.
+const CARRIED_BYTES_MAX: usize = 4 << 10;
+
+/// `entry` as the engine may keep it, in a range of `count` entries.
+pub(super) fn for_backlog(mut entry: Entry, count: u64) -> Entry {
+    if let Payload::Normal(Command(bytes)) = &mut entry.payload
+        && (count > AHEAD_ENTRIES_MAX || bytes.len() > CARRIED_BYTES_MAX)
+    {
+        *bytes = Bytes::new();
+    }
+    entry
+}
+
+/// Gives the entries of one committed range their commands back, in the order of the log.
+pub(crate) struct Refill {
+    store: Store,
+    piece: VecDeque<Entry>,
+}
+
+impl Refill {
+    pub(crate) fn new(store: Store) -> Self {
+        Self { store, piece: VecDeque::new() }
+    }
+
+    /// A command that really is empty is read again too, which does no harm.
+    pub(crate) async fn whole<T: AsyncRuntime>(&mut self, entry: Entry) -> io::Result<Entry> {
+        if !matches!(&entry.payload, Payload::Normal(Command(bytes)) if bytes.is_empty()) {
+            return Ok(entry);
+        }
+        let index = entry.log_id.index;
+        let passed = self.piece.partition_point(|read| read.log_id.index < index);
+        self.piece.drain(..passed);
+        if self.piece.is_empty() {
+            let range = index..index + AHEAD_ENTRIES_MAX;
+            self.piece = self.store.fetch::<T>(range, READ_BYTES_MAX).await?.into();
+        }
+        let read = self.piece.pop_front().filter(|read| read.log_id == entry.log_id);
+        read.ok_or_else(|| io::Error::other(format!("entry {index} is no longer in the log")))
+    }
+}

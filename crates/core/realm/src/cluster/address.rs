@@ -1,0 +1,73 @@
+//! The address at which the other members reach this node.
+//!
+//! A node that listens on all addresses of its machine tells the one that the machine has now. So it follows DHCP.
+
+use super::Cluster;
+use crate::Realm;
+use althing_protocol::{Error, Result};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
+
+/// Reserved for documentation, so only the default route leads there.
+const ANYWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)), 9);
+
+impl Realm {
+    /// Begins to listen for other nodes at `address`, unless this node listens already. Gives the address in force.
+    ///
+    /// # Errors
+    /// `unavailable` when the address cannot be listened on; `conflict` on a node that meets no other.
+    pub async fn listen_for_members(&self, address: SocketAddr) -> Result<SocketAddr> {
+        let peers = self.core.cluster.links.peers().ok_or_else(|| {
+            Error::conflict("node: is no member, so no machine can join it; ask a member")
+        })?;
+        peers.listen(address).await
+    }
+}
+
+impl Cluster {
+    /// Where others reach this node; empty if they cannot.
+    pub(crate) fn address(&self) -> String {
+        let Some(identity) = &self.identity else { return String::new() };
+        let Some(bound) = self.links.peers().and_then(|peers| peers.local_addr()) else {
+            return identity.address.clone();
+        };
+        let is_open = identity.address.is_empty() || is_any_host(&identity.address);
+        match identity.address.strip_suffix(":0") {
+            _ if is_open && bound.ip().is_unspecified() => {
+                SocketAddr::new(self.present_ip(bound.is_ipv6()), bound.port()).to_string()
+            }
+            Some(host) => format!("{host}:{}", bound.port()),
+            None => identity.address.clone(),
+        }
+    }
+
+    /// This machine's address on the way to another member, else on the default route, else on any interface.
+    fn present_ip(&self, takes_ipv6: bool) -> IpAddr {
+        let directory = self.links.directory();
+        let others = directory.current().filter(|member| member.id != self.me);
+        let others = others.filter_map(|member| member.address.parse::<SocketAddr>().ok());
+        let routed = others.filter(|to| to.is_ipv4() || takes_ipv6).chain([ANYWHERE]);
+        let of_interface = || {
+            let all = if_addrs::get_if_addrs().ok()?;
+            all.iter().map(if_addrs::Interface::ip).find(|ip| ip.is_ipv4() && !ip.is_loopback())
+        };
+        let mut sources = routed.filter_map(source_towards);
+        let found = sources.find(|ip| !ip.is_loopback()).or_else(of_interface);
+        found.unwrap_or(Ipv4Addr::LOCALHOST.into())
+    }
+}
+
+/// Whether only a node that listens can say what `address` stands for.
+pub(super) fn is_provisional(address: &str) -> bool {
+    address.ends_with(":0") || is_any_host(address)
+}
+
+fn is_any_host(address: &str) -> bool {
+    address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified())
+}
+
+/// Asks the system's table of routes. No packet is sent.
+fn source_towards(to: SocketAddr) -> Option<IpAddr> {
+    let socket = UdpSocket::bind(if to.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" }).ok()?;
+    socket.connect(to).ok()?;
+    Some(socket.local_addr().ok()?.ip())
+}

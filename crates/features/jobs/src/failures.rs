@@ -1,0 +1,134 @@
+//! The failures of this worker, by job type. A broken worker fails at once and is free again first, so it would use up
+//! the attempts of jobs that another worker can do.
+//!
+//! So it hands back a job whose last attempt has failed here, and after several failures in a row it rests between
+//! jobs of that type. It does neither unless another worker fits the job: then the jobs are the likely cause.
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    time::Duration,
+};
+use tokio::time::Instant;
+
+/// So many failures in a row make a worker a failing one.
+const STREAK_MIN: u32 = 3;
+const REST_FIRST: Duration = Duration::from_secs(1);
+const REST_MAX: Duration = Duration::from_secs(60);
+/// Somebody may have mended the worker while no job came.
+const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
+/// The failed attempts that are remembered, and the types. Each type takes one of the limits of a claim.
+const ATTEMPTS_MAX: usize = 1_024;
+const TYPES_MAX: usize = 8;
+
+#[derive(Default)]
+pub(crate) struct Failures {
+    attempts: VecDeque<Failed>,
+    types: BTreeMap<String, Streak>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Failed {
+    pub(crate) job: u64,
+    pub(crate) attempt: u32,
+}
+
+struct Streak {
+    failures: u32,
+    rests: u32,
+    rests_until: Instant,
+}
+
+impl Streak {
+    fn is_failing(&self) -> bool {
+        self.failures >= STREAK_MIN && self.rests_until.elapsed() < FORGOTTEN_AFTER
+    }
+
+    fn rest(&mut self) {
+        let now = Instant::now();
+        // Attempts that ran side by side share one rest.
+        if self.rests_until <= now {
+            self.rests_until = now + REST_MAX.min(REST_FIRST * (1 << self.rests.min(8)));
+            self.rests += 1;
+        }
+    }
+}
+
+impl Failures {
+    pub(crate) fn succeeded(&mut self, job_type: &str) {
+        self.types.remove(job_type);
+    }
+
+    /// Notes an attempt that has failed here, although another worker fits the job.
+    pub(crate) fn failed(&mut self, job_type: &str, attempt: Failed) {
+        if self.attempts.len() == ATTEMPTS_MAX {
+            self.attempts.pop_front();
+        }
+        self.attempts.push_back(attempt);
+        self.types.retain(|_, streak| streak.rests_until.elapsed() < FORGOTTEN_AFTER);
+        if self.types.len() < TYPES_MAX || self.types.contains_key(job_type) {
+            let new = Streak { failures: 0, rests: 0, rests_until: Instant::now() };
+            let streak = self.types.entry(job_type.to_owned()).or_insert(new);
+            streak.failures += 1;
+            if streak.is_failing() {
+                streak.rest();
+            }
+        }
+    }
+
+    pub(crate) fn has_failed(&self, attempt: Failed) -> bool {
+        self.attempts.contains(&attempt)
+    }
+
+    /// The worker hands back the job of `attempt`, and rests so that another worker gets it. Only a failing worker
+    /// does so again: the other worker may be dead, and not count as away yet.
+    pub(crate) fn handed_back(&mut self, job_type: &str, attempt: Failed) {
+        let streak = self.types.get_mut(job_type);
+        if !streak.as_ref().is_some_and(|streak| streak.is_failing()) {
+            self.attempts.retain(|failed| *failed != attempt);
+        }
+        streak.into_iter().for_each(Streak::rest);
+    }
+
+    /// The types of which the worker may run only so many jobs now.
+    pub(crate) fn limits(&self) -> impl Iterator<Item = (&str, u32)> {
+        let now = Instant::now();
+        self.types.iter().filter_map(move |(name, streak)| match streak.rests_until > now {
+            true => Some((name.as_str(), 0)),
+            false => streak.is_failing().then_some((name.as_str(), 1)),
+        })
+    }
+
+    /// The end of the next rest.
+    pub(crate) fn next_change(&self) -> Option<Instant> {
+        let ends = self.types.values().map(|streak| streak.rests_until);
+        ends.filter(|end| *end > Instant::now()).min()
+    }
+
+    /// A type of which the worker fails each job.
+    pub(crate) fn failing_type(&self) -> Option<String> {
+        self.types.iter().find(|(_, streak)| streak.is_failing()).map(|(name, _)| name.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn three_failures_in_a_row_slow_one_type_until_a_job_succeeds() {
+        let mut failures = Failures::default();
+        let first = |job| Failed { job, attempt: 1 };
+        (1..STREAK_MIN).for_each(|job| failures.failed("scan", first(job.into())));
+        assert_eq!((failures.limits().count(), failures.failing_type()), (0, None));
+        failures.failed("scan", first(9));
+        assert_eq!(Vec::from_iter(failures.limits()), [("scan", 0)]);
+        assert_eq!(failures.failing_type().as_deref(), Some("scan"));
+        failures.handed_back("scan", first(9));
+        assert!(failures.has_failed(first(9)), "it hands the job back each time");
+
+        failures.succeeded("scan");
+        assert_eq!((failures.limits().count(), failures.failing_type()), (0, None));
+        failures.handed_back("scan", first(9));
+        assert!(!failures.has_failed(first(9)), "a sound worker hands it back once");
+    }
+}

@@ -1,0 +1,315 @@
+//! What the capsules would be without some members. It goes by the shapes of the census, so it costs as little for a
+//! million capsules as for ten.
+
+use super::{Fleet, census::Shape, fleet::spare};
+use crate::{Capsules, Layout, limits::COPIES_MAX, store::Placement};
+use althing_protocol::Result;
+use althing_realm::{Freshness, blocking_with};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// One member's word on its own store.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Holding {
+    /// The capsules of which it may lack a part that it should have.
+    pub lacking: u64,
+    /// Those of them for which the members that answered had too little at the last try.
+    pub unobtainable: u64,
+    /// Capsules in which it has found a chunk that no member has.
+    pub damaged: u64,
+    /// Whether it takes new chunks.
+    pub has_room: bool,
+}
+
+/// The layouts of all capsules at one moment.
+#[derive(Clone, Debug, Default)]
+pub struct Redundancy {
+    fleet: Fleet,
+    /// The number of capsules with each shape.
+    shapes: Vec<(Arc<Shape>, u64)>,
+}
+
+/// The capsules without some members. Those in the trash count too.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Exposure {
+    /// Capsules that no other member can have.
+    pub lost: u64,
+    /// At most so many more may be lost: the other members that should have them are silent, or lack parts.
+    pub at_risk: u64,
+    /// Capsules that the members which answer cannot give, the lost ones included.
+    pub unreadable: u64,
+    /// Those of them that no member can give, even if all answer.
+    pub damaged: u64,
+    /// Whether too few keepers with room answer for a put.
+    pub refuses_puts: bool,
+    /// The same, for one of the layouts that placement programs have chosen.
+    pub refuses_placed_puts: bool,
+}
+
+impl Capsules {
+    /// The layouts of all capsules, as this node knows them.
+    pub async fn redundancy(self: &Arc<Self>) -> Result<Redundancy> {
+        if self.realm.observes() {
+            return Ok(Redundancy::default());
+        }
+        let read = self.look(Freshness::Local, |this, view| {
+            let fleet = this.records.fleet(view)?;
+            let tally = &this.records.index().census.tally;
+            let shapes = tally.iter().map(|(shape, count)| (Arc::clone(shape), *count)).collect();
+            Ok(Redundancy { fleet, shapes })
+        });
+        read.await
+    }
+
+    /// The state of this node's store, once the node has noted the capsules up to entry `index`.
+    pub async fn holding(self: &Arc<Self>, index: u64) -> Result<Holding> {
+        let backlog = self.care.repair_backlog(index).await?;
+        blocking_with(self, move |this| {
+            let chunks = &this.store.local_chunks;
+            let is_mounted = chunks.check_is_mounted().is_ok();
+            Ok(Holding {
+                lacking: if is_mounted { backlog.to_check + backlog.to_obtain } else { u64::MAX },
+                unobtainable: backlog.unreadable.count(),
+                damaged: backlog.damaged.count(),
+                has_room: is_mounted && !chunks.is_full(),
+            })
+        })
+        .await
+    }
+}
+
+impl Redundancy {
+    /// The member that has the only copy of the capsules without a layout, if there are such capsules.
+    pub fn sole_keeper(&self) -> Option<u64> {
+        let [keeper] = self.fleet.willing[..] else { return None };
+        self.shapes.iter().any(|(shape, _)| shape.layout.is_none()).then_some(keeper)
+    }
+
+    /// The capsules if the `absent` members never came back. `answering` has the members that answer now, each with
+    /// its word if it has given one.
+    pub fn without(
+        &self,
+        absent: &BTreeSet<u64>,
+        answering: &BTreeMap<u64, Option<Holding>>,
+    ) -> Exposure {
+        let case = Case { fleet: &self.fleet, absent, answering };
+        let mut exposure = Exposure::default();
+        for (shape, count) in &self.shapes {
+            case.add(shape, *count, &mut exposure);
+        }
+        case.correct_by_repair(&mut exposure);
+
+        let Fleet { members, willing, often_off, .. } = self.fleet.clone();
+        let keepers = willing[..willing.len().min(COPIES_MAX)].to_vec();
+        let placement = Placement { keepers, willing, members, often_off };
+        // Before any member has reported its label, there is nothing to judge.
+        exposure.refuses_puts = !placement.members.is_empty()
+            && case.takers(&placement.keepers) < placement.copies_needed(|id| !case.answers(id));
+        let mut layouts = self.shapes.iter().filter_map(|(shape, _)| shape.layout.as_ref());
+        exposure.refuses_placed_puts = layouts.any(|layout| case.refuses_puts_like(layout));
+        exposure
+    }
+}
+
+/// The members of [`Redundancy::without`].
+struct Case<'a> {
+    fleet: &'a Fleet,
+    absent: &'a BTreeSet<u64>,
+    answering: &'a BTreeMap<u64, Option<Holding>>,
+}
+
+impl Case<'_> {
+    /// Adds `count` capsules with `shape` to `exposure`.
+    fn add(&self, shape: &Shape, count: u64, exposure: &mut Exposure) {
+        let in_force = Vec::from_iter(sources(shape).map(|layout| self.fleet.resolve(layout)));
+        let possible = Vec::from_iter(sources(shape).map(|layout| self.widest(layout)));
+        let holders = || possible.iter().flat_map(|layout| layout.members.iter().copied());
+        let is_readable = suffice(&in_force, |id| self.answers(id));
+        if !is_readable {
+            exposure.unreadable += count;
+        }
+        // During a put, any member that keeps chunks may have stood in for one of the layout.
+        let mut concerned = holders().chain(self.fleet.willing.iter().copied());
+        let is_lost_already = !suffice(&possible, |id| self.is_member(id));
+        if is_lost_already || !concerned.any(|id| self.absent.contains(&id)) {
+            return;
+        }
+        if !suffice(&possible, |id| self.stays(id)) {
+            // The parts that the layout's members say they lack may lie with such a stand-in.
+            let words = holders().filter(|_| shape.layout.is_some());
+            let gaps = words.filter_map(|id| self.holding(id)).map(|holding| holding.lacking);
+            let gaps = gaps.fold(0, u64::saturating_add).min(count);
+            exposure.lost += count - gaps;
+            exposure.at_risk += gaps;
+        } else if !is_readable {
+            exposure.at_risk += count;
+        } else if !suffice(&in_force, |id| self.answers(id) && self.lacking(id) == 0) {
+            let gaps = holders().filter(|id| self.answers(*id)).map(|id| self.lacking(id));
+            exposure.at_risk += gaps.fold(0, u64::saturating_add).min(count);
+        }
+    }
+
+    /// A layout says only where a capsule should be. A member that has tried to fetch it knows better.
+    fn correct_by_repair(&self, exposure: &mut Exposure) {
+        let words = || self.answering.values().flatten();
+        exposure.damaged = words().map(|word| word.damaged).max().unwrap_or(0);
+        let mut missing = exposure.damaged;
+        if self.fleet.members.iter().any(|id| !self.answering.contains_key(id)) {
+            missing = words().map(|word| word.unobtainable).fold(missing, u64::max);
+        }
+        exposure.unreadable = exposure.unreadable.max(missing);
+        if self.absent.iter().all(|id| self.answering.contains_key(id)) {
+            // Members that answer cannot take with them what none of them has.
+            let of_lost = missing.min(exposure.lost);
+            exposure.lost -= of_lost;
+            exposure.at_risk = exposure.at_risk.saturating_sub(missing - of_lost);
+        }
+    }
+
+    /// Whether a put fails for which the placement program decides as it did for `layout`.
+    fn refuses_puts_like(&self, layout: &Layout) -> bool {
+        let willing = &self.fleet.willing;
+        // A decision that too few members have room for gives way to the default.
+        let is_followed =
+            willing.iter().filter(|id| self.has_room(**id)).count() >= layout.members.len();
+        is_followed && self.takers(willing) < takers_needed(layout)
+    }
+
+    /// How many of `members` can take a put.
+    fn takers(&self, members: &[u64]) -> usize {
+        members.iter().filter(|id| self.answers(**id) && self.has_room(**id)).count()
+    }
+
+    fn is_member(&self, id: u64) -> bool {
+        self.fleet.members.contains(&id)
+    }
+
+    fn stays(&self, id: u64) -> bool {
+        self.is_member(id) && !self.absent.contains(&id)
+    }
+
+    fn answers(&self, id: u64) -> bool {
+        self.stays(id) && self.answering.contains_key(&id)
+    }
+
+    fn holding(&self, id: u64) -> Option<Holding> {
+        self.answering.get(&id).copied().flatten()
+    }
+
+    /// A member that has given no word may lack everything.
+    fn lacking(&self, id: u64) -> u64 {
+        self.holding(id).map_or(u64::MAX, |holding| holding.lacking)
+    }
+
+    fn has_room(&self, id: u64) -> bool {
+        self.holding(id).is_none_or(|holding| holding.has_room)
+    }
+
+    /// `layout`, or for the default all members that are or may have been keepers.
+    fn widest(&self, layout: Option<&Layout>) -> Layout {
+        layout.cloned().unwrap_or(Layout { stripe: None, members: self.fleet.willing.clone() })
+    }
+}
+
+/// The layouts that may give the capsules with `shape`: during a move, the old one too. None is the default.
+fn sources(shape: &Shape) -> impl Iterator<Item = Option<&Layout>> {
+    let before = shape.moving_from.iter().map(|source| source.layout.as_ref());
+    before.chain([shape.layout.as_ref()])
+}
+
+/// Whether the members that pass `gives` are enough for one of `layouts`.
+fn suffice(layouts: &[Layout], gives: impl Fn(u64) -> bool) -> bool {
+    layouts.iter().any(|layout| spare(layout, &gives) >= 0)
+}
+
+/// The fewest members that can take a put with `layout`. Whole copies on two members stand in for shards.
+fn takers_needed(layout: &Layout) -> usize {
+    if layout.stripe.is_some() { 2 } else { layout.members.len() / 2 + 1 }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Stripe, care::Row};
+
+    const WHOLE: Holding = Holding { lacking: 0, unobtainable: 0, damaged: 0, has_room: true };
+
+    /// Ten capsules with `layout`, in a realm of these `keepers`.
+    fn ten(keepers: &[u64], layout: Option<Layout>) -> Redundancy {
+        let shape = Shape { layout, ..Shape::of(&Row::default()) };
+        Redundancy { fleet: Fleet::of(keepers, &[]), shapes: vec![(Arc::new(shape), 10)] }
+    }
+
+    fn whole(members: &[u64]) -> BTreeMap<u64, Option<Holding>> {
+        members.iter().map(|id| (*id, Some(WHOLE))).collect()
+    }
+
+    #[test]
+    fn the_only_keeper_takes_all_capsules_with_it() {
+        let (capsules, all) = (ten(&[1], None), whole(&[1, 2, 3]));
+        let lost = Exposure { lost: 10, unreadable: 10, refuses_puts: true, ..Exposure::default() };
+        assert_eq!(capsules.without(&[1].into(), &all), lost);
+        assert_eq!(capsules.without(&[2].into(), &all), Exposure::default());
+        assert_eq!((capsules.sole_keeper(), ten(&[1, 2], None).sole_keeper()), (Some(1), None));
+    }
+
+    #[test]
+    fn shards_outlive_as_many_members_as_they_have_parity() {
+        let layout = Layout { stripe: Some(Stripe { data: 2, parity: 1 }), members: vec![1, 2, 4] };
+        let (capsules, all) = (ten(&[1, 2, 3, 4, 5], Some(layout)), whole(&[1, 2, 3, 4, 5]));
+        let lost = |absent: [u64; 2]| capsules.without(&absent.into(), &all).lost;
+        assert_eq!([lost([1, 5]), lost([1, 4])], [0, 10]);
+    }
+
+    #[test]
+    fn a_copy_counts_only_if_its_member_answers_and_says_that_it_is_complete() {
+        let at_risk = |other: Option<Option<Holding>>| {
+            let mut answering = whole(&[1]);
+            answering.extend(other.map(|word| (2, word)));
+            let exposure = ten(&[1, 2], None).without(&[1].into(), &answering);
+            assert_eq!(exposure.lost, 0);
+            exposure.at_risk
+        };
+        assert_eq!(at_risk(Some(Some(WHOLE))), 0);
+        assert_eq!(at_risk(Some(Some(Holding { lacking: 3, ..WHOLE }))), 3);
+        assert_eq!([at_risk(Some(None)), at_risk(None)], [10, 10]);
+    }
+
+    #[test]
+    fn a_new_keeper_that_cannot_fetch_the_capsules_does_not_count_as_having_them() {
+        let empty = Holding { lacking: 10, unobtainable: 10, ..WHOLE };
+        let (capsules, answering) = (ten(&[1, 2], None), [(2, Some(empty))].into());
+        assert_eq!(capsules.without(&[].into(), &answering).unreadable, 10);
+        let at_risk = |id| capsules.without(&[id].into(), &answering).at_risk;
+        assert_eq!([1, 2].map(at_risk), [10, 0]);
+    }
+
+    #[test]
+    fn the_parts_that_a_full_member_lacks_may_lie_with_any_stand_in() {
+        let capsules = ten(&[1, 2], Some(Layout { stripe: None, members: vec![2] }));
+        let mut answering = whole(&[1]);
+        answering.insert(2, Some(Holding { lacking: 3, has_room: false, ..WHOLE }));
+        let without = |id| capsules.without(&[id].into(), &answering);
+        assert_eq!([1, 2].map(without).map(|it| (it.lost, it.at_risk)), [(0, 3), (7, 3)]);
+    }
+
+    #[test]
+    fn beside_a_full_keeper_the_next_failure_stops_puts() {
+        let mut answering = whole(&[1, 2]);
+        answering.insert(3, Some(Holding { lacking: 1, has_room: false, ..WHOLE }));
+        let refuses = |id| ten(&[1, 2, 3], None).without(&[id].into(), &answering).refuses_puts;
+        assert_eq!([1, 2, 3].map(refuses), [true, true, false]);
+    }
+
+    #[test]
+    fn a_placement_that_a_full_member_prevents_already_stops_no_puts() {
+        let capsules = ten(&[1, 2], Some(Layout { stripe: None, members: vec![1, 2] }));
+        let mut answering = whole(&[1, 2]);
+        assert!(capsules.without(&[2].into(), &answering).refuses_placed_puts);
+        answering.insert(2, Some(Holding { has_room: false, ..WHOLE }));
+        assert!(!capsules.without(&[2].into(), &answering).refuses_placed_puts);
+    }
+}

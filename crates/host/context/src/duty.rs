@@ -1,0 +1,19 @@
+//! Duties: the work of a feature that only some machines can do.
+
+use serde::{Deserialize, Serialize};
+
+/// Work that this machine can do for the realm. The work stops if no machine with the same duty is left.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Duty {
+    /// The same on all machines that can stand in for each other, like `backup` or `jobs/scan`.
+    pub id: String,
+    /// The consequence if the work stops, as a clause: "no backups are taken on schedule".
+    pub loss: String,
+}
+
+impl Duty {
+    /// Everybody who may see the house reads `loss`, so it names nothing private.
+    pub fn new(id: impl Into<String>, loss: impl Into<String>) -> Self {
+        Self { id: id.into(), loss: loss.into() }
+    }
+}

@@ -1,0 +1,194 @@
+//! What would stop, and what would be lost, without some machines. Each claim of safety comes from here.
+//!
+//! A fact that nobody has given counts against safety: the effect is then `unknown`.
+
+use super::{Facts, MemberFacts, votes::Votes};
+use althing_capsules::Exposure;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Among more members, only the failure of one is tried.
+const PAIRS_MEMBERS_MAX: usize = 16;
+
+/// One consequence of the loss of machines.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "HouseEffect")]
+pub struct Effect {
+    /// `lost`, `at-risk` (it may be lost), `stops` or `unknown`.
+    pub kind: EffectKind,
+    /// The part of the house: `writes`, `files`, `puts`, `owner`, `members`, or a duty like `backup` or `jobs/TYPE`.
+    pub part: String,
+    /// A clause for people, like "12 files are lost".
+    pub text: String,
+    /// The number of files that it concerns, with those in the trash. For `at-risk`, the highest possible number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub files: Option<u64>,
+}
+
+/// The kind of an effect. The worst comes first.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "HouseEffectKind")]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum EffectKind {
+    Lost,
+    AtRisk,
+    Stops,
+    Unknown,
+}
+
+impl Effect {
+    /// The part of the effects on the log.
+    pub const WRITES: &str = "writes";
+    /// The part of the effects on stored files.
+    pub const FILES: &str = "files";
+    /// The part of the effects on new files.
+    pub const PUTS: &str = "puts";
+    const MEMBERS: &str = "members";
+    const OWNER: &str = "owner";
+
+    fn new(kind: EffectKind, part: &str, text: impl Into<String>) -> Self {
+        Self { kind, part: part.to_owned(), text: text.into(), files: None }
+    }
+
+    /// Whether files are lost, or may be.
+    pub fn loses_files(&self) -> bool {
+        self.part == Self::FILES && self.kind <= EffectKind::AtRisk
+    }
+
+    /// Whether this forbids saying that the machines may fail. A duty that stops is only named.
+    pub(super) fn is_vital(&self) -> bool {
+        [Self::WRITES, Self::FILES, Self::PUTS, Self::MEMBERS].contains(&self.part.as_str())
+    }
+}
+
+/// The effects if the `absent` members never came back, the worst first. Members that are away stay away.
+pub(super) fn without(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
+    if facts.members.iter().all(|member| absent.contains(&member.shown.id)) {
+        let text = "everything is lost that no backup has";
+        return vec![Effect::new(EffectKind::Lost, Effect::FILES, text)];
+    }
+    let (gone, left): (Vec<_>, Vec<_>) =
+        facts.answering().partition(|member| absent.contains(&member.shown.id));
+    let mut effects = writes(facts, absent);
+    effects.extend(files(exposure(facts, absent)));
+    effects.extend(owner(facts, &gone, &left));
+    effects.extend(duties(facts, &gone, &left));
+    effects.extend(apart(&left));
+    effects.extend(untold(facts));
+    effects.sort_by_key(|effect| (!effect.is_vital(), effect.kind));
+    effects
+}
+
+/// How many of the machines that answer may fail, whichever they are: at most two.
+pub(super) fn may_fail(facts: &Facts) -> u64 {
+    let ids = Vec::from_iter(facts.answering().map(|member| member.shown.id));
+    let is_harmless = |absent: BTreeSet<u64>| !without(facts, &absent).iter().any(Effect::is_vital);
+    if !ids.iter().all(|id| is_harmless([*id].into())) {
+        return 0;
+    }
+    let mut pairs = ids.iter().flat_map(|a| ids.iter().filter(move |b| a < b).map(|b| [*a, *b]));
+    let is_tried = (2..=PAIRS_MEMBERS_MAX).contains(&ids.len());
+    if is_tried && pairs.all(|pair| is_harmless(pair.into())) { 2 } else { 1 }
+}
+
+pub(super) fn exposure(facts: &Facts, absent: &BTreeSet<u64>) -> Exposure {
+    let holding = |member: &MemberFacts| {
+        let id = member.shown.id;
+        (id, facts.reports.get(&id).map(|report| report.holding))
+    };
+    facts.redundancy.without(absent, &facts.answering().map(holding).collect())
+}
+
+fn writes(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
+    let votes = Votes::of(facts);
+    let stops = match votes.go_on_without(absent) {
+        Some(true) => None,
+        Some(false) => Some((EffectKind::Stops, "nothing can be written")),
+        None => {
+            Some((EffectKind::Unknown, "the voters have not said whether they reach each other"))
+        }
+    };
+    let last = votes.are_a_majority(absent);
+    let last = last.then_some((EffectKind::AtRisk, "the last writes may be lost"));
+    let all = stops.into_iter().chain(last);
+    all.map(|(kind, text)| Effect::new(kind, Effect::WRITES, text)).collect()
+}
+
+fn files(exposure: Exposure) -> impl Iterator<Item = Effect> {
+    let Exposure { lost, at_risk, unreadable, refuses_puts, refuses_placed_puts, .. } = exposure;
+    let some = |kind, count: u64, one: &str, many: String| {
+        let text = if count == 1 { one.to_owned() } else { many };
+        (count > 0).then(|| Effect { files: Some(count), ..Effect::new(kind, Effect::FILES, text) })
+    };
+    let closed = unreadable.saturating_sub(lost + at_risk);
+    let puts = match (refuses_puts, refuses_placed_puts) {
+        (true, _) => Some("no file can be stored"),
+        (_, true) => Some("a folder with a placement program takes no files"),
+        _ => None,
+    };
+    let all = [
+        some(EffectKind::Lost, lost, "one file is lost", format!("{lost} files are lost")),
+        some(
+            EffectKind::AtRisk,
+            at_risk,
+            "one file may be lost",
+            format!("up to {at_risk} files may be lost"),
+        ),
+        some(
+            EffectKind::Stops,
+            closed,
+            "one file cannot be read",
+            format!("{closed} files cannot be read"),
+        ),
+        puts.map(|text| Effect::new(EffectKind::Stops, Effect::PUTS, text)),
+    ];
+    all.into_iter().flatten()
+}
+
+fn owner(facts: &Facts, gone: &[&MemberFacts], left: &[&MemberFacts]) -> Option<Effect> {
+    let has_owner = |members: &[&MemberFacts]| members.iter().any(|member| member.is_owner);
+    let text = match facts.has_recovery_key {
+        true => "no machine is an owner until you run `althing own` with the 24 words",
+        false => {
+            "no machine is an owner, and there are no 24 words to make one: run `althing key recovery` now"
+        }
+    };
+    (has_owner(gone) && !has_owner(left))
+        .then(|| Effect::new(EffectKind::Stops, Effect::OWNER, text))
+}
+
+/// The duties that only the machines that go have.
+fn duties(facts: &Facts, gone: &[&MemberFacts], left: &[&MemberFacts]) -> Vec<Effect> {
+    let of = |members: &[&MemberFacts]| -> BTreeMap<&str, &str> {
+        let reports = members.iter().filter_map(|member| facts.reports.get(&member.shown.id));
+        let duties = reports.flat_map(|report| &report.duties);
+        duties.map(|duty| (duty.id.as_str(), duty.loss.as_str())).collect()
+    };
+    let remaining = of(left);
+    let ending = of(gone).into_iter().filter(|(id, _)| !remaining.contains_key(id));
+    ending.map(|(id, loss)| Effect::new(EffectKind::Stops, id, loss)).collect()
+}
+
+/// Writes may go on through a third voter, but files travel directly.
+fn apart(left: &[&MemberFacts]) -> Option<Effect> {
+    let [one, other] = super::votes::apart(left).next()?;
+    let text = format!("{} and {} may fail to get each other's files", one.name, other.name);
+    Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))
+}
+
+fn untold(facts: &Facts) -> Option<Effect> {
+    if facts.capsules.needs_import || !facts.unknown.is_empty() {
+        let text = "this machine cannot read all of the realm";
+        return Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text));
+    }
+    let member = facts.answering().find(|member| !facts.reports.contains_key(&member.shown.id))?;
+    let text = format!(
+        "{} does not say what it has. It may be busy, out of reach, or of an older version",
+        member.name
+    );
+    Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))
+}

@@ -1,0 +1,115 @@
+//! Asks each member for the facts that only it knows: its store, its duties, and the needs of its own machine.
+
+use super::{Facts, Need, capsules, report::OF_ONE_MACHINE, votes};
+use crate::features::NodeFeatures;
+use althing_capsules::Holding;
+use althing_context::Duty;
+use althing_protocol::{Error, Result};
+use althing_realm::{PeerService, Realm, now_us};
+use futures::future::{BoxFuture, join_all};
+use prost::bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::time::timeout;
+
+/// The question is an index of the log, and the answer a [`MemberReport`]. Both are JSON.
+const TOPIC: &str = "house";
+/// The answers serve for so long. An open page reads the house each second.
+const ANSWERS_SHARED: Duration = Duration::from_secs(2);
+/// If a member is too busy to answer, its last answer counts for so long.
+const ANSWERS_KEPT: Duration = Duration::from_secs(10);
+/// A member may wait a second for its checks before it answers.
+const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
+const ANSWER_WAIT_PATIENT: Duration = Duration::from_secs(10);
+
+/// The facts of one member, by its own word.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct MemberReport {
+    pub(super) holding: Holding,
+    pub(super) duties: Vec<Duty>,
+    /// The needs that only this machine can see.
+    pub(super) needs: Vec<Need>,
+}
+
+/// Answers the question of a member.
+pub(super) struct Reporter(NodeFeatures);
+
+impl Reporter {
+    pub(super) fn start(realm: &Realm, features: NodeFeatures) -> Arc<Self> {
+        let reporter = Arc::new(Self(features));
+        realm.offer_service(TOPIC, Arc::<Self>::downgrade(&reporter));
+        reporter
+    }
+
+    async fn report(&self, index: u64) -> Result<MemberReport> {
+        let NodeFeatures { all, capsules, .. } = &self.0;
+        let holding = capsules.holding(index).await?;
+        let mut needs = Vec::from_iter(capsules::needs(&capsules.report().await?));
+        let mut duties = Vec::new();
+        for feature in all.iter() {
+            duties.extend(feature.duties().await?);
+            if feature.need_kinds().ids.iter().any(|id| id.ends_with("@*")) {
+                needs.extend(feature.needs(now_us()).await?.present);
+            }
+        }
+        needs.retain(|need| OF_ONE_MACHINE.contains(&need.id.as_str()));
+        Ok(MemberReport { holding, duties, needs })
+    }
+}
+
+impl PeerService for Reporter {
+    fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
+        let garbled = |error| Error::invalid(format!("question about the house: {error}"));
+        Box::pin(async move {
+            let report = self.report(serde_json::from_slice(&question).map_err(garbled)?).await?;
+            Ok(serde_json::to_vec(&report).map_err(garbled)?.into())
+        })
+    }
+}
+
+/// The last answers of the members.
+#[derive(Default)]
+pub(super) struct Survey {
+    asked: Option<Instant>,
+    answers: BTreeMap<u64, (Instant, MemberReport)>,
+}
+
+impl Survey {
+    /// The reports of the members that answer, as they were a moment ago.
+    pub(super) async fn lately(
+        &mut self,
+        realm: &Realm,
+        facts: &Facts,
+    ) -> BTreeMap<u64, MemberReport> {
+        if self.asked.is_none_or(|at| at.elapsed() >= ANSWERS_SHARED) {
+            let answers = ask(realm, facts, ANSWER_WAIT).await.into_iter();
+            self.answers.extend(answers.map(|(id, report)| (id, (Instant::now(), report))));
+            self.asked = Some(Instant::now());
+        }
+        let answers = |id: u64| facts.answering().any(|member| member.shown.id == id);
+        self.answers.retain(|id, (at, _)| at.elapsed() < ANSWERS_KEPT && answers(*id));
+        self.answers.iter().map(|(id, (_, report))| (*id, report.clone())).collect()
+    }
+}
+
+/// The reports of the members that answer, for a person who is about to decide by them.
+pub(super) async fn now(realm: &Realm, facts: &Facts) -> BTreeMap<u64, MemberReport> {
+    ask(realm, facts, ANSWER_WAIT_PATIENT).await
+}
+
+async fn ask(realm: &Realm, facts: &Facts, wait: Duration) -> BTreeMap<u64, MemberReport> {
+    // A lone machine stands in for nobody. A member that is far behind would cost each reader a wait.
+    let members =
+        facts.answering().filter(|it| facts.members.len() > 1 && votes::takes_entries(it));
+    let ids = Vec::from_iter(members.map(|member| member.shown.id));
+    let ask = |id| async move {
+        let asked = realm.ask_member(id, TOPIC, facts.index.to_string().into(), wait);
+        let answer = timeout(wait, asked).await.ok()?.ok()?;
+        Some((id, serde_json::from_slice(&answer).ok()?))
+    };
+    join_all(ids.into_iter().map(ask)).await.into_iter().flatten().collect()
+}

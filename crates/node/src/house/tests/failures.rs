@@ -1,0 +1,148 @@
+//! What the house says about the next failure.
+
+use super::*;
+use althing_context::Duty;
+
+fn live(facts: &mut Facts, id: usize) -> &mut MemberNow {
+    facts.members[id - 1].shown.live.as_mut().unwrap()
+}
+
+/// The second and the third machine reach only the first.
+fn part(facts: &mut Facts) {
+    for (id, other) in [(2, 3), (3, 2)] {
+        let live = live(facts, id);
+        (live.reaches, live.misses) = (Some(vec![1]), vec![other]);
+    }
+}
+
+fn texts(facts: &Facts, absent: &[u64]) -> Vec<String> {
+    let effects = outlook::without(facts, &absent.iter().copied().collect());
+    effects.into_iter().map(|effect| effect.text).collect()
+}
+
+#[test]
+fn voters_that_do_not_reach_each_other_are_no_spare_votes() {
+    let told = told(part, 3);
+    assert_eq!(told[1], "3 machines agree. Without kitchen-pi, nothing can be written.");
+    assert!(told[2].starts_with("members-apart: desktop and attic do not reach"), "{told:?}");
+    let mut facts = well(3);
+    part(&mut facts);
+    assert_eq!((House::of(&facts).spare, texts(&facts, &[2])), (0, vec![]));
+}
+
+#[test]
+fn a_voter_that_takes_no_entries_is_no_spare_vote() {
+    let told = told(|facts| live(facts, 3).stalled_ms = Some(60_000), 3);
+    assert_eq!(told[1], "3 machines agree. Without kitchen-pi, nothing can be written.");
+    assert!(told[2].starts_with("member-3-stalled: attic takes no entries."), "{told:?}");
+}
+
+#[test]
+fn a_clock_is_called_wrong_only_if_a_majority_shares_another() {
+    let need = |seconds: [i64; 3]| {
+        let shift = |facts: &mut Facts| {
+            for (id, seconds) in (1..).zip(seconds) {
+                live(facts, id).clock_us = Some(seconds * 1_000_000);
+            }
+        };
+        told(shift, 3).get(2).and_then(|need| Some(need.split_once(':')?.0.to_owned()))
+    };
+    assert_eq!(need([0, 0, 60]), None);
+    assert_eq!(need([0, 0, 100]).unwrap(), "member-3-clock");
+    assert_eq!(need([0, -100, 0]).unwrap(), "member-2-clock");
+    assert_eq!(need([0, -100, 100]).unwrap(), "clocks-differ");
+}
+
+#[test]
+fn members_of_an_older_release_make_the_answer_unknown() {
+    let older = |facts: &mut Facts| {
+        for id in [2, 3] {
+            live(facts, id).reaches = None;
+            facts.reports.remove(&(id as u64));
+        }
+    };
+    let told = told(older, 3);
+    assert_eq!(told[0], "Nothing needs you, as far as this machine can tell.");
+    assert!(told[1].starts_with("3 machines agree. Whether one may fail is unknown: "), "{told:?}");
+}
+
+#[test]
+fn a_duty_stops_with_the_last_machine_that_has_it() {
+    let mut facts = well(5);
+    for id in [2, 3] {
+        facts.reports.get_mut(&id).unwrap().duties = vec![Duty::new("backup", "it stops")];
+    }
+    assert_eq!((texts(&facts, &[2]), texts(&facts, &[2, 3])), (vec![], vec!["it stops".into()]));
+    silence(&mut facts, 3, MINUTE_US);
+    assert!(House::of(&facts).rest.ends_with("nothing is lost. Without desktop, it stops."));
+}
+
+#[test]
+fn the_only_owner_and_the_only_voter_are_named() {
+    let mut facts = well(2);
+    (facts.members[1].is_owner, facts.has_recovery_key) = (false, true);
+    facts.members[1].shown.role = "learner".into();
+    live(&mut facts, 2).is = "learner".into();
+    let texts = texts(&facts, &[1]);
+    assert_eq!(texts[..2], ["the last writes may be lost", "nothing can be written"]);
+    assert!(texts[2].contains("`althing own`"), "{texts:?}");
+}
+
+#[test]
+fn each_machine_shows_the_needs_of_the_others() {
+    let full = althing_capsules::Report { full: true, paths: 1, ..Default::default() };
+    let told =
+        told(|facts| facts.reports.get_mut(&3).unwrap().needs.extend(capsules::needs(&full)), 3);
+    assert!(
+        told[2].starts_with("capsules-full@3: At attic: This machine takes no more"),
+        "{told:?}"
+    );
+}
+
+#[test]
+fn a_learner_that_is_often_off_is_no_need() {
+    let asleep = |is_marked: bool| {
+        move |facts: &mut Facts| {
+            let laptop = &mut facts.members[3].shown;
+            laptop.role = "learner".into();
+            laptop.labels.extend(is_marked.then(|| ("often_off".into(), "yes".into())));
+            live(facts, 4).is = "learner".into();
+            silence(facts, 4, MINUTE_US);
+        }
+    };
+    assert_eq!(told(asleep(true), 4), told(|_| {}, 3));
+    assert!(told(asleep(false), 4)[2].contains("set node.often_off there"));
+}
+
+#[test]
+fn a_refused_node_says_only_that_and_keeps_its_disk() {
+    let refused = |facts: &mut Facts| {
+        [2, 3].into_iter().for_each(|id| silence(facts, id, MINUTE_US));
+        (facts.leader, facts.refusal) = (None, Some("key ab: was member 1".into()));
+    };
+    let told = told(refused, 3);
+    assert!(told.len() == 3 && told[2].contains("keep this disk"), "{told:?}");
+    assert!(!told[2].contains("recover"), "{told:?}");
+}
+
+#[test]
+fn many_elections_name_the_slow_machine_and_the_setting() {
+    let ms = std::time::Duration::from_millis;
+    let elections = |count| {
+        let elections =
+            althing_realm::Elections { count, timeout: ms(250), slowest: Some((3, ms(900))) };
+        told(|facts| facts.elections = elections, 3)
+    };
+    assert_eq!(elections(5).len(), 2);
+    let need = &elections(92)[2];
+    assert!(
+        need.contains("of attic, took 900 ms") && need.ends_with("timings.election_ms 1000]"),
+        "{need}"
+    );
+}
+
+#[test]
+fn files_without_a_backup_are_not_well() {
+    let told = told(|facts| facts.capsules.paths = 235, 1);
+    assert_eq!(told[0], "Nothing is broken, but the files have no backup.");
+}

@@ -1,0 +1,90 @@
+//! Whether the voters can still decide without some of them. An answer alone is no vote: a voter must also take
+//! entries, and reach the one that would lead.
+
+use super::{Facts, MemberFacts, machines::BEHIND_MAX};
+use std::collections::BTreeSet;
+
+/// The members that vote in the log. A member that is to vote counts only once it has caught up.
+pub(super) struct Votes<'a> {
+    facts: &'a Facts,
+    voters: Vec<&'a MemberFacts>,
+}
+
+impl<'a> Votes<'a> {
+    pub(super) fn of(facts: &'a Facts) -> Self {
+        let votes = |member: &&MemberFacts| match &member.shown.live {
+            Some(live) => matches!(live.is.as_str(), "leader" | "voter"),
+            None => member.is_voter(),
+        };
+        Self { facts, voters: facts.members.iter().filter(votes).collect() }
+    }
+
+    fn majority(&self) -> usize {
+        self.voters.len() / 2 + 1
+    }
+
+    /// Whether a write may have been acknowledged with no other voter having it.
+    pub(super) fn are_a_majority(&self, members: &BTreeSet<u64>) -> bool {
+        self.voters.iter().filter(|it| members.contains(&it.shown.id)).count() >= self.majority()
+    }
+
+    /// Whether writes go on without the `absent` members. None if that depends on a connection that nobody has tried.
+    pub(super) fn go_on_without(&self, absent: &BTreeSet<u64>) -> Option<bool> {
+        let mut left = self.voters.clone();
+        left.retain(|voter| !absent.contains(&voter.shown.id) && takes_entries(voter));
+        let has_leader = |if_untried: bool| {
+            left.iter().filter(|voter| voter.unfit().is_none()).any(|leader| {
+                let reached = left.iter().filter(|it| self.meet(leader, it).unwrap_or(if_untried));
+                reached.count() >= self.majority()
+            })
+        };
+        let (surely, perhaps) = (has_leader(false), has_leader(true));
+        (surely == perhaps).then_some(surely)
+    }
+
+    /// How many voters may fail, whichever they are, before writes stop.
+    pub(super) fn spare(&self) -> u64 {
+        // A realm has few voters, so each set of them is tried, as the bits of a number.
+        let absent = |bits: &u32| {
+            let chosen = self.voters.iter().enumerate().filter(|(at, _)| bits >> at & 1 == 1);
+            chosen.map(|(_, voter)| voter.shown.id).collect()
+        };
+        let sets = 0..1_u32 << self.voters.len().min(16);
+        let fatal = sets.filter(|bits| self.go_on_without(&absent(bits)) != Some(true));
+        fatal.map(u32::count_ones).min().unwrap_or(0).saturating_sub(1).into()
+    }
+
+    /// Whether two members that answer have a connection. Either one may have made it.
+    fn meet(&self, one: &MemberFacts, other: &MemberFacts) -> Option<bool> {
+        let ids = [one.shown.id, other.shown.id];
+        let reaches = |from: &MemberFacts, to| {
+            let reached = from.shown.live.as_ref().and_then(|live| live.reaches.as_ref());
+            reached.is_some_and(|reached| reached.contains(&to))
+        };
+        let has_leader = self.facts.leader.is_some_and(|leader| ids.contains(&leader));
+        if ids[0] == ids[1] || has_leader || reaches(one, ids[1]) || reaches(other, ids[0]) {
+            return Some(true);
+        }
+        (misses(one, other) && misses(other, one)).then_some(false)
+    }
+}
+
+/// The pairs of `members` that have tried to reach each other, and have both failed.
+pub(super) fn apart<'a>(members: &[&'a MemberFacts]) -> impl Iterator<Item = [&'a MemberFacts; 2]> {
+    let pairs = members
+        .iter()
+        .enumerate()
+        .flat_map(move |(at, one)| members[at + 1..].iter().map(move |other| [*one, *other]));
+    pairs.filter(|[one, other]| misses(one, other) && misses(other, one))
+}
+
+fn misses(from: &MemberFacts, to: &MemberFacts) -> bool {
+    from.shown.live.as_ref().is_some_and(|live| live.misses.contains(&to.shown.id))
+}
+
+pub(super) fn takes_entries(member: &MemberFacts) -> bool {
+    let keeps_up = member.shown.live.as_ref().is_some_and(|live| {
+        live.stalled_ms.is_none() && live.behind.is_none_or(|behind| behind <= BEHIND_MAX)
+    });
+    member.silent_since_us.is_none() && keeps_up && !member.has_stopped()
+}

@@ -14,13 +14,18 @@ pub fn set_niceness(niceness: u8) {
     NICENESS.store(niceness, Ordering::Relaxed);
 }
 
+/// The value that [`set_niceness`] has set.
+pub fn niceness() -> u8 {
+    NICENESS.load(Ordering::Relaxed)
+}
+
 /// Lowers the priority of the calling thread. Threads that it spawns later inherit the priority.
 pub fn yield_to_others() {
     // On other systems, this call would affect the whole process.
     #[cfg(target_os = "linux")]
     {
         use rustix::process::{getpriority_process, setpriority_process};
-        let asked = NICENESS.load(Ordering::Relaxed).into();
+        let asked = niceness().into();
         // The node itself may run with an even lower priority.
         let lowered =
             getpriority_process(None).and_then(|now| setpriority_process(None, now.max(asked)));

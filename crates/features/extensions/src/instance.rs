@@ -59,6 +59,8 @@ impl Instance {
             // Each text of `call` may be as large as the memory. A payload beyond its limit must be an error, no trap.
             transfer_bytes_max: memory_bytes_max.saturating_mul(4),
             cpu_max: Some(Duration::from_millis(code.limits().cpu_ms_max.into())),
+            // A guest that keeps a core busy yields even to the node's own background work.
+            eager_niceness: althing_realm::background::niceness().saturating_mul(2),
         };
         let ended = CancellationToken::new();
         let gate = Gate::new(extensions, shared_state, &code, ended.clone());

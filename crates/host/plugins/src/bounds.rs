@@ -4,10 +4,12 @@ use crate::limits;
 use rustix::time::{ClockId, clock_gettime};
 use std::time::{Duration, Instant};
 
-/// If the calls that begin within one `WINDOW` compute for longer, the guest's thread gets the lowest priority. The
-/// system allows no way back.
+/// If the calls that begin within one `WINDOW` compute for longer, the guest is eager, and its thread gets a lower
+/// priority. The system allows no way back.
 const EAGER_MAX: Duration = Duration::from_millis(500);
 const WINDOW: Duration = Duration::from_secs(1);
+/// The nice value of the lowest priority.
+const NICENESS_MAX: u8 = 19;
 
 /// The bounds of one guest.
 #[derive(Clone, Copy, Debug)]
@@ -18,6 +20,8 @@ pub struct Bounds {
     pub transfer_bytes_max: usize,
     /// Time on the processor for one call. The guest looks at it whenever the engine's epoch moves.
     pub cpu_max: Option<Duration>,
+    /// The nice value of a guest with `cpu_max`, once it computes most of the time.
+    pub eager_niceness: u8,
 }
 
 impl Default for Bounds {
@@ -26,6 +30,7 @@ impl Default for Bounds {
             memory_bytes_max: limits::MEMORY_BYTES_MAX,
             transfer_bytes_max: limits::TRANSFER_BYTES_MAX,
             cpu_max: None,
+            eager_niceness: NICENESS_MAX,
         }
     }
 }
@@ -33,6 +38,7 @@ impl Default for Bounds {
 /// Counts on the guest's own thread.
 pub(crate) struct Cpu {
     max: Option<Duration>,
+    eager_niceness: u8,
     /// The thread's time at the start of the call.
     begun: Duration,
     /// The start of the window, and the thread's time then.
@@ -41,8 +47,14 @@ pub(crate) struct Cpu {
 }
 
 impl Cpu {
-    pub(crate) fn new(max: Option<Duration>) -> Self {
-        Self { max, begun: Duration::ZERO, window: (Instant::now(), Duration::ZERO), yields: false }
+    pub(crate) fn new(bounds: &Bounds) -> Self {
+        Self {
+            max: bounds.cpu_max,
+            eager_niceness: bounds.eager_niceness.min(NICENESS_MAX),
+            begun: Duration::ZERO,
+            window: (Instant::now(), Duration::ZERO),
+            yields: false,
+        }
     }
 
     pub(crate) fn begin(&mut self) {
@@ -71,7 +83,8 @@ impl Cpu {
             && !self.yields
             && cfg!(target_os = "linux")
         {
-            self.yields = rustix::process::setpriority_process(None, 19).is_ok();
+            self.yields =
+                rustix::process::setpriority_process(None, self.eager_niceness.into()).is_ok();
         }
         now
     }
@@ -89,7 +102,7 @@ mod tests {
     #[test]
     fn many_short_calls_lose_the_priority_too() {
         let guest = std::thread::spawn(|| {
-            let mut cpu = Cpu::new(Some(EAGER_MAX));
+            let mut cpu = Cpu::new(&Bounds { cpu_max: Some(EAGER_MAX), ..Bounds::default() });
             // On a busy machine, a real window would end first.
             cpu.window.0 += 3_600 * WINDOW;
             while cpu.begun <= EAGER_MAX {

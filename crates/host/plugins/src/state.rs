@@ -30,7 +30,7 @@ impl<T> State<T> {
             lines,
             stop,
             memory: Memory { bytes: 0, bytes_max: bounds.memory_bytes_max, was_refused: false },
-            cpu: Cpu::new(bounds.cpu_max),
+            cpu: Cpu::new(&bounds),
             handles,
             started,
             open_lines: Default::default(),

@@ -2,12 +2,24 @@
 
 use super::{ModelServer, install_without_grants, refuses};
 use crate::capsules::HttpClients as _;
-use althing_harness::{Cluster, Machine};
-use althing_testing::until;
+use althing_harness::{Cluster, Machine, User};
+use althing_testing::{until, until_some};
 use serde_json::json;
 
 const WITHOUT_MODELS: &str = "ai.run_models=false";
 const ASK: [&str; 5] = ["ai", "ask", "Rye bread", "--prompt", "Name the food"];
+
+/// A cluster grants everything to any key. So its leader would index a file before the test does.
+async fn grant_only_to_callers(founder: &User) {
+    let second = until_some("the second member names its caller", async || {
+        founder.json(&["members"])["members"][1]["labels"]["local"].as_str().map(str::to_owned)
+    })
+    .await;
+    founder.says(&["grant", &format!("key:{second}"), "*/*"]);
+    let all = founder.json(&["grants"]);
+    let to_any = all["grants"].as_array().unwrap().iter().find(|grant| grant["subject"] == "any");
+    founder.says(&["revoke", &to_any.unwrap()["id"].to_string()]);
+}
 
 #[tokio::test]
 async fn a_node_without_models_asks_a_member_that_has_them() {
@@ -29,6 +41,8 @@ async fn a_node_without_models_asks_a_member_that_has_them() {
     assert!(answer["result"]["food"] == "bread" && answer["member"] == large, "{answer}");
     assert!(small.run(&ASK).err.contains(&format!("on the machine of member {large}")));
     assert_eq!(server.requests().len(), 1);
+
+    grant_only_to_callers(small).await;
 
     // The other member reads the PDF, and computes the embeddings.
     let pdf = althing_receipt_samples::sample(1, 1).unwrap();

@@ -142,6 +142,13 @@ impl House {
                     machine.terminate();
                     machine.set(FULL);
                     machine.start().await;
+                    if self.folders.contains(&"/cold") && !plan.keeps_none {
+                        until("placement knows of the full disk", async || {
+                            let members = machine.user.json(&["members"]);
+                            members["members"][at]["labels"]["capsules_free"] == "0"
+                        })
+                        .await;
+                    }
                 }
                 Some(Mishap::NewAddress) => {
                     self.network.readdress(at, address(10 + at));

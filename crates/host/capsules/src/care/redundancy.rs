@@ -30,6 +30,8 @@ pub struct Redundancy {
     fleet: Fleet,
     /// The number of capsules with each shape.
     shapes: Vec<(Arc<Shape>, u64)>,
+    /// The number of members from which a placement program can choose, by the room that they have last reported.
+    candidates: usize,
 }
 
 /// The capsules without some members. Those in the trash count too.
@@ -57,9 +59,12 @@ impl Capsules {
         }
         let read = self.look(Freshness::Local, |this, view| {
             let fleet = this.records.fleet(view)?;
+            let nodes = this.records.nodes(view)?;
+            let candidates =
+                nodes.iter().filter(|node| !node.is_absent && node.free_bytes > 0).count();
             let tally = &this.records.index().census.tally;
             let shapes = tally.iter().map(|(shape, count)| (Arc::clone(shape), *count)).collect();
-            Ok(Redundancy { fleet, shapes })
+            Ok(Redundancy { fleet, shapes, candidates })
         });
         read.await
     }
@@ -108,8 +113,11 @@ impl Redundancy {
         // Before any member has reported its label, there is nothing to judge.
         exposure.refuses_puts = !placement.members.is_empty()
             && case.takers(&placement.keepers) < placement.copies_needed(|id| !case.answers(id));
-        let mut layouts = self.shapes.iter().filter_map(|(shape, _)| shape.layout.as_ref());
-        exposure.refuses_placed_puts = layouts.any(|layout| case.refuses_puts_like(layout));
+        let layouts = self.shapes.iter().filter_map(|(shape, _)| shape.layout.as_ref());
+        // A decision for which the realm has too few members gives way to the default.
+        let mut followed = layouts.filter(|layout| layout.members.len() <= self.candidates);
+        exposure.refuses_placed_puts =
+            followed.any(|layout| case.takers(&placement.willing) < takers_needed(layout));
         exposure
     }
 }
@@ -167,15 +175,6 @@ impl Case<'_> {
             exposure.lost -= of_lost;
             exposure.at_risk = exposure.at_risk.saturating_sub(missing - of_lost);
         }
-    }
-
-    /// Whether a put fails for which the placement program decides as it did for `layout`.
-    fn refuses_puts_like(&self, layout: &Layout) -> bool {
-        let willing = &self.fleet.willing;
-        // A decision that too few members have room for gives way to the default.
-        let is_followed =
-            willing.iter().filter(|id| self.has_room(**id)).count() >= layout.members.len();
-        is_followed && self.takers(willing) < takers_needed(layout)
     }
 
     /// How many of `members` can take a put.
@@ -240,7 +239,8 @@ mod tests {
     /// Ten capsules with `layout`, in a realm of these `keepers`.
     fn ten(keepers: &[u64], layout: Option<Layout>) -> Redundancy {
         let shape = Shape { layout, ..Shape::of(&Row::default()) };
-        Redundancy { fleet: Fleet::of(keepers, &[]), shapes: vec![(Arc::new(shape), 10)] }
+        let shapes = vec![(Arc::new(shape), 10)];
+        Redundancy { fleet: Fleet::of(keepers, &[]), shapes, candidates: keepers.len() }
     }
 
     fn whole(members: &[u64]) -> BTreeMap<u64, Option<Holding>> {
@@ -307,9 +307,10 @@ mod tests {
     #[test]
     fn a_placement_that_a_full_member_prevents_already_stops_no_puts() {
         let capsules = ten(&[1, 2], Some(Layout { stripe: None, members: vec![1, 2] }));
-        let mut answering = whole(&[1, 2]);
-        assert!(capsules.without(&[2].into(), &answering).refuses_placed_puts);
-        answering.insert(2, Some(Holding { has_room: false, ..WHOLE }));
-        assert!(!capsules.without(&[2].into(), &answering).refuses_placed_puts);
+        let refuses = |candidates| {
+            let capsules = Redundancy { candidates, ..capsules.clone() };
+            capsules.without(&[2].into(), &whole(&[1, 2])).refuses_placed_puts
+        };
+        assert_eq!([2, 1].map(refuses), [true, false]);
     }
 }

@@ -11,7 +11,7 @@ use crate::prelude::*;
 use althing_node::{
     api::HOUSE_SHOW,
     api::realm::{MEMBER_LIST, MemberListInput},
-    outputs::house::Effect,
+    outputs::house::{Effect, EffectKind},
     outputs::members::{InviteShown, MemberList, MemberNow, MemberShown},
 };
 use althing_operations::{
@@ -258,11 +258,8 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
         confirm(args.yes, &format!("{warning}Remove {}? Then {then}.", named(member)))?;
         // The member may have fallen silent since the question.
         if let Some(health) = hand_over(&remote, Some(id)).await?.filter(|_| !args.lose_files) {
-            let loss = match lasting_effects(&remote, id).await? {
-                Some(effects) => effects.into_iter().find(Effect::loses_files).map(|it| it.text),
-                None => (health.lost.count > 0).then(|| "files cannot be read".to_owned()),
-            };
-            refuse_loss(id, loss)?;
+            let effects = lasting_effects(&remote, id).await?;
+            refuse_loss(id, loss(effects.as_deref(), health.lost.count))?;
         }
     }
     end_membership(&remote, member, args.grants).await
@@ -280,6 +277,16 @@ pub(super) fn warning(effects: &[Effect], is_away: bool) -> String {
         text += &format!("Without it:{}\n", without::lines(&effects));
     }
     text
+}
+
+/// What the removal of a silent member would lose. If the node gives no `effects`, or does not know them all, the
+/// number of files that are `unreadable` without the member decides.
+fn loss(effects: Option<&[Effect]>, unreadable: u64) -> Option<String> {
+    if let Some(effect) = effects.into_iter().flatten().find(|it| it.loses_files()) {
+        return Some(effect.text.clone());
+    }
+    let is_known = effects.is_some_and(|all| all.iter().all(|it| it.kind != EffectKind::Unknown));
+    (!is_known && unreadable > 0).then(|| "files cannot be read".to_owned())
 }
 
 fn refuse_loss(member: u64, loss: Option<String>) -> Result<()> {
@@ -357,6 +364,14 @@ pub(super) mod tests {
         assert_eq!(then(&members(), 2), "3 voters are left, and writes need 2 of them");
         assert_eq!(then(&members()[..3], 1), "one voter is left, and writes need it");
         assert!(then(&members()[..2], 1).contains("refuses"));
+    }
+
+    #[test]
+    fn an_unknown_outlook_lets_no_removal_lose_unreadable_files() {
+        let (kind, part) = (EffectKind::Unknown, "members".to_owned());
+        let unknown = [Effect { kind, part, text: String::new(), files: None }];
+        assert!(loss(Some(&unknown), 3).is_some() && loss(None, 3).is_some());
+        assert_eq!([loss(Some(&unknown), 0), loss(Some(&[]), 3)], [None, None]);
     }
 
     #[test]
